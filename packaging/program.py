@@ -122,9 +122,10 @@ def copyright_of(package: str) -> Path:
 
 
 def libraries_of(file: Path) -> dict[str, Path]:
-    """All shared libraries that a program loads at its start, by the names that it asks for."""
+    """All shared libraries that a program loads, by the names that it asks for."""
     result = {}
-    for line in output_of("ldd", file).splitlines():
+    # A program loads libcurl only when it needs it.
+    for line in output_of("ldd", file, variables={"LD_PRELOAD": "libcurl.so.4"}).splitlines():
         if "not found" in line:
             raise Refusal(f"{file} needs a library that is missing: {line.strip()}")
         if found := re.fullmatch(r"\s*(?:(.+) => )?(/.+) \(0x[0-9a-f]+\)", line):

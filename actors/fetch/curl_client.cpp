@@ -1,24 +1,18 @@
-// The one adapter to libcurl.
+// `web_client` by libcurl.
 #include "actors/base/assert.hpp"
 #include "actors/base/letter_case.hpp"
+#include "actors/fetch/libcurl.hpp"
 #include "actors/fetch/web_client.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include <curl/curl.h>
 #include <fmt/format.h>
 
 namespace troupe::actors {
 
 namespace {
-
-template <class Value>
-void set_option(CURL* handle, CURLoption option, Value value) {
-  // A refused option shows as a failed transfer.
-  static_cast<void>(curl_easy_setopt(handle, option, value));
-}
 
 /// What the callbacks of one request share.
 struct curl_transfer {
@@ -43,15 +37,15 @@ int ask_whether_to_end(void* context, curl_off_t, curl_off_t, curl_off_t, curl_o
 }
 
 bool is_on_loopback(const std::string& url) {
-  const auto parsed
-    = std::unique_ptr<CURLU, decltype(&curl_url_cleanup)>{curl_url(), &curl_url_cleanup};
+  const auto parsed = std::unique_ptr<CURLU, decltype(&curl_url_cleanup)>{
+    libcurl().url(), libcurl().url_cleanup};
   char* found = nullptr;
   if (
-    curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK
-    || curl_url_get(parsed.get(), CURLUPART_HOST, &found, 0) != CURLUE_OK)
+    libcurl().url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK
+    || libcurl().url_get(parsed.get(), CURLUPART_HOST, &found, 0) != CURLUE_OK)
     return false;
   const auto host = std::string{found};
-  curl_free(found);
+  libcurl().free(found);
   return host == "localhost" || host.ends_with(".localhost") || host == "[::1]"
          || (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
 }
@@ -60,7 +54,7 @@ bool is_on_loopback(const std::string& url) {
 std::map<std::string, std::string> response_fields_of(CURL* handle) {
   auto result = std::map<std::string, std::string>{};
   for (curl_header* x = nullptr;
-       (x = curl_easy_nextheader(handle, CURLH_HEADER, -1, x)) != nullptr;)
+       (x = libcurl().easy_nextheader(handle, CURLH_HEADER, -1, x)) != nullptr;)
     result.insert_or_assign(router::lower_case(x->name), x->value);
   return result;
 }
@@ -90,20 +84,20 @@ ec code_of_curl(CURLcode x) {
 
 class curl_client final : public web_client {
 public:
-  curl_client() {
-    static const auto status = curl_global_init(CURL_GLOBAL_DEFAULT);
-    handle_.reset(curl_easy_init());
-    TROUPE_ASSERT(status == CURLE_OK && handle_ != nullptr);
-  }
-
   expected<web_response> send(const web_request& request) override {
     if (request.is_cancelled && request.is_cancelled())
       return fail(ec::cancelled, "the request was cancelled");
-    auto headers = header_list{nullptr, &curl_slist_free_all};
+    if (handle_ == nullptr) {
+      auto made = make_curl_handle();
+      if (!made)
+        return made.error();
+      handle_ = std::move(*made);
+    }
+    auto headers = header_list{nullptr, libcurl().slist_free_all};
     for (const auto& x : request.headers) {
       if (x.find_first_of("\r\n") != std::string::npos)
         return fail(ec::invalid_argument, "a header has a line break");
-      headers.reset(curl_slist_append(headers.release(), x.c_str()));
+      headers.reset(libcurl().slist_append(headers.release(), x.c_str()));
       TROUPE_ASSERT(headers != nullptr);
     }
     auto* handle = handle_.get();
@@ -111,18 +105,18 @@ public:
     auto reason = std::array<char, CURL_ERROR_SIZE>{};
     set_target(request);
     set_limits(request);
-    set_option(handle, CURLOPT_HTTPHEADER, headers.get());
-    set_option(handle, CURLOPT_ERRORBUFFER, reason.data());
-    set_option(handle, CURLOPT_WRITEFUNCTION, &take_bytes);
-    set_option(handle, CURLOPT_WRITEDATA, &transfer);
-    set_option(handle, CURLOPT_XFERINFOFUNCTION, &ask_whether_to_end);
-    set_option(handle, CURLOPT_XFERINFODATA, &transfer);
-    set_option(handle, CURLOPT_NOPROGRESS, 0L);
-    const auto outcome = curl_easy_perform(handle);
+    set_curl_option(handle, CURLOPT_HTTPHEADER, headers.get());
+    set_curl_option(handle, CURLOPT_ERRORBUFFER, reason.data());
+    set_curl_option(handle, CURLOPT_WRITEFUNCTION, &take_bytes);
+    set_curl_option(handle, CURLOPT_WRITEDATA, &transfer);
+    set_curl_option(handle, CURLOPT_XFERINFOFUNCTION, &ask_whether_to_end);
+    set_curl_option(handle, CURLOPT_XFERINFODATA, &transfer);
+    set_curl_option(handle, CURLOPT_NOPROGRESS, 0L);
+    const auto outcome = libcurl().easy_perform(handle);
     auto status = 0L;
-    static_cast<void>(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
+    static_cast<void>(libcurl().easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
     auto fields = response_fields_of(handle);
-    curl_easy_reset(
+    libcurl().easy_reset(
       handle); // Forgets the pointers to this frame, and keeps the connections.
     if (transfer.is_too_large)
       return fail(
@@ -133,7 +127,7 @@ public:
     if (outcome != CURLE_OK)
       return fail(
         code_of_curl(outcome),
-        reason[0] != '\0' ? reason.data() : curl_easy_strerror(outcome));
+        reason[0] != '\0' ? reason.data() : libcurl().easy_strerror(outcome));
     return web_response{
       static_cast<int>(status), std::move(transfer.body), std::move(fields)};
   }
@@ -143,31 +137,31 @@ private:
 
   void set_target(const web_request& x) {
     auto* handle = handle_.get();
-    set_option(handle, CURLOPT_URL, x.url.c_str());
-    set_option(handle, CURLOPT_PROTOCOLS_STR, "http,https");
-    set_option(handle, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
-    set_option(handle, CURLOPT_PATH_AS_IS, 1L);
-    set_option(handle, CURLOPT_USERAGENT, "troupe");
+    set_curl_option(handle, CURLOPT_URL, x.url.c_str());
+    set_curl_option(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+    set_curl_option(handle, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+    set_curl_option(handle, CURLOPT_PATH_AS_IS, 1L);
+    set_curl_option(handle, CURLOPT_USERAGENT, "troupe");
     if (is_on_loopback(x.url))
-      set_option(handle, CURLOPT_PROXY, "");
+      set_curl_option(handle, CURLOPT_PROXY, "");
     if (x.method != "GET")
-      set_option(handle, CURLOPT_CUSTOMREQUEST, x.method.c_str());
+      set_curl_option(handle, CURLOPT_CUSTOMREQUEST, x.method.c_str());
     if (x.method == "PUT" || x.method == "POST") {
-      set_option(
+      set_curl_option(
         handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(x.body.size()));
       // With a null pointer, libcurl would read the standard input.
-      set_option(handle, CURLOPT_POSTFIELDS, x.body.empty() ? "" : x.body.data());
+      set_curl_option(handle, CURLOPT_POSTFIELDS, x.body.empty() ? "" : x.body.data());
     }
     if (!x.ca_file.empty()) {
-      set_option(handle, CURLOPT_CAINFO, x.ca_file.c_str());
-      set_option(handle, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+      set_curl_option(handle, CURLOPT_CAINFO, x.ca_file.c_str());
+      set_curl_option(handle, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     }
     if (x.signer) {
       const auto scope
         = fmt::format("aws:amz:{}:{}", x.signer->region, x.signer->service);
-      set_option(handle, CURLOPT_AWS_SIGV4, scope.c_str());
-      set_option(handle, CURLOPT_USERNAME, x.signer->key_id.c_str());
-      set_option(handle, CURLOPT_PASSWORD, x.signer->key.reveal().c_str());
+      set_curl_option(handle, CURLOPT_AWS_SIGV4, scope.c_str());
+      set_curl_option(handle, CURLOPT_USERNAME, x.signer->key_id.c_str());
+      set_curl_option(handle, CURLOPT_PASSWORD, x.signer->key.reveal().c_str());
     }
   }
 
@@ -175,18 +169,19 @@ private:
     auto* handle = handle_.get();
     const auto at_least_one
       = [](auto count) { return std::max<long>(count, 1); }; // 0: never.
-    set_option(handle, CURLOPT_TIMEOUT_MS, at_least_one(x.deadline.count()));
-    set_option(handle, CURLOPT_CONNECTTIMEOUT_MS, at_least_one(x.silence_max.count()));
-    set_option(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    set_option(
+    set_curl_option(handle, CURLOPT_TIMEOUT_MS, at_least_one(x.deadline.count()));
+    set_curl_option(
+      handle, CURLOPT_CONNECTTIMEOUT_MS, at_least_one(x.silence_max.count()));
+    set_curl_option(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    set_curl_option(
       handle, CURLOPT_LOW_SPEED_TIME, at_least_one(x.silence_max.count() / 1000));
-    set_option(handle, CURLOPT_NOSIGNAL, 1L);
-    set_option(handle, CURLOPT_QUICK_EXIT, 1L); // Does not wait for a lookup that hangs.
-    set_option(handle, CURLOPT_BUFFERSIZE, 256L << 10);
+    set_curl_option(handle, CURLOPT_NOSIGNAL, 1L);
+    set_curl_option(
+      handle, CURLOPT_QUICK_EXIT, 1L); // Does not wait for a lookup that hangs.
+    set_curl_option(handle, CURLOPT_BUFFERSIZE, 256L << 10);
   }
 
-  std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> handle_{
-    nullptr, &curl_easy_cleanup};
+  std::shared_ptr<CURL> handle_;
 };
 
 } // namespace

@@ -2,25 +2,22 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/letter_case.hpp"
+#include "actors/fetch/libcurl.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <curl/curl.h>
 #include <fmt/format.h>
 
 namespace troupe::apps::front {
+
+using actors::libcurl;
+using actors::set_curl_option;
 
 namespace {
 
 constexpr auto head_fields_max = std::size_t{1'000};
 constexpr auto compared_bytes_max = std::uint64_t{64} << 20;
-
-template <class Value>
-void set_curl_option(CURL* handle, CURLoption option, Value value) {
-  // A refused option shows as a failed transfer.
-  static_cast<void>(curl_easy_setopt(handle, option, value));
-}
 
 struct replay_transfer {
   bool wants_body;
@@ -64,9 +61,9 @@ std::size_t take_body(char* bytes, std::size_t, std::size_t count, void* context
 using curl_texts = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
 curl_texts list_of(const std::vector<std::string>& texts) {
-  auto result = curl_texts{nullptr, &curl_slist_free_all};
+  auto result = curl_texts{nullptr, libcurl().slist_free_all};
   for (const auto& x : texts) {
-    result.reset(curl_slist_append(result.release(), x.c_str()));
+    result.reset(libcurl().slist_append(result.release(), x.c_str()));
     TROUPE_ASSERT(result != nullptr);
   }
   return result;
@@ -76,13 +73,16 @@ curl_texts list_of(const std::vector<std::string>& texts) {
 
 curl_proxy::curl_proxy(
   proxy_address address, std::string host, const compare_order& order)
-    : address_{std::move(address)}, host_{std::move(host)}, order_{order},
-      handle_{curl_easy_init(), curl_easy_cleanup} {
-  TROUPE_ASSERT(handle_ != nullptr);
-}
+    : address_{std::move(address)}, host_{std::move(host)}, order_{order} {}
 
 expected<seen_response> curl_proxy::send(const logged_request& x) {
-  auto* handle = static_cast<CURL*>(handle_.get());
+  if (handle_ == nullptr) {
+    auto made = actors::make_curl_handle();
+    if (!made)
+      return made.error();
+    handle_ = std::move(*made);
+  }
+  auto* handle = handle_.get();
   // libcurl leaves out a field without a value.
   const auto fields
     = list_of({"Host: " + host_, "Referer: " + x.referer, "User-Agent: " + x.agent});
@@ -104,23 +104,25 @@ expected<seen_response> curl_proxy::send(const logged_request& x) {
   set_curl_option(handle, CURLOPT_HEADERDATA, &transfer);
   set_curl_option(handle, CURLOPT_WRITEFUNCTION, &take_body);
   set_curl_option(handle, CURLOPT_WRITEDATA, &transfer);
-  const auto outcome = curl_easy_perform(handle);
+  const auto outcome = libcurl().easy_perform(handle);
   auto& result = transfer.response;
   auto sent_bytes = 0L;
-  static_cast<void>(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &result.status));
-  static_cast<void>(curl_easy_getinfo(handle, CURLINFO_REQUEST_SIZE, &sent_bytes));
-  curl_easy_reset(
+  static_cast<void>(
+    libcurl().easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &result.status));
+  static_cast<void>(libcurl().easy_getinfo(handle, CURLINFO_REQUEST_SIZE, &sent_bytes));
+  libcurl().easy_reset(
     handle); // Forgets the pointers to this frame, and keeps the connection.
   if (outcome != CURLE_OK && sent_bytes == 0)
     return fail(
       ec::unreachable,
       fmt::format(
-        "cannot send to {}: {}{}", to_string(address_.where), curl_easy_strerror(outcome),
+        "cannot send to {}: {}{}", to_string(address_.where),
+        libcurl().easy_strerror(outcome),
         outcome == CURLE_PEER_FAILED_VERIFICATION ? "; use --host or --insecure" : ""));
   if (outcome == CURLE_GOT_NOTHING || outcome == CURLE_RECV_ERROR)
     result.failure = "the connection was closed";
   else if (outcome != CURLE_OK && !transfer.is_cut)
-    result.failure = curl_easy_strerror(outcome);
+    result.failure = libcurl().easy_strerror(outcome);
   result.port = address_.where.port;
   return std::move(result);
 }

@@ -405,6 +405,10 @@ class Import(LocalClusterTest):
         command = ("front", "compare", "--nginx", f"{THEIRS}:{self.port[80]}", "--troupe",
                    f"{OURS}:{self.port[80]}", "--log", log, "--host", "shop.test", "--bodies")
         self.assertIn("0 of 4 requests differ", self.succeeds(troupe(*command)).stdout)
+        (self.srv / "libcurl.so.4").write_bytes(b"")  # Only what sends requests needs it.
+        broken = environment(LD_LIBRARY_PATH=str(self.srv))
+        self.succeeds(troupe("version", env=broken))
+        self.fails(troupe(*command, env=broken), 1, "cannot load libcurl")
         self.set_routes(routes.replace("status = 403", "status = 404"))
         self.assertRegex(self.fails(troupe(*command), 1).stdout,
                          r"log:\d: GET /manager\n  status: nginx 403, troupe 404\n1 of 4 requests")

@@ -41,6 +41,11 @@ class Image(unittest.TestCase):
         self.assertIn("alive", container.program("shell", "-c", "members"))
         self.assertTrue(list(container.path("/var/lib/troupe").rglob("LOCK")))
 
+    def test_it_has_the_library_that_is_loaded_late(self):
+        container = Container(self, self.archive, self.folder)
+        self.assertTrue(list(container.path("/lib").glob("*/libcurl.so.4")))
+        self.assertTrue(list(container.path("/lib").glob("*/libssh2.so.1")))
+
     def test_it_has_time_zones_and_only_the_certificates_of_debian(self):
         container = Container(self, self.archive, self.folder)
         self.assertEqual(container.path("/usr/share/zoneinfo/Europe/Berlin").read_bytes()[:4],

@@ -1,0 +1,45 @@
+/// libcurl, which is loaded when the first request needs it. It brings 28 further libraries, which
+/// would take a quarter of the time of each start. Thread-safe.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <memory>
+
+#include <curl/curl.h>
+
+namespace troupe::actors {
+
+struct libcurl_functions {
+  decltype(&curl_global_init) global_init;
+  decltype(&curl_easy_init) easy_init;
+  decltype(&curl_easy_cleanup) easy_cleanup;
+  decltype(&curl_easy_setopt) easy_setopt;
+  decltype(&curl_easy_perform) easy_perform;
+  decltype(&curl_easy_getinfo) easy_getinfo;
+  decltype(&curl_easy_nextheader) easy_nextheader;
+  decltype(&curl_easy_reset) easy_reset;
+  decltype(&curl_easy_strerror) easy_strerror;
+  decltype(&curl_slist_append) slist_append;
+  decltype(&curl_slist_free_all) slist_free_all;
+  decltype(&curl_url) url;
+  decltype(&curl_url_cleanup) url_cleanup;
+  decltype(&curl_url_set) url_set;
+  decltype(&curl_url_get) url_get;
+  decltype(&curl_free) free;
+};
+
+/// Loads the library if needed. Fails with `ec::system` if that is impossible, such as without a
+/// free descriptor. The next call then tries again.
+[[nodiscard]] expected<std::shared_ptr<CURL>> make_curl_handle();
+
+/// @pre `make_curl_handle` has succeeded.
+[[nodiscard]] const libcurl_functions& libcurl();
+
+/// A refused option shows as a failed transfer.
+template <class Value>
+void set_curl_option(CURL* handle, CURLoption option, Value value) {
+  static_cast<void>(libcurl().easy_setopt(handle, option, value));
+}
+
+} // namespace troupe::actors
