@@ -299,4 +299,8 @@ troupe_script_form(zookeeper_test 2 70 ZOOKEEPER=full)
 foreach(name IN ITEMS access_test api_test data_loops_test front_http2_test front_test
     grpc_port_test http_test resp_port_test sql_test zookeeper_comparison_test)
   troupe_sanitize("integration: ${name}")
+  if(TROUPE_SANITIZED)
+    set_property(TEST "integration: ${name}" PROPERTY PROCESSORS 2)
+    set_property(TEST "integration: ${name}" APPEND PROPERTY ENVIRONMENT SANITIZED=yes)
+  endif()
 endforeach()

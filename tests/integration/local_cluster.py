@@ -24,6 +24,8 @@ TIMEOUT = 120
 ONE_LOOP = os.environ.get("TROUPE_ENGINE_LOOPS") == "1"
 # Whether upper limits of wall time count. They need a machine that runs nothing else.
 CHECKS_TIMES = os.environ.get("TIMES") == "full"
+# Whether the programs have a sanitizer, and so are many times slower and larger.
+SANITIZED = os.environ.get("SANITIZED") == "yes"
 # So tests pass on a disk with little room. The reserve also sets the sizes of the log and of
 # merges, so the benchmarks that use this module keep the default.
 RESERVE = {"TROUPE_LIMITS_DISK_RESERVE": "256 MiB"} if sys.argv[0].endswith("_test.py") else {}

@@ -7,7 +7,7 @@ import random
 import socket
 import sys
 
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, is_gone, main, troupe,
+from local_cluster import (SANITIZED, TIMEOUT, LocalClusterTest, environment, is_gone, main, troupe,
                            wait_until)
 
 CLIENTS_MAX = 40
@@ -129,7 +129,8 @@ class RespDoor(LocalClusterTest):
         with contextlib.suppress(TimeoutError, BrokenPipeError, ConnectionResetError):
             while True:
                 greedy.sendall(b"GET big\r\n" * 1000)
-        self.assertLess(resident_bytes(pid) - before, 64 << 20)
+        # AddressSanitizer keeps 256 MiB of what is freed.
+        self.assertLess(resident_bytes(pid) - before, (512 if SANITIZED else 64) << 20)
         self.check_serves()
 
     def test_a_node_that_leaves_answers_its_clients_first(self):
