@@ -16,6 +16,7 @@ TEST_CASE = re.compile(
     r'((?:"(?:\\.|[^"\\\n])*"\s*)+)')
 SUBJECT_AND_SENTENCE = re.compile(r"[\w:,.<>/+ -]+: \S.*")
 EXCERPT = re.compile(r"^<!-- from (\S+) -->\n```\w*\n(.*?)^```", re.MULTILINE | re.DOTALL)
+NAMED_PAGE = re.compile(r"(?<![\w/])docs/[\w/-]+\.md(?:#[\w-]+)?")
 LATER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b(?!\(#[0-9]+\))")
 
 
@@ -30,6 +31,9 @@ def check(tree):
         violations += own_header_violations(tree, path)
     for path in tree.having(".md"):
         violations += link_violations(tree, path) + excerpt_violations(tree, path)
+    for path in tree.having(*CODE, ".ts", ".js", ".java", ".yaml"):
+        if not path.startswith("tests/data/"):
+            violations += named_page_violations(tree, path)
     return violations + test_name_violations(tree) + readme_violations(tree)
 
 
@@ -118,6 +122,14 @@ def link_violations(tree, path):
     return [Violation(path, line_of(text, found.start()), f"links to {found[1]}: {problem}")
             for found in re.finditer(r"\]\((?!https?://|mailto:)([^)\s]+)[^)]*\)", text)
             if (problem := link_problem(tree, path, found[1]))]
+
+
+def named_page_violations(tree: Tree, path: str) -> list[Violation]:
+    """So do the paths of pages in messages and comments."""
+    text = tree.text(path)
+    return [Violation(path, line_of(text, found.start()), f"names {found[0]}: {problem}")
+            for found in NAMED_PAGE.finditer(text)
+            if (problem := link_problem(tree, "", found[0]))]
 
 
 def excerpt_violations(tree, path):

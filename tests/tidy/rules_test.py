@@ -241,6 +241,7 @@ class ConventionsTest(RuleTest):
             ("misc/a.cpp", f"// {todo}: later\n", "without an issue's number"),
             ("misc/a.md", "See [b](b.md).\n", "links to b.md"),
             ("misc/a.md", "# A\n[b](#b)\n", "links to #b: no such heading"),
+            ("misc/a.cpp", "// See docs/" "b.md.\n", "b.md: no such file"),
             ("cluster/a.cpp", "int x;\n", "has no README.md"),
         ]:
             with self.subTest(text=text[:30]):
