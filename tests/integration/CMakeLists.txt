@@ -142,6 +142,7 @@ troupe_script_test(actors_test 1 8 FOLDERS apps/kit NEEDS switchboard_app)
 troupe_script_test(mistakes_test 4 10 LONG FOLDERS apps/kit NEEDS protoc-gen-troupe)
 troupe_script_test(tutorial_test 4 85 LONG FOLDERS apps/lab apps/local apps/shell apps/kit
   NEEDS package)
+troupe_script_test(guides_test 2 240 LONG FOLDERS apps/local apps/shell)
 # These compile several apps, which takes ten minutes beside other tests on a slow machine.
 set_tests_properties("integration: examples_test" "integration: tutorial_test"
   PROPERTIES TIMEOUT 1200)

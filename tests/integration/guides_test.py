@@ -1,0 +1,42 @@
+"""Each guide begins with an example that a test runs, and its examples work as they are written.
+
+A guide starts in a folder that has only a link to examples/, with the programs in its PATH.
+`guides_test.py -k redis_using` runs one guide."""
+
+import re
+import shlex
+import unittest
+from pathlib import Path
+
+from local_cluster import TROUPE, main
+from page_session import ROOT, check_steps, need_namespaces, steps_of
+
+SUBJECTS = ("services", "redis", "proxy", "sql", "operate")
+# Its commands build apps or packages, or need root. The comment names the test that runs them.
+RUN_ELSEWHERE = re.compile(r"^<!-- (?:from|run by) (\S+) -->\n```", re.MULTILINE)
+PRELUDE = (f"PATH={shlex.quote(str(Path(TROUPE).resolve().parent))}:$PATH; "
+           f"mkdir /tmp/reader; cd /tmp/reader; export HOME=$PWD; "
+           f"ln -s {shlex.quote(str(ROOT / 'examples'))} .")
+
+
+class Guides(unittest.TestCase):
+    def check(self, path):
+        page = path.read_text(encoding="utf-8")
+        opening = "\n## ".join(page.split("\n## ")[:2])
+        elsewhere = RUN_ELSEWHERE.findall(opening)
+        self.assertTrue(steps_of(opening) or elsewhere, "no example before the second section")
+        self.assertEqual([x for x in elsewhere if not (ROOT / x).is_file()], [])
+        check_steps(self, steps_of(page), PRELUDE, seconds=240)
+
+
+def add_case(path):
+    name = re.sub(r"\W", "_", f"test_{path.parent.name}_{path.stem}")
+    setattr(Guides, name, lambda self: self.check(path))
+
+
+if __name__ == "__main__":
+    for subject in SUBJECTS:
+        for guide in (ROOT / "docs" / subject).glob("*.md"):
+            add_case(guide)
+    need_namespaces()
+    main()
