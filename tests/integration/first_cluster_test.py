@@ -1,5 +1,6 @@
-"""The lines of README.md make a cluster of three machines, for a user who is not root. Each
-machine is a network namespace with a home of its own. All have one host name. Needs root."""
+"""The lines of docs/start/first-cluster.md make a cluster of three machines, for a user who is not
+root. Each machine is a network namespace with a home of its own. All have one host name. Needs
+root."""
 
 import json
 import os
@@ -14,7 +15,7 @@ from pathlib import Path
 from local_cluster import TIMEOUT, environment, is_locked, main, wait_until
 from ordinary_user import AS_USER, BIN, FILES, USER, OrdinaryUserTest, continue_with_own_run, do
 
-README = Path(__file__).resolve().parents[2] / "README.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "start" / "first-cluster.md"
 CONFIG = ".config/troupe"
 DATA = ".local/state/troupe/data"
 
@@ -94,16 +95,16 @@ class Machines(OrdinaryUserTest):
 
 
 class FirstCluster(Machines):
-    def test_the_lines_of_the_readme(self):
+    def test_the_lines_of_the_page(self):
         self.add_machines("abcd")
-        printed = self.run_readme()
+        printed = self.run_page()
         self.use_from_outside(printed)
         self.check_refusals(lines_in(printed["a"]))
         self.check_second_runs(lines_in(printed["a"]))
         self.lose_the_first_disk()
 
-    def run_readme(self):
-        steps = re.findall(r"^([abc])\$ (.*)", README.read_text(encoding="utf-8"), re.MULTILINE)
+    def run_page(self):
+        steps = re.findall(r"^([abc])\$ (.*)", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
         self.assertEqual([machine for machine, _ in steps], list("abca"))
         printed = {"a": self.succeeds(self.on(*steps[0])).stdout}
         lines = lines_in(printed["a"])
