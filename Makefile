@@ -18,7 +18,7 @@ in_feature = -L "^folder:$$folder(/|\$$)"
 
 .PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image unit \
   samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
-  everything console install docs form format tidy gcc asan tsan clean
+  everything console install docs site form format tidy gcc asan tsan clean
 
 help: ## List the targets
 	@sed -nE 's/^([a-z-]+):.*## (.*)/\1|\2/p' $(MAKEFILE_LIST) \
@@ -152,6 +152,11 @@ image: build/build.ninja ## Make the OCI image in build/packages
 docs: build ## Generate the pages that follow from the sources
 	python3 tools/reference.py build/bin/troupe
 
+site: ## Build the manual as a site with navigation and search, in build-site
+	@tools/setup.sh site
+	/usr/bin/python3 -B tools/manual_site.py . build-site
+	@echo "To read it at http://127.0.0.1:8000/: python3 -m http.server -b 127.0.0.1 -d build-site"
+
 form: setup-tests ## Check format, layering and the other rules of form, and run the linters
 	@failed=0; \
 	tools/format.sh --check || failed=1; \
@@ -181,7 +186,7 @@ asan tsan:
 	@tools/sanitize.sh build-$@
 
 clean: ## Remove everything that was built
-	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage
+	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage build-site
 
 # --fresh, because CMake forgets the rest of a preset when its compiler changes.
 build/build.ninja: CMakePresets.json | setup

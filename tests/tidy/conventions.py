@@ -16,6 +16,7 @@ TEST_CASE = re.compile(
     r'((?:"(?:\\.|[^"\\\n])*"\s*)+)')
 SUBJECT_AND_SENTENCE = re.compile(r"[\w:,.<>/+ -]+: \S.*")
 EXCERPT = re.compile(r"^<!-- from (\S+) -->\n```\w*\n(.*?)^```", re.MULTILINE | re.DOTALL)
+LINK = re.compile(r"\]\((?!https?://|mailto:)([^)\s]+)[^)]*\)")
 NAMED_PAGE = re.compile(r"(?<![\w/])docs/[\w/-]+\.md(?:#[\w-]+)?")
 LATER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b(?!\(#[0-9]+\))")
 
@@ -120,7 +121,7 @@ def link_violations(tree, path):
     """Links between our own pages lead somewhere."""
     text = prose_of(tree.text(path))
     return [Violation(path, line_of(text, found.start()), f"links to {found[1]}: {problem}")
-            for found in re.finditer(r"\]\((?!https?://|mailto:)([^)\s]+)[^)]*\)", text)
+            for found in LINK.finditer(text)
             if (problem := link_problem(tree, path, found[1]))]
 
 
