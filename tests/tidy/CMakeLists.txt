@@ -22,6 +22,7 @@ endif()
 troupe_tidy_test("every rule can fail" rules_test.py)
 troupe_tidy_test("long checks take what has changed, and can fail" checks_test.py)
 troupe_tidy_test("every linter can fail" linters_test.py "${PROJECT_BINARY_DIR}")
+troupe_tidy_test("the site builds, and a broken link fails it" site_test.py)
 troupe_tidy_test("the reference is what the program says"
   "${PROJECT_SOURCE_DIR}/tools/reference.py" $<TARGET_FILE:troupe> --check)
 troupe_tidy_test("the console is built of its sources" console_bundle.py "${PROJECT_BINARY_DIR}")
