@@ -118,7 +118,7 @@ mutants: setup-tests build/build.ninja ## Break the code in known ways; the simu
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show
 	python3 tests/model/run.py --jobs $(JOBS)
 
-bench: build/build.ninja ## Measure against yardsticks for docs/performance.md; BENCH=NAME: one table
+bench: setup-tests build/build.ninja ## Measure against yardsticks for docs/performance.md; BENCH=NAME: one table
 	python3 tests/bench/run.py build --write docs/performance.md \
 	  $(if $(BENCH),--only $(BENCH))
 

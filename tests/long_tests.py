@@ -27,7 +27,7 @@ WORK_OF_CHANGES = 100 * QUARTERS
 WORK_OF_ROTATION = 100 * QUARTERS
 
 SECONDS_MAX = 3_600
-PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts")
+PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.sh", "*CMakeLists.txt", "docs/*.md")
 
 
 @dataclass(frozen=True)

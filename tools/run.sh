@@ -6,6 +6,7 @@
 #
 # DIR is the cluster's directory, BASE_PORT as for `mall up` if DIR is new, LENGTH the seconds
 # of the sale, and MALL the program. SQL=yes adds a MariaDB behind the SQL ports of the nodes.
+# SALE_SEED repeats a sale. It names the items, so each sale in one DIR needs another.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -115,7 +116,7 @@ kill_one_in_the_middle() {
   kill -9 "$(node 1 pid)"
 }
 
-seed=$((RANDOM * 32768 + RANDOM + 1))
+seed=${SALE_SEED:-$((RANDOM * 32768 + RANDOM + 1))}
 places=()
 [[ -z $sql ]] || places+=(--password-file "$password_file")
 for i in 1 2 3; do

@@ -82,10 +82,10 @@ foreach(part IN LISTS parts)
   list(APPEND members ${objects})
 endforeach()
 if(TROUPE_BATCHES)
-  # For clang, this halves the library. The static variables of g++'s templates would then
-  # collide with the copies in an app.
+  # For clang, this halves the installed library. The static variables of g++'s templates would
+  # then collide with the copies in an app.
   set(join "${CMAKE_LINKER}" -r -o joined.o)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set(join "${CMAKE_CURRENT_SOURCE_DIR}/join.sh" joined.o)
   endif()
   set(batch "/unity_[^/]*$")

@@ -143,6 +143,10 @@ troupe_script_test(mistakes_test 4 10 LONG FOLDERS apps/kit NEEDS protoc-gen-tro
 troupe_script_test(tutorial_test 4 85 LONG FOLDERS apps/lab apps/local apps/shell apps/kit
   NEEDS package)
 troupe_script_test(guides_test 2 240 LONG FOLDERS apps/local apps/shell)
+# A changed page selects the test that runs it (tests/long_tests.py).
+set_property(TEST "integration: tutorial_test" APPEND PROPERTY LABELS folder:docs/start)
+set_property(TEST "integration: guides_test" APPEND PROPERTY LABELS
+  folder:docs/services folder:docs/redis folder:docs/proxy folder:docs/sql folder:docs/operate)
 # These compile several apps, which takes ten minutes beside other tests on a slow machine.
 set_tests_properties("integration: examples_test" "integration: tutorial_test"
   PROPERTIES TIMEOUT 1200)
@@ -283,10 +287,15 @@ troupe_script_form(front_memory_test 3 40 FRONT_MEMORY=full)
 troupe_script_form(front_room_test ALONE 120 ROOM=full)
 troupe_script_form(grpc_port_test 3 100 CALLS=20000)
 troupe_script_form(grpc_providers_test 3 130 CALLS=20000)
+troupe_script_form(jobs_test 2 60 JOBS_RUNS=20 JOBS_SECONDS=2)
 troupe_script_form(joining_test ALONE 30 JOINING=full)
 troupe_script_form(kill_all_test ALONE 80 KILLS=10 READY_WITHIN=10)
+troupe_script_form(lost_data_test 1 250 DAMAGE=full)
 troupe_script_form(overload_test ALONE 20 OVERLOAD=full)
 troupe_script_form(prometheus_test ALONE 45 TIMES=full)
+troupe_script_form(redis_cache_test 3 150 CACHE=full)
+troupe_script_form(redis_comparison_test 2 400 COMMANDS=200000)
+troupe_script_form(redis_scripts_failover_test 3 300 QUEUE_JOBS=100000 ITEMS=10000 KILLS=5)
 troupe_script_form(resync_test 4 90 RESYNC=full)
 troupe_script_form(shard_failover_test ALONE 90 FAILOVER=full)
 troupe_script_form(sql_commits_test 2 700 SQL_ROUNDS=20)

@@ -10,6 +10,7 @@ from pathlib import Path
 from bare_nodes import BareNodes, run
 from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, troupe, wait_until
 from resp_client import Connection
+from seeds import SEED
 
 SAMPLES = Path(__file__).resolve().parent.parent / "data"
 MALL = Path(TROUPE).with_name("mall")
@@ -107,5 +108,5 @@ class SampleTest(LocalClusterTest):
         nodes.wait_until_served(3)
         self.check_contents(nodes.link(3), nodes.resp(3))
         self.succeeds(run(MALL, "sale", "--connect", nodes.link(3), "--buyers", 2, "--seconds", 1,
-                          "--journal", self.folder / "next sale"))
+                          "--seed", SEED + 1, "--journal", self.folder / "next sale"))
         return nodes

@@ -58,11 +58,13 @@ def need_namespaces() -> None:
 def check_steps(case: unittest.TestCase, steps: list[Step], prelude: str, seconds: int) -> None:
     """Runs the shell code `prelude` in the checkout, and then the steps."""
     script = "".join(f"{x.command}\ncode=$?; echo; echo '{END}' $code\n" for x in steps)
+    variables = {name: value for name, value in environment().items()
+                 if name != "TMPDIR" and not name.startswith("XDG_")}
     try:
         printed = subprocess.run(
             [*UNSHARE, "bash", "-c", f"{ISOLATE}{prelude}\n{script}"], cwd=ROOT, text=True,
             timeout=seconds, check=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, env=environment()).stdout
+            stderr=subprocess.STDOUT, env=variables).stdout
     except subprocess.TimeoutExpired as late:
         printed = (late.stdout or b"").decode(errors="replace") + f"\nno end within {seconds} s"
     *results, rest = re.split(rf"\n{END} (\d+)\n", printed)

@@ -3,6 +3,7 @@
 
 `Run` has its usual form, and `WithSql` that of SQL=yes."""
 
+import itertools
 import json
 import os
 import pty
@@ -17,6 +18,7 @@ from pathlib import Path
 from console_test import PICTURES, By, ConsolePage, browser
 from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, is_gone, main,
                            port_is_free, wait_until)
+from seeds import SEED
 
 SCRIPT = Path(__file__).resolve().parents[2] / "tools" / "run.sh"
 LENGTH = os.environ.get("LENGTH", "4")  # tools/screenshot.sh wants the whole sale.
@@ -24,11 +26,13 @@ NOTHING_LOST = r"oversold 0\s+lost 0"
 
 
 class Script(ConsolePage, LocalClusterTest):
+    seeds = itertools.count(SEED + 1)  # With 0, the sale would draw one.
+
     def settings(self, **more):
         return environment(**{
             "DIR": str(self.directory), "BASE_PORT": str(self.base), "LENGTH": LENGTH, "SQL": "",
             "MALL": str(Path(TROUPE).with_name("mall")), "ONCE": "", "TERM": "dumb",
-            "HOME": str(self.folder), **more})
+            "HOME": str(self.folder), "SALE_SEED": str(next(self.seeds)), **more})
 
     def without_database(self):
         """Variables with which neither MariaDB nor its driver works."""

@@ -78,6 +78,8 @@ class Packages(unittest.TestCase):
                 for call in (self.allowed_calls(name) if name.startswith("@") else [name])}
 
     def test_01_the_package_installs_and_starts_nothing(self):
+        # A program loads it late, so dpkg does not find it by itself.
+        self.assertIn("libcurl4", output_of("dpkg-deb", "--field", self.deb, "Depends"))
         said = self.machine.install([self.deb], "logrotate", "strace")
         self.assertIn("no node was started", said)
         for compiler in "cc", "c++", "g++", "clang":

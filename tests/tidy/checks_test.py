@@ -195,6 +195,14 @@ class LongTestsTest(InRepository):
         changed = [x for x, why in self.choose().items() if why != "in rotation"]
         self.assertEqual([x.name for x in changed], ["t19", "t2", "t7"])
 
+    def test_scripts_and_build_files_are_changes_but_a_readme_is_not(self):
+        for path, expected in [("f1/README.md", []), ("f2/a.sh", ["f2"]),
+                               ("f3/CMakeLists.txt", ["f3"])]:
+            self.commit({path: f"# {path}"})
+            os.environ["TURN"] = "0"
+            changed = [x for x, why in self.choose().items() if why != "in rotation"]
+            self.assertEqual([min(x.folders) for x in changed[:1]], expected)
+
     def test_a_failing_test_fails_the_run(self):
         self.write({"CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
 project(x NONE)

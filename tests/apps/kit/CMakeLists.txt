@@ -13,7 +13,7 @@ troupe_test(RING unit OWN_PROGRAM
 
 troupe_test(RING simulation LONG 100
   FOLDERS apps/kit router/calls router/entities router/jobs router/listing
-  FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60
+  FULL TROUPE_MESSAGES_SEEDS=50 TROUPE_LISTING_SEEDS=60 TIMER_ENTITIES=100000
   SOURCES
     actors_sim.cpp
     jobs_sim.cpp
