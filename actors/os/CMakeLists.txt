@@ -1,5 +1,6 @@
 troupe_library(NAME actors_os LEVEL 1
   SOURCES
+    fiber.cpp
     file_lock.cpp
     posix_disk.cpp
     posix_program.cpp
@@ -8,4 +9,4 @@ troupe_library(NAME actors_os LEVEL 1
     process.cpp
     read_text.cpp
     system_error.cpp
-  DEPS troupe::actors_base Uring::uring Threads::Threads)
+  DEPS troupe::actors_base Boost::context Uring::uring Threads::Threads)

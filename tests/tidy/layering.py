@@ -40,8 +40,10 @@ LIBRARIES = [
          ("*_wire.?pp", "*_part.cpp", "*_commands.cpp", "*_questions.cpp", "apps/*"),
          ("router/data/order_nodes.hpp", "router/documents/document_journal.cpp",
           "router/redis/statistics/keyspace_actor.cpp")),
-    Rule("Boost.Context", r"boost/context/", (),
-         ("apps/lab/world/virtual_engine.?pp", "router/sql/keeper/tasks.cpp")),
+    Rule("Boost.Context", r"boost/context/", (), ("actors/os/fiber.cpp",)),
+    Rule("fibers", r"actors/os/fiber\.hpp", (),
+         ("actors/os/fiber.cpp", "apps/lab/world/virtual_engine.hpp",
+          "router/sql/keeper/tasks.cpp")),
     Rule("Boost.Container", r"boost/container/", (),  # Small vectors, on the path of each write.
          ("router/redis/commands/data_command.hpp", "router/redis/port/pipeline_output.hpp",
           "router/redis/port/command_batch.hpp", "router/redis/port/direct_reader_io.cpp",

@@ -169,7 +169,7 @@ class LayeringTest(RuleTest):
             ("google/protobuf/message.h", "registry/a_questions.cpp", "registry/a_io.cpp"),
             ("boost/asio.hpp", "cluster/tcp/asio_dial.cpp", "cluster/tcp/dial.cpp"),
             ("boost/asio.hpp", "router/http/port_io.cpp", "apps/node/port.cpp"),
-            ("boost/context/fiber.hpp", "apps/lab/world/virtual_engine.cpp", "registry/a_io.cpp"),
+            ("boost/context/fiber.hpp", "actors/os/fiber.cpp", "registry/a_io.cpp"),
             ("boost/container/small_vector.hpp", "storage/replica/majority.hpp", "registry/a.hpp"),
             ("rocksdb/db.h", "storage/store/rocksdb_engine.cpp", "storage/store/engine.cpp"),
             ("lua5.4/lua.hpp", "router/rules/lua_rule.cpp", "router/rules/rule.cpp"),

@@ -30,4 +30,4 @@ troupe_library(NAME apps_lab_world LEVEL 1
     world_nemesis_orders.cpp
     world_options.cpp
     world_stage.cpp
-  DEPS troupe::apps_node troupe::apps_lab_check Boost::context)
+  DEPS troupe::apps_node troupe::apps_lab_check)

@@ -7,8 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include <boost/context/protected_fixedsize_stack.hpp>
-#include <caf/actor_registry.hpp>
 #include <caf/scheduler/test_coordinator.hpp>
 
 namespace troupe::lab {
@@ -34,8 +32,6 @@ virtual_engine::~virtual_engine() {
   while (scheduler().has_job())
     run_job();
   TROUPE_ASSERT(system_.registry().running() == 0 && "an actor outlives its world");
-  for (auto& x : workers_) // Their loops see `ending_` and return.
-    x.resting = std::move(x.resting).resume();
 }
 
 caf::scheduler::test_coordinator& virtual_engine::scheduler() {
@@ -55,7 +51,7 @@ void virtual_engine::sleep(duration length) {
   auto* self = running_;
   self->asleep = true;
   after(length, [this, self] { resume(*self); });
-  yield();
+  self->fiber.suspend();
 }
 
 bool virtual_engine::run_until(duration end, const std::function<bool()>& done) {
@@ -111,7 +107,7 @@ void virtual_engine::run_due(duration when) {
 void virtual_engine::run_job() {
   auto idle = std::ranges::find(workers_, false, &worker::asleep);
   if (idle == workers_.end()) {
-    workers_.push_back({make_stack()});
+    workers_.emplace_back(*this);
     idle = std::prev(workers_.end());
   }
   resume(*idle);
@@ -121,26 +117,20 @@ void virtual_engine::resume(worker& x) {
   TROUPE_ASSERT(running_ == nullptr);
   running_ = &x;
   x.asleep = false;
-  x.resting = std::move(x.resting).resume();
+  x.fiber.resume();
   running_ = nullptr;
 }
 
-/// Returns to the fiber that resumed this one. Continues here when it is resumed again.
-void virtual_engine::yield() { driver_ = std::move(driver_).resume(); }
+// Its stack is as large as that of a thread.
+virtual_engine::worker::worker(virtual_engine& engine)
+    : fiber{std::size_t{1} << 20, [&engine] { engine.work(); }} {}
 
-boost::context::fiber virtual_engine::make_stack() {
-  // As large as the stack of a thread, with a protected page at its end.
-  constexpr auto stack_bytes = std::size_t{1} << 20;
-  return boost::context::fiber{
-    std::allocator_arg, boost::context::protected_fixedsize_stack{stack_bytes},
-    [this](boost::context::fiber&& driver) {
-      driver_ = std::move(driver);
-      while (scheduler().has_job()) {
-        scheduler().run_once();
-        yield();
-      }
-      return std::move(driver_);
-    }};
+/// The body of each worker: one step for each `resume`, until the worker is destroyed.
+void virtual_engine::work() {
+  for (;;) {
+    scheduler().run_once();
+    running_->fiber.suspend();
+  }
 }
 
 } // namespace troupe::lab

@@ -12,6 +12,7 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/system_config.hpp"
+#include "actors/os/fiber.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -19,7 +20,6 @@
 #include <list>
 #include <map>
 
-#include <boost/context/fiber.hpp>
 #include <caf/actor_system.hpp>
 
 namespace caf::scheduler {
@@ -66,7 +66,9 @@ private:
 
   /// A fiber for steps. At most one of them does not sleep.
   struct worker {
-    boost::context::fiber resting; // Continues here.
+    explicit worker(virtual_engine& engine);
+
+    actors::fiber fiber;
     bool asleep = false;
   };
 
@@ -75,16 +77,14 @@ private:
   void run_job();
   void run_due(duration when);
   void resume(worker& x);
-  void yield();
-  [[nodiscard]] boost::context::fiber make_stack();
+  void work();
 
   actors::system_config config_;
   caf::actor_system system_{config_};
   random_source random_;
   std::multimap<duration, action> due_; // Equal times in order of insertion.
   std::list<worker> workers_;
-  worker* running_ = nullptr;    // Null between steps.
-  boost::context::fiber driver_; // The fiber that resumed it.
+  worker* running_ = nullptr; // Null between steps.
   bool ending_ = false;
   std::uint64_t step_count_ = 0;
   std::uint64_t steps_now_ = 0; // Since the last change of the time.

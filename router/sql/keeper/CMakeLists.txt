@@ -23,4 +23,4 @@ troupe_library(NAME router_sql_keeper
     tasks.cpp
     work.cpp
     world.cpp
-  DEPS troupe::router_data troupe::router_sql_port Boost::context)
+  DEPS troupe::router_data troupe::router_sql_port troupe::actors_os)

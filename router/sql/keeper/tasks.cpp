@@ -1,19 +1,20 @@
 #include "router/sql/keeper/tasks.hpp"
 
+#include "actors/os/fiber.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include <boost/context/fiber.hpp>
-#include <boost/context/protected_fixedsize_stack.hpp>
-
 namespace troupe::router {
 
 struct sql_tasks::task {
-  std::function<void()> body;
+  static constexpr auto stack_bytes = std::size_t{512} << 10;
+
+  explicit task(std::function<void()> body) : fiber{stack_bytes, std::move(body)} {}
+
   time_point due = time_point::min();
-  boost::context::fiber driver; // Set while it runs.
-  boost::context::fiber stack;  // Set while it waits.
+  actors::fiber fiber;
 };
 
 sql_tasks::sql_tasks() = default;
@@ -21,17 +22,7 @@ sql_tasks::sql_tasks() = default;
 sql_tasks::~sql_tasks() { clear(); }
 
 void sql_tasks::add(std::function<void()> body) {
-  // Only the pages that are used take memory.
-  constexpr auto stack_bytes = std::size_t{512} << 10;
-  auto* x = all_.emplace(++last_number_, std::make_unique<task>()).first->second.get();
-  x->body = std::move(body);
-  x->stack = boost::context::fiber{
-    std::allocator_arg, boost::context::protected_fixedsize_stack{stack_bytes},
-    [x](boost::context::fiber&& driver) {
-      x->driver = std::move(driver);
-      x->body();
-      return std::move(x->driver);
-    }};
+  all_.emplace(++last_number_, std::make_unique<task>(std::move(body)));
 }
 
 time_point sql_tasks::run(time_point now) {
@@ -40,9 +31,9 @@ time_point sql_tasks::run(time_point now) {
       auto& x = *at->second;
       if (x.due <= now) {
         current_ = at->first;
-        x.stack = std::move(x.stack).resume();
+        x.fiber.resume();
       }
-      at = x.stack ? std::next(at) : all_.erase(at);
+      at = x.fiber.has_ended() ? all_.erase(at) : std::next(at);
     }
     auto next = time_point::max();
     for (const auto& x : all_)
@@ -55,7 +46,7 @@ time_point sql_tasks::run(time_point now) {
 void sql_tasks::wait(time_point deadline) {
   auto& x = *all_.at(current_);
   x.due = deadline;
-  x.driver = std::move(x.driver).resume();
+  x.fiber.suspend();
 }
 
 void sql_tasks::wake(std::uint64_t number) {
