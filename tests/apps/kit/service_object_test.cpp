@@ -104,11 +104,12 @@ struct service_object_fixture {
       router::call_answer{item(count).SerializeAsString(), 1, {}, {}});
   }
 
+  std::optional<expected<std::string>>
+    answer; // First: unfinished calls answer at the end.
   actors::actor_context context;
   std::vector<std::string> notes;
   fake_runtime runtime;
   std::vector<router::method_definition> methods;
-  std::optional<expected<std::string>> answer;
 };
 
 } // namespace
