@@ -161,7 +161,7 @@ def commands_page(commands: list[Json], notes: Json) -> str:
         f"All commands of the [shell](../operate/shell.md) and the [HTTP API](api.md). {GENERATED}",
         "With `--json`, a command prints the fields that are listed as its JSON. A field without "
         "a value is `null`. Later versions may add fields. The shell itself adds "
-        "`help [COMMAND]`, `quit` and `exit`.",
+        "`help [COMMAND|TOPIC]`, `quit` and `exit`.",
         table(["command", "does"],
               ([f"[`{x['name']}`](#{x['name']})", x["about"]] for x in commands)),
         *(command_section(x, notes[x["name"]]) for x in commands))
@@ -199,7 +199,7 @@ def generate(program: Path) -> dict[str, str]:
     with running_node(program) as (resp, web):
         shell, redis = shell_commands(web), redis_commands(resp)
     return {
-        "troupe.toml.example": output_of(program, "node", "--example-config"),
+        "troupe.toml.example": output_of(program, "node", "--common-config"),
         "docs/reference/settings.md": output_of(program, "node", "--reference"),
         "docs/reference/commands.md": commands_page(shell, notes["shell"]),
         "docs/reference/redis-commands.md": redis_page(redis, notes["redis"]),

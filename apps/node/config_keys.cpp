@@ -6,6 +6,7 @@
 #include "apps/node/retired_keys.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace troupe::apps {
 
@@ -51,6 +52,24 @@ const std::vector<config_key>& keys_and_aliases() {
 const config_key* find_key(std::string_view full) {
   const auto found = std::ranges::find(keys_and_aliases(), full, &config_key::full);
   return found == keys_and_aliases().end() ? nullptr : &*found;
+}
+
+bool is_common(const config_key& key) {
+  // clang-format off
+  static constexpr auto common = std::to_array<std::string_view>({
+    "node.name", "node.data_dir", "node.zone", "node.allow_inject",
+    "cluster.name", "cluster.founders", "cluster.join", "cluster.key_file",
+    "engine.loops", "log.level", "log.format", "log.file",
+    "limits.memory", "limits.disk_reserve", "link.listen", "link.advertise",
+    "membership.preset", "storage.shards", "storage.replicas", "storage.ack",
+    "tls.certificates", "tls.automatic", "resp.listen", "resp.advertise",
+    "resp.database_ports", "backup.schedule", "backup.to", "backup.keep",
+    "backup.key_file", "backup.s3_endpoint", "backup.s3_credentials_file", "http.listen",
+    "alerts.webhook", "front.listen", "front.tls_listen", "front.routes",
+    "front.access_log", "acme.agree_to_terms", "sql.listen", "sql.servers",
+    "sql.group", "sql.password_file", "zookeeper.listen"});
+  // clang-format on
+  return std::ranges::find(common, key.full()) != common.end();
 }
 
 bool is_section(std::string_view section) {

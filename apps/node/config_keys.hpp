@@ -19,6 +19,9 @@ namespace troupe::apps {
 /// Returns the one of `keys_and_aliases()` whose section.name is `full`, or null.
 [[nodiscard]] const config_key* find_key(std::string_view full);
 
+/// Whether operators commonly set it. `node --help` and troupe.toml.example show only these.
+[[nodiscard]] bool is_common(const config_key& key);
+
 /// Whether `section` has any keys or aliases.
 [[nodiscard]] bool is_section(std::string_view section);
 

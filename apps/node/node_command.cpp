@@ -5,7 +5,6 @@
 #include "apps/node/config_keys.hpp"
 #include "apps/node/exit_codes.hpp"
 #include "apps/node/load_config.hpp"
-#include "apps/node/retired_keys.hpp"
 #include "apps/node/run_node.hpp"
 #include "apps/node/start_check.hpp"
 
@@ -49,11 +48,43 @@ std::string description_of(const config_key& key) {
          + (key.range.empty() ? "" : " Allowed: " + key.range + ".");
 }
 
+void print_settings(std::ostream& out, bool (*is_wanted)(const config_key&)) {
+  constexpr auto width = std::size_t{95};
+  const auto defaults = config_set{};
+  out
+    << "# Each has its default here. Copy the ones that you change into troupe.toml, and start the\n"
+       "# node with 'troupe node --config troupe.toml'.\n"
+       "#\n"
+       "# A setting can come from four sources; later ones override earlier ones:\n"
+       "#   default, file, environment (TROUPE_LINK_LISTEN), flag (--link.listen)\n"
+       "#\n"
+       "# Times need a unit (ms s min h d), and so do sizes (B KiB MiB GiB TiB). In the "
+       "environment\n"
+       "# and in flags, elements of lists are separated by commas. The node does not "
+       "start with an\n"
+       "# unknown key or an invalid value.\n"
+       "#\n"
+       "# This file is generated; 'make docs' updates it.\n";
+  auto section = std::string_view{};
+  for (const auto& key : config_keys()) {
+    if (!is_wanted(key))
+      continue;
+    if (key.section != section)
+      out << "\n[" << key.section << "]\n";
+    else
+      out << '\n';
+    section = key.section;
+    out << wrapped(description_of(key), "# ", width) << key.name << " = "
+        << toml_value(key.print(defaults), key.kind) << '\n';
+  }
+}
+
 /// The values of the command's flags.
 struct node_flags {
   std::string config_file;
   bool wants_check = false;
   bool wants_keys = false;
+  bool wants_common = false;
   bool wants_example = false;
   bool wants_reference = false;
   config_settings settings;
@@ -72,6 +103,7 @@ expected<int> run(const node_flags& x, const service_maker& services) {
   using printer = void (*)(std::ostream&);
   for (const auto& [wanted, print] : std::initializer_list<std::pair<bool, printer>>{
          {x.wants_keys, print_keys},
+         {x.wants_common, print_common_example},
          {x.wants_example, print_example},
          {x.wants_reference, print_reference}})
     if (wanted) {
@@ -96,12 +128,11 @@ app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags
     flags->settings.put(key, joined ? before->value + "," + text : text, "flag " + full);
     return error{};
   };
-  // Help shows only keys with a short flag. --help-keys lists the others, over a hundred.
   return {
     key.flag.empty() ? full : std::string{key.flag} + "," + full, "",
     std::string{key.summary()},
     flag_target{read, key.kind == key_kind::truth, key.kind == key_kind::list},
-    key.flag.empty() || is_retired(key)};
+    !is_common(key)};
 }
 
 } // namespace
@@ -116,6 +147,8 @@ app_command node_command(
     {"--check", "", "check the settings and the files that they name, and end",
      &x->wants_check},
     {"--help-keys", "", "list all settings with their defaults", &x->wants_keys},
+    {"--common-config", "", "print a config file with the common settings",
+     &x->wants_common},
     {"--example-config", "", "print a config file with all settings", &x->wants_example},
     {"--reference", "", "print docs/reference/settings.md", &x->wants_reference, true}};
   if (with_settings)
@@ -127,9 +160,9 @@ app_command node_command(
     .flags = std::move(flags),
     .run = [x, services = std::move(services)] { return run(*x, services); },
     .details
-    = "Every setting of troupe.toml is also a flag (--link.idle_after '1 min') and an\n"
-      "environment variable (TROUPE_LINK_IDLE_AFTER). Flags override variables, and\n"
-      "variables override the file.\n"
+    = "These are the common settings; --help-keys lists all. Every setting of troupe.toml\n"
+      "is also a flag (--link.idle_after '1 min') and an environment variable\n"
+      "(TROUPE_LINK_IDLE_AFTER). Flags override variables, and variables override the file.\n"
       "\n"
       "Exit codes: 0 after a leave, 2 for a mistake of the configuration, 1 otherwise.\n"
       "SIGTERM makes the node leave. SIGUSR1 reopens the log, as does SIGHUP without a\n"
@@ -156,43 +189,25 @@ void print_keys(std::ostream& out) {
   }
 }
 
-void print_example(std::ostream& out) {
-  constexpr auto width = std::size_t{95};
-  const auto defaults = config_set{};
+void print_common_example(std::ostream& out) {
   out
-    << "# Every setting of a troupe node, with its default. Copy the ones that you change "
-       "into\n"
-       "# troupe.toml, and start the node with 'troupe node --config troupe.toml'.\n"
-       "#\n"
-       "# A setting can come from four sources; later ones override earlier ones:\n"
-       "#   default, file, environment (TROUPE_LINK_LISTEN), flag (--link.listen)\n"
-       "#\n"
-       "# Times need a unit (ms s min h d), and so do sizes (B KiB MiB GiB TiB). In the "
-       "environment\n"
-       "# and in flags, elements of lists are separated by commas. The node does not "
-       "start with an\n"
-       "# unknown key or an invalid value.\n"
-       "#\n"
-       "# This file is generated; 'make docs' updates it.\n";
-  auto section = std::string_view{};
-  for (const auto& key : config_keys()) {
-    if (key.section != section)
-      out << "\n[" << key.section << "]\n";
-    else
-      out << '\n';
-    section = key.section;
-    out << wrapped(description_of(key), "# ", width) << key.name << " = "
-        << toml_value(key.print(defaults), key.kind) << '\n';
-  }
+    << "# The common settings of a troupe node. 'troupe node --example-config' prints all.\n";
+  print_settings(out, is_common);
+}
+
+void print_example(std::ostream& out) {
+  out << "# Every setting of a troupe node.\n";
+  print_settings(out, [](const config_key&) { return true; });
 }
 
 void print_reference(std::ostream& out) {
   const auto defaults = config_set{};
   out
     << "# Settings\n\n"
-       "All settings of a node. [troupe.toml.example](../../troupe.toml.example) is a config "
-       "file with all of them and says where settings come from. This page is generated; "
-       "`make docs` updates it.\n\n"
+       "All settings of a node. Most operators need only those in bold. "
+       "[troupe.toml.example](../../troupe.toml.example) is a config file with these, and says "
+       "where settings come from. `troupe node --example-config` prints one with all. This "
+       "page is generated; `make docs` updates it.\n\n"
        "An alias works like the name of its setting, in the file, as a flag and as an "
        "environment variable. Giving both names in one of these sources is an error.\n";
   auto section = std::string_view{};
@@ -201,8 +216,9 @@ void print_reference(std::ostream& out) {
       out << "\n## " << key.section << "\n\n| key | default | meaning |\n|---|---|---|\n";
     section = key.section;
     const auto value = key.print(defaults);
-    out << "| `" << key.name << "` | " << (value.empty() ? "" : "`" + value + "`")
-        << " | " << description_of(key)
+    const auto* bold = is_common(key) ? "**" : "";
+    out << "| " << bold << '`' << key.name << '`' << bold << " | "
+        << (value.empty() ? "" : "`" + value + "`") << " | " << description_of(key)
         << (key.alias.empty() ? "" : fmt::format(" Alias: `{}`.", key.alias)) << " |\n";
   }
 }

@@ -21,7 +21,8 @@ namespace troupe::apps {
 /// Prints all settings, each with a short description and its default.
 void print_keys(std::ostream& out);
 
-/// Prints a config file that contains all settings with their defaults and descriptions.
+/// Print a config file with defaults and descriptions: of the common settings, or of all.
+void print_common_example(std::ostream& out);
 void print_example(std::ostream& out);
 
 /// Prints docs/reference/settings.md, with all settings in tables.

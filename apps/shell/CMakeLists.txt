@@ -2,6 +2,7 @@ troupe_library(NAME apps_shell
   COLD
     command.cpp
     completion.cpp
+    help.cpp
     history_file.cpp
     interpreter.cpp
     key_ca.cpp

@@ -4,6 +4,7 @@
 #include "actors/parts/shell_wire.hpp"
 #include "apps/inject/inject_commands.hpp"
 #include "apps/node/parts.hpp"
+#include "apps/shell/help.hpp"
 #include "apps/shell/words.hpp"
 
 #include <algorithm>
@@ -18,8 +19,8 @@ std::vector<parts::command> own_commands() {
   auto result = inject_commands();
   result.push_back(
     {.name = "help",
-     .parameters = {{"COMMAND", "command"}},
-     .about = "list all commands, or show more about one"});
+     .parameters = {{"COMMAND|TOPIC", "command"}},
+     .about = "list all commands or those of a topic, or explain one"});
   result.push_back({.name = "quit", .about = "leave the shell; so do 'exit' and Ctrl-D"});
   return result;
 }
@@ -32,13 +33,10 @@ std::string suggestion(const std::string& wrong, const std::vector<std::string>&
   return guess.empty() ? "" : "; did you mean " + guess + "?";
 }
 
-error unknown_command(const command_list& commands, const std::string& name) {
+error unknown_command(const std::vector<std::string>& names, const std::string& name) {
   if (name.starts_with("troupe-") && name.find("-key") != name.npos)
     return misuse(
       "a key is no command; name its file with --key-file when you start the shell");
-  auto names = std::vector<std::string>{};
-  for (const auto& x : commands.all())
-    names.push_back(x.name());
   const auto hint = suggestion(name, names);
   return misuse(
     "unknown command '" + name + "'" + (hint.empty() ? "; 'help' lists all" : hint));
@@ -79,24 +77,6 @@ error take_flag(std::span<std::string>& rest, typed_command& x) {
   return {};
 }
 
-std::string json_of(const description& x, bool with_details) {
-  auto result = R"({"command":)" + parts::json_text(usage_of(x)) + R"(,"about":)"
-                + parts::json_text(x.about());
-  if (with_details)
-    result += R"(,"details":)" + parts::json_text(x.details());
-  return result + "}";
-}
-
-parts::shown help_on(const description& x) {
-  auto text = parts::text_table{{{}}, {{{usage_of(x)}}, {{"  " + x.about() + "."}}}, {}};
-  for (auto rest = std::string_view{x.details()}; !rest.empty();) {
-    const auto line = rest.substr(0, rest.find('\n'));
-    text.rows.push_back({{"  " + std::string{line}}});
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
-  }
-  return {json_of(x, true), std::move(text)};
-}
-
 } // namespace
 
 command_list::command_list(std::vector<description> of_node) : all_{std::move(of_node)} {
@@ -104,6 +84,13 @@ command_list::command_list(std::vector<description> of_node) : all_{std::move(of
     std::erase_if(all_, [&](const description& y) { return y.name() == x.name; });
     all_.push_back(parts::describe(x));
   }
+}
+
+std::vector<std::string> command_list::names() const {
+  auto result = std::vector<std::string>{};
+  for (const auto& x : all_)
+    result.push_back(x.name());
+  return result;
 }
 
 const description* command_list::find(std::string_view name) const {
@@ -120,18 +107,6 @@ std::vector<description> commands_of_program() {
   return result;
 }
 
-parts::shown help(const command_list& commands, const parts::invocation& given) {
-  if (const auto* which = commands.find(given.first_argument()))
-    return help_on(*which);
-  auto result = parts::shown{"[", {{{}, {}}, {}, {}}};
-  for (const auto& x : commands.all()) {
-    result.json += (result.json.size() > 1 ? "," : "") + json_of(x, false);
-    result.text.rows.push_back({{parts::short_usage_of(x)}, {x.about()}});
-  }
-  result.json += "]";
-  return result;
-}
-
 expected<typed_command> parse_line(const command_list& commands, std::string_view line) {
   auto words = split_words(line);
   if (!words)
@@ -140,7 +115,7 @@ expected<typed_command> parse_line(const command_list& commands, std::string_vie
     return misuse("no command; 'help' lists all");
   const auto* what = commands.find(words->front());
   if (what == nullptr)
-    return unknown_command(commands, words->front());
+    return unknown_command(commands.names(), words->front());
   auto result = typed_command{*what, {}};
   auto rest = std::span{*words}.subspan(1);
   while (!rest.empty())
@@ -153,8 +128,11 @@ expected<typed_command> parse_line(const command_list& commands, std::string_vie
   if (auto trouble = check_arguments(result.what, result.given))
     return trouble;
   const auto& first = result.given.first_argument();
-  if (what->name() == "help" && !first.empty() && commands.find(first) == nullptr)
-    return unknown_command(commands, first);
+  if (what->name() != "help" || first.empty() || commands.find(first) != nullptr)
+    return result;
+  const auto subjects = help_subjects(commands);
+  if (std::ranges::find(subjects, first) == subjects.end())
+    return unknown_command(subjects, first);
   return result;
 }
 

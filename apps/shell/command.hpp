@@ -27,6 +27,7 @@ public:
   explicit command_list(std::vector<description> of_node);
 
   [[nodiscard]] const std::vector<description>& all() const { return all_; }
+  [[nodiscard]] std::vector<std::string> names() const;
 
   /// Returns null when there is no such command.
   [[nodiscard]] const description* find(std::string_view name) const;
@@ -49,10 +50,6 @@ struct typed_command {
 /// word and the most similar valid one.
 [[nodiscard]] expected<typed_command>
 parse_line(const command_list& commands, std::string_view line);
-
-/// Lists all commands, or describes the one that is given as an argument.
-[[nodiscard]] parts::shown
-help(const command_list& commands, const parts::invocation& given);
 
 /// Whether `line` contains no command: it is blank or a comment (#).
 [[nodiscard]] bool is_blank_line(std::string_view line);

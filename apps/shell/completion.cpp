@@ -2,6 +2,7 @@
 
 #include "actors/parts/readable.hpp"
 #include "apps/inject/inject_commands.hpp"
+#include "apps/shell/help.hpp"
 #include "apps/shell/words.hpp"
 
 #include <algorithm>
@@ -13,13 +14,6 @@
 namespace troupe::apps::shell {
 
 namespace {
-
-std::vector<std::string> command_names(const command_list& commands) {
-  auto result = std::vector<std::string>{};
-  for (const auto& x : commands.all())
-    result.push_back(x.name());
-  return result;
-}
 
 std::vector<std::string> flag_names(const description& what) {
   auto result = std::vector<std::string>{};
@@ -41,7 +35,7 @@ std::vector<std::string> names_of(
   const command_list& commands, std::string_view kind, std::string_view typed,
   const cluster_names& names) {
   if (kind == "command")
-    return command_names(commands);
+    return help_subjects(commands);
   if (kind == "fault")
     return fault_words();
   if (kind == "target")
@@ -117,7 +111,7 @@ std::vector<std::string> words_after(
   const command_list& commands, std::span<const std::string> before,
   std::string_view typed, const cluster_names& names) {
   if (before.empty())
-    return command_names(commands);
+    return commands.names();
   const auto* what = commands.find(before.front());
   if (what == nullptr)
     return {};

@@ -7,6 +7,7 @@
 #include "actors/parts/shell_wire.hpp"
 #include "actors/toml/reader.hpp"
 #include "apps/inject/inject_commands.hpp"
+#include "apps/shell/help.hpp"
 #include "apps/shell/text_table.hpp"
 #include "apps/shell/user_name.hpp"
 #include "cluster/membership/admin.pb.h"

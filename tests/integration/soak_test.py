@@ -200,7 +200,7 @@ class Soak(LocalClusterTest):
 
     def leap(self):
         units = {"min": MINUTE, "h": HOUR, "d": DAY}
-        defaults = re.findall(r"^\| `\w+` \| `(\d+) (min|h|d)`", SETTINGS.read_text("utf-8"), re.M)
+        defaults = re.findall(r"^\| \S+ \| `(\d+) (min|h|d)`", SETTINGS.read_text("utf-8"), re.M)
         self.assertLess(max(int(count) * units[unit] for count, unit in defaults), LEAPS[-1])
         with Connection(f"127.0.0.1:{self.members[0].resp}") as redis:
             redis.command("AUTH", self.key)

@@ -12,6 +12,7 @@
 #include "cluster/membership/membership_config.hpp"
 #include "tests/support/source_path.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <fstream>
 #include <limits>
@@ -58,7 +59,7 @@ std::string text_of(const std::string& path) {
 
 TEST_CASE("config_keys: the generated files are those that make docs makes") {
   auto example = std::ostringstream{};
-  print_example(example);
+  print_common_example(example);
   CHECK(example.str() == text_of("troupe.toml.example"));
   auto reference = std::ostringstream{};
   print_reference(reference);
@@ -75,9 +76,18 @@ TEST_CASE("load_config: auto sets a limit back to its default") {
   CHECK(refusal_of_values("[limits]\nmemory = 'automatic'") != "none");
 }
 
+TEST_CASE("config_keys: 43 settings are common, among them all that have a short flag") {
+  CHECK(std::ranges::count_if(keys_and_aliases(), is_common) == 43);
+  for (const auto& key : config_keys()) {
+    CAPTURE(key.full());
+    CHECK((key.flag.empty() || is_common(key)));
+  }
+}
+
 TEST_CASE("config_file: the example shows every key with its default") {
-  const auto settings
-    = read_config_file(troupe::test::source_path("troupe.toml.example"));
+  auto example = std::ostringstream{};
+  print_example(example);
+  const auto settings = parse_config(example.str(), "example.toml");
   REQUIRE_MESSAGE(settings, (settings ? "" : render(settings.error())));
   auto shown = config_set{};
   REQUIRE_FALSE(settings->apply_to(shown));

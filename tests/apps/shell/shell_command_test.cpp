@@ -1,4 +1,5 @@
 #include "apps/shell/command.hpp"
+#include "apps/shell/help.hpp"
 
 #include <string>
 #include <vector>
@@ -9,6 +10,35 @@ namespace troupe::apps::shell {
 namespace {
 
 const auto all = command_list{commands_of_program()};
+
+TEST_CASE("help: each command has a topic, and no topic is the name of a command") {
+  for (const auto& name : all.names()) {
+    CAPTURE(name);
+    CHECK(help_topic_of(name) != "other");
+    CHECK(all.find(help_topic_of(name)) == nullptr);
+  }
+}
+
+TEST_CASE("help: a topic lists only its commands, the most used first") {
+  const auto line = parse_line(all, "help proxy");
+  REQUIRE(line);
+  const auto shown = help(all, line->given);
+  REQUIRE(shown.text.rows.size() == 4);
+  CHECK(shown.text.rows[1][0].text.starts_with("  front"));
+  CHECK(shown.text.rows[2][0].text.starts_with("  certificate"));
+  CHECK(shown.json.find(R"("topic":"proxy")") != std::string::npos);
+  CHECK(shown.json.find(R"("topic":"cluster")") == std::string::npos);
+}
+
+TEST_CASE("help: a command of a newer node is listed as another one") {
+  CHECK_FALSE(parse_line(all, "help other"));
+  auto newer = description{};
+  newer.set_name("teleport");
+  const auto commands = command_list{{newer}};
+  const auto line = parse_line(commands, "help other");
+  REQUIRE(line);
+  CHECK(help(commands, line->given).text.rows.at(1)[0].text == "  teleport");
+}
 
 TEST_CASE("command: a line names its command, arguments and flags") {
   const auto plain = parse_line(all, "members");
@@ -48,6 +78,7 @@ TEST_CASE("command: what is wrong is named, with the nearest right word") {
     {"status x", "unexpected argument 'x'; usage: status"},
     {"leave --yse", "leave has no flag '--yse'; did you mean --yes?"},
     {"members --x", "members has no flag '--x'"},
+    {"help storge", "unknown command 'storge'; did you mean storage?"},
     {"help membrs", "unknown command 'membrs'; did you mean members?"},
     {"  ", "no command; 'help' lists all"},
     {"get 'x", "the quote ' is not closed"},

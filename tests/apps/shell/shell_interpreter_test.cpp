@@ -225,9 +225,8 @@ TEST_CASE_FIXTURE(shell_interpreter_fixture, "interpreter: help and quit need no
   nodes->kill("b:1");
   auto shell = make();
   CHECK(shell.run("help") == exit_status::ok);
-  CHECK(
-    out.str().find("members [NAME]                         list the members")
-    != std::string::npos);
+  CHECK(out.str().starts_with("cluster: nodes and their settings\n  status  "));
+  CHECK(out.str().find("\n  members [NAME]  ") != std::string::npos);
   CHECK_FALSE(shell.finished());
   CHECK(shell.run("exit") == exit_status::ok); // The same as quit.
   CHECK(shell.finished());
