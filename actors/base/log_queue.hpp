@@ -40,9 +40,9 @@ private:
   std::size_t lines_max_;
   std::atomic<std::uint64_t> pushed_ = 0;
   std::shared_ptr<std::atomic<std::uint64_t>> written_;
-  // Its destructor writes the lines that wait.
-  std::shared_ptr<spdlog::details::thread_pool> writer_;
   std::shared_ptr<spdlog::async_logger> lines_;
+  // Last: its destructor writes the lines that wait, and then no thread uses the sinks.
+  std::shared_ptr<spdlog::details::thread_pool> writer_;
 };
 
 } // namespace troupe

@@ -8,6 +8,7 @@
 
 #include <caf/actor_control_block.hpp>
 #include <caf/blocking_actor.hpp>
+#include <caf/detail/sync_request_bouncer.hpp>
 #include <caf/ref_counted.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <dlfcn.h>
@@ -50,6 +51,7 @@ void scheduled_actor::enqueue(mailbox_element_ptr ptr, execution_unit* eu) {
       "_ZN3caf15scheduled_actor7enqueueESt10unique_ptrINS_15mailbox_elementENS_6detail8"
       "disposerEEPNS_14execution_unitE");
   __tsan_release(this);
+  __tsan_release(ptr.get());
   next(this, std::move(ptr), eu);
 }
 
@@ -69,6 +71,7 @@ void blocking_actor::enqueue(mailbox_element_ptr ptr, execution_unit* eu) {
       "_ZN3caf14blocking_actor7enqueueESt10unique_ptrINS_15mailbox_elementENS_6detail8"
       "disposerEEPNS_14execution_unitE");
   __tsan_release(this);
+  __tsan_release(ptr.get());
   next(this, std::move(ptr), eu);
 }
 
@@ -78,6 +81,12 @@ intrusive::task_result blocking_actor::mailbox_visitor::operator()(mailbox_eleme
       "_ZN3caf14blocking_actor15mailbox_visitorclERNS_15mailbox_elementE");
   __tsan_acquire(self);
   return next(this, x);
+}
+
+// An actor that ends passes each message that is left in its mailbox here, and then destroys it.
+void detail::sync_request_bouncer::operator()(const mailbox_element& e) const {
+  __tsan_acquire(&e);
+  (*this)(e.sender, e.mid);
 }
 
 void ref_counted::deref() const noexcept {
