@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 
 from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe
-from tutorial_test import examples, pattern_of
+from page_session import steps_of
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "api.md"
 JSON = "-H", "Content-Type: application/json"
@@ -72,14 +72,13 @@ class Api(LocalClusterTest):
         page = PAGE.read_text(encoding="utf-8")
         page = re.sub(r"127.0.0.1:7([46])01", lambda port: f"127.0.0.1:{self.base + 1}"
                       if port[1] == "4" else f"127.0.0.1:{self.base + 201}", page)
-        commands = examples(page.replace("build/bin/troupe", TROUPE))
-        self.assertGreater(len(commands), 8)
-        for command, expected in commands:
-            run = subprocess.run(["bash", "-c", command], capture_output=True, text=True,
+        steps = steps_of(page.replace("build/bin/troupe", TROUPE))
+        self.assertGreater(len(steps), 8)
+        for step in steps:
+            run = subprocess.run(["bash", "-c", step.command], capture_output=True, text=True,
                                  timeout=60, check=False, env=environment())
-            self.assertEqual(run.returncode, 0, f"{command}\n{run.stdout}{run.stderr}")
-            self.assertRegex(run.stdout.strip(),
-                             re.compile(f"^{pattern_of(expected)}$", re.DOTALL), command)
+            self.assertEqual(run.returncode, 0, f"{step.command}\n{run.stdout}{run.stderr}")
+            self.assertTrue(step.shows(run.stdout), f"{step}\n{run.stdout}")
 
     def check_encodings(self):
         post = self.url("/api/members"), *JSON, *DELIBERATE, "--data-binary"

@@ -36,6 +36,10 @@ class Step:
     command: str
     output: str = ""
 
+    def shows(self, printed: str) -> bool:
+        pattern = re.escape(self.output).replace(r"\.\.\.", ".*")
+        return re.fullmatch(pattern, printed.strip(), re.DOTALL) is not None
+
 
 def steps_of(page: str) -> list[Step]:
     steps = []
@@ -70,8 +74,7 @@ def check_steps(case: unittest.TestCase, steps: list[Step], prelude: str, second
     *results, rest = re.split(rf"\n{END} (\d+)\n", printed)
     for step, output, code in zip(steps, results[::2], results[1::2]):
         case.assertEqual(code, "0", f"{step.command}\n{output}")
-        pattern = re.escape(step.output).replace(r"\.\.\.", ".*")
-        case.assertTrue(not step.output or re.fullmatch(pattern, output.strip(), re.DOTALL),
+        case.assertTrue(not step.output or step.shows(output),
                         f"{step.command}\nthe page shows:\n{step.output}\nit printed:\n{output}")
     if left := steps[len(results) // 2:]:
         case.fail(f"{left[0].command}\ndid not end:\n{rest}")
