@@ -39,6 +39,11 @@ set(TROUPE_WEIGHT_unit 2)
 set(TROUPE_WEIGHT_actor 2)
 set(TROUPE_WEIGHT_simulation 3)
 set(TROUPE_WEIGHT_integration 2)
+if(TROUPE_SANITIZED) # These programs compute where others wait.
+  foreach(ring IN ITEMS unit actor simulation integration)
+    set(TROUPE_WEIGHT_${ring} 4)
+  endforeach()
+endif()
 
 # Most test programs contain much of the project, and symbols are two thirds of each.
 option(TROUPE_TEST_SYMBOLS "Keep the symbols of test programs in a release build" OFF)

@@ -13,9 +13,8 @@ for sanitizer in ASAN TSAN UBSAN; do
   export "$name=log_path='$reports/report':${!name:-}"
 done
 
-# Sanitized programs compute where others wait, so ctest counts in whole cores here.
 verdict=0
-"$(dirname "$0")/ctest.sh" "$1" -L '^sanitized$' -j "${JOBS:-$(nproc)}" "${@:2}" || verdict=1
+"$(dirname "$0")/ctest.sh" "$1" -L '^sanitized$' "${@:2}" || verdict=1
 for report in "$reports"/*; do
   [[ -e $report ]] || continue
   echo "$report:"

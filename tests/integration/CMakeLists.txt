@@ -310,7 +310,7 @@ foreach(name IN ITEMS access_test api_test data_loops_test front_http2_test fron
     grpc_port_test http_test resp_port_test sql_test zookeeper_comparison_test)
   troupe_sanitize("integration: ${name}")
   if(TROUPE_SANITIZED)
-    set_property(TEST "integration: ${name}" PROPERTY PROCESSORS 2)
+    set_property(TEST "integration: ${name}" PROPERTY PROCESSORS 8)
     set_property(TEST "integration: ${name}" APPEND PROPERTY ENVIRONMENT SANITIZED=yes)
   endif()
 endforeach()
