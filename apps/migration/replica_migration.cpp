@@ -80,7 +80,8 @@ public:
     const auto why = fmt::format("{}: {}", from_, sentence_of(damage_));
     tools_->log.error(
       "a replica was damaged before its migration", "shard", who_.shard, "why", why,
-      "remedy", "the shard replaces it if it has a master; else see docs/operate/damage.md");
+      "remedy",
+      "the shard replaces it if it has a master; else see docs/operate/damage.md");
     return storage::mark_damaged(files, to_, why);
   }
 

@@ -78,7 +78,8 @@ void lifecycle_state::end_as_copy(const std::string& why) {
       context_->log.error("the copy cannot be marked", "why", render(trouble));
   give_up(fail(
     ec::stale_incarnation,
-    why + ". Move this directory away, and start with an empty one (docs/operate/damage.md)"));
+    why
+      + ". Move this directory away, and start with an empty one (docs/operate/damage.md)"));
 }
 
 } // namespace troupe::apps

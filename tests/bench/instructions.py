@@ -89,7 +89,7 @@ def measure(program: str) -> dict[str, float]:
                                             Path(name))
                     counts.setdefault(f"{work}, depth {depth}", []).append(total / count)
     for work, rounds in counts.items():
-        print(f"{program}: {work}:", *map(round, rounds), file=sys.stderr)
+        print(f"{program}: {work}:", *(round(x) for x in rounds), file=sys.stderr)
     return {work: min(rounds) for work, rounds in counts.items()}
 
 

@@ -25,7 +25,7 @@ STATEMENTS = int(os.environ.get("SQL_STATEMENTS", "20000"))
 DIFFERENCES_MAX = int(os.environ.get("SQL_DIFFERENCES", "3"))
 SHRINK_SECONDS = float(os.environ.get("SQL_SHRINK_SECONDS", "10"))
 LEAVE_OUT = re.compile(os.environ.get("SQL_LEAVE_OUT") or "(?!)")
-# docs/reference/sql.md lists this error. Whether it comes depends on which connection a client gets.
+# docs/reference/sql.md lists this error. It depends on which connection a client gets.
 REFUSAL = "This asks about the last statement, whose connection"
 REFUSALS_MAX = 5
 HISTORY_LENGTH = 500
