@@ -27,7 +27,8 @@ WORK_OF_CHANGES = 100 * QUARTERS
 WORK_OF_ROTATION = 100 * QUARTERS
 
 SECONDS_MAX = 3_600
-PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.sh", "*CMakeLists.txt", "docs/*.md")
+PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.tsx", "*.js", "*.java", "*.sh",
+            "*CMakeLists.txt", "*.cmake", "docs/*.md")
 
 
 @dataclass(frozen=True)
@@ -73,7 +74,7 @@ def rounds(tests: Iterable[LongTest], work_max: int) -> list[list[LongTest]]:
 
 def concerned(tests: Sequence[LongTest], paths: frozenset[str], turn: int) -> list[LongTest]:
     """The tests of changed files: changed scripts first, then the others in turn."""
-    folders = {str(PurePosixPath(path.removeprefix("tests/")).parent) for path in paths}
+    folders = {str(x) for path in paths for x in PurePosixPath(path.removeprefix("tests/")).parents}
     by_name = {test.name: test for test in tests
                if test.folders & folders and not test.files & paths}
     return [*(test for test in tests if test.files & paths),

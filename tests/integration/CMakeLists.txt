@@ -37,6 +37,13 @@ function(troupe_script_case NAME CASE SECONDS)
   troupe_label_test("${test}" RING integration ${${NAME}_facts})
 endfunction()
 
+# troupe_script_covers(NAME folder...): CI also chooses a long script after a change in these
+# folders, which are not in cmake/folders.txt.
+function(troupe_script_covers NAME)
+  list(TRANSFORM ARGN PREPEND folder:)
+  set_property(TEST "integration: ${NAME}" APPEND PROPERTY LABELS ${ARGN})
+endfunction()
+
 # troupe_script_form(NAME WEIGHT|ALONE SECONDS VARIABLE=value...): the script's long form.
 function(troupe_script_form NAME WEIGHT SECONDS)
   list(JOIN ARGN " " variables)
@@ -143,10 +150,6 @@ troupe_script_test(mistakes_test 4 10 LONG FOLDERS apps/kit NEEDS protoc-gen-tro
 troupe_script_test(tutorial_test 4 85 LONG FOLDERS apps/lab apps/local apps/shell apps/kit
   NEEDS package)
 troupe_script_test(guides_test 2 240 LONG FOLDERS apps/local apps/shell)
-# A changed page selects the test that runs it (tests/long_tests.py).
-set_property(TEST "integration: tutorial_test" APPEND PROPERTY LABELS folder:docs/start)
-set_property(TEST "integration: guides_test" APPEND PROPERTY LABELS
-  folder:docs/services folder:docs/redis folder:docs/proxy folder:docs/sql folder:docs/operate)
 # These compile several apps, which takes ten minutes beside other tests on a slow machine.
 set_tests_properties("integration: examples_test" "integration: tutorial_test"
   PROPERTIES TIMEOUT 1200)
@@ -171,7 +174,7 @@ troupe_script_test(session_clients_test 2 15 FOLDERS router/sessions router/redi
 if(TARGET tomcat_sessions) # Without it, the script says what is missing.
   set(session_manager tomcat_sessions)
 endif()
-troupe_script_test(tomcat_sessions_test 2 25 LONG FOLDERS router/sessions router/front
+troupe_script_test(tomcat_sessions_test 2 25 FOLDERS router/sessions router/front
   NEEDS ${session_manager})
 troupe_script_test(tomcat_contract_test 4 35 LONG FOLDERS router/sessions NEEDS ${session_manager})
 
@@ -255,6 +258,13 @@ troupe_script_test(chaos_test 3 260 LONG FOLDERS apps/lab apps/inject apps/mall 
 troupe_script_test(soak_test 3 50 LONG FOLDERS apps/node apps/mall router/sql)
 troupe_script_test(sim_scenario_test 4 15 FOLDERS apps/lab)
 
+troupe_script_covers(examples_test cmake examples)
+troupe_script_covers(guides_test
+  docs/services docs/redis docs/proxy docs/sql docs/operate examples)
+troupe_script_covers(languages_test examples)
+troupe_script_covers(tomcat_contract_test integrations/tomcat)
+troupe_script_covers(tutorial_test docs/start examples/visits)
+
 # So that `make test` runs each feature with real processes.
 troupe_script_case(budgets_test test_a_single_node_starts_on_a_full_disk_and_deletes 12)
 troupe_script_case(chaos_test test_killed_masters 15)
@@ -264,6 +274,7 @@ troupe_script_case(first_release_test test_limit_metric_and_mall 5)
 troupe_script_case(front_cache_test test_no_user_gets_the_page_of_another 5)
 troupe_script_case(front_limits_test test_small_limits 10)
 troupe_script_case(front_room_test test_passes_sessions_and_places_survive_the_loss_of_nodes 15)
+troupe_script_case(guides_test test_packages_and_images_are_named_with_this_version 1)
 troupe_script_case(languages_test test_each_language_provides_a_service_and_an_entity 30)
 troupe_script_case(outage_test test_metrics_and_status_follow_the_loss_of_nodes 10)
 troupe_script_case(redis_pubsub_test test_without_faults 8)
@@ -307,7 +318,8 @@ troupe_script_form(zookeeper_test 2 70 ZOOKEEPER=full)
 
 # Traffic at every port, for the sanitizers.
 foreach(name IN ITEMS access_test api_test data_loops_test front_http2_test front_test
-    grpc_port_test http_test resp_port_test sql_test zookeeper_comparison_test)
+    grpc_port_test http_test issuers_test resp_port_test sql_keeper_test sql_test
+    zookeeper_comparison_test)
   troupe_sanitize("integration: ${name}")
   if(TROUPE_SANITIZED)
     set_property(TEST "integration: ${name}" PROPERTY PROCESSORS 8)

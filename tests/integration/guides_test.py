@@ -8,7 +8,7 @@ import shlex
 import unittest
 from pathlib import Path
 
-from local_cluster import TROUPE, main
+from local_cluster import TROUPE, main, troupe
 from page_session import ROOT, check_steps, need_namespaces, steps_of
 
 SUBJECTS = ("services", "redis", "proxy", "sql", "operate")
@@ -27,6 +27,12 @@ class Guides(unittest.TestCase):
         self.assertTrue(steps_of(opening) or elsewhere, "no example before the second section")
         self.assertEqual([x for x in elsewhere if not (ROOT / x).is_file()], [])
         check_steps(self, steps_of(page), PRELUDE, seconds=240)
+
+    def test_packages_and_images_are_named_with_this_version(self):
+        for path in "docs/operate/install.md", "deploy/kubernetes/kustomization.yaml":
+            named = re.findall(r"(?:troupe[_:]|newTag: )(\d[\d.]+)",
+                               (ROOT / path).read_text(encoding="utf-8"))
+            self.assertEqual(set(named), {troupe("version").stdout.split()[1]}, path)
 
 
 def add_case(path):

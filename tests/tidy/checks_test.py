@@ -197,7 +197,7 @@ class LongTestsTest(InRepository):
 
     def test_scripts_and_build_files_are_changes_but_a_readme_is_not(self):
         for path, expected in [("f1/README.md", []), ("f2/a.sh", ["f2"]),
-                               ("f3/CMakeLists.txt", ["f3"])]:
+                               ("f3/CMakeLists.txt", ["f3"]), ("f4/src/a/B.java", ["f4"])]:
             self.commit({path: f"# {path}"})
             os.environ["TURN"] = "0"
             changed = [x for x, why in self.choose().items() if why != "in rotation"]
