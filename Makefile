@@ -44,6 +44,9 @@ ifdef FEATURE
 else
 	cmake --build build -j $(JOBS)
 	@tools/ctest.sh build -LE '^(long|full)$$'
+ifeq ($(CHECKS),yes)
+	@$(MAKE) --no-print-directory static-samples
+endif
 endif
 
 test-all: form everything ## Run the quick and the long tests, the long forms of scripts, and the static samples
