@@ -36,9 +36,10 @@ else()
 endif()
 
 # For the precompiled header. Apps do not get these: ccache would return an old __DATE__.
-# In its depend mode, ccache does not preprocess a source before it is compiled.
+# In its depend mode, ccache does not preprocess a source before it is compiled. Without
+# `locale`, a shell with another LANG would compile everything again.
 set(TROUPE_CCACHE_SETTINGS
-  CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros)
+  CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros,locale)
 
 include(dependencies)
 include(troupe_library)
