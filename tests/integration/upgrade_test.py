@@ -1,6 +1,6 @@
 """A cluster of an earlier version is updated node by node, while clients write.
 
-Run by hand: EARLIER_TROUPE in the environment is the path of the earlier program. Its
+`make test-upgrade` runs it. EARLIER_TROUPE is the path of the earlier program. Its
 format level may be lower than ours, or the same."""
 
 import json

@@ -64,7 +64,13 @@ RELEASES = {x.number: x for x in (
         # The release has no till. This one uses only features of 0.2.
         additions=(Files("6ebb90abf31484f3494ea48b7118f5cd3d3dbdf8", (
             "tests/integration/till_app.cpp", "tests/integration/till.proto")),)),
-    Release("0.3", "821007eac91a7536a74c4dc3451461136b4aff69", ("bin/troupe",)),
+    Release(
+        "0.3", "821007eac91a7536a74c4dc3451461136b4aff69", ("bin/troupe",),
+        # It sets -O2 for single sources, unless the build is for debugging.
+        ("-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-O0"),
+        # Otherwise it compiles the 154 sources that have mutants one by one.
+        edits=(Edit("cmake/troupe_batches.cmake",
+                    " AND NOT path IN_LIST TROUPE_BROKEN_SOURCES", ""),)),
 )}
 
 
