@@ -86,12 +86,14 @@ function(troupe_renamed_lua51)
 endfunction()
 troupe_renamed_lua51()
 
-# What an app links to beside libtroupe.a.
+# What an app links to beside libtroupe.a. troupe loads libcurl itself, when it needs it, so only
+# an app that calls libcurl loads it at its start.
 set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libprotobuf
   RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
   tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua Lua::lua51
-  RE2::re2 Uring::uring CURL::libcurl EXPAT::EXPAT Zstd::zstd absl::hash Nghttp2::nghttp2
-  Yaml::yaml Crypt::crypt ZLIB::ZLIB Threads::Threads)
+  RE2::re2 Uring::uring EXPAT::EXPAT Zstd::zstd absl::hash Nghttp2::nghttp2
+  Yaml::yaml Crypt::crypt ZLIB::ZLIB Threads::Threads
+  "-Wl,--push-state,--as-needed,${CURL_LIBRARIES},--pop-state")
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
   list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)
 endif()

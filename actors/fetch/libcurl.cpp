@@ -44,14 +44,15 @@ expected<std::shared_ptr<CURL>> make_curl_handle() {
   if (!loaded_libcurl) {
     auto* library = ::dlopen("libcurl.so.4", RTLD_NOW);
     const auto found = library != nullptr ? functions_in(library) : std::nullopt;
-    if (
-      !found) // NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps a text for each thread.
-      return fail(
-        ec::system,
-        std::string{"cannot load libcurl (package libcurl4): "} + ::dlerror());
+    if (!found) {
+      // NOLINTNEXTLINE(concurrency-mt-unsafe): glibc keeps a text for each thread.
+      const auto why = std::string{::dlerror()};
+      return fail(ec::unreachable, "cannot load libcurl (package libcurl4): " + why);
+    }
     if (const auto status = found->global_init(CURL_GLOBAL_DEFAULT); status != CURLE_OK)
       return fail(
-        ec::system, std::string{"cannot start libcurl: "} + found->easy_strerror(status));
+        ec::unreachable,
+        std::string{"cannot start libcurl: "} + found->easy_strerror(status));
     loaded_libcurl = found;
   }
   auto result = std::shared_ptr<CURL>{libcurl().easy_init(), libcurl().easy_cleanup};

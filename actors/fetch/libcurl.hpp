@@ -29,8 +29,8 @@ struct libcurl_functions {
   decltype(&curl_free) free;
 };
 
-/// Loads the library if needed. Fails with `ec::system` if that is impossible, such as without a
-/// free descriptor. The next call then tries again.
+/// Loads the library if needed. Fails with `ec::unreachable` if that is impossible, such as
+/// without a free descriptor. The next call then tries again.
 [[nodiscard]] expected<std::shared_ptr<CURL>> make_curl_handle();
 
 /// @pre `make_curl_handle` has succeeded.

@@ -44,6 +44,7 @@ find_package(troupe 0.1 REQUIRED)
 add_subdirectory(api)
 troupe_app(server SOURCES server.cpp LIBRARIES api crypt TESTS server_test.cpp)
 troupe_app(caller SOURCES caller.cpp PROTOS own.proto LIBRARIES api)
+target_link_options(server PRIVATE LINKER:--no-as-needed) # The default of clang.
 target_compile_options(caller PRIVATE -D_FORTIFY_SOURCE=3)
 target_link_options(caller PRIVATE -fuse-ld=bfd)
 troupe_app(faked SOURCES faked.cpp TESTS server_test.cpp)
@@ -217,6 +218,7 @@ class Building(LocalClusterTest):
         [own_level] = [line for line in commands if " -c " in line and "/caller.cpp" in line]
         self.assertEqual(re.findall(r"-D_FORTIFY_SOURCE=(\d)", own_level), ["3"])
         self.tool("ninja", "-C", built, "-j1", "server", "caller_protos_generated/own.pb.h")
+        self.assertNotIn("libcurl", self.tool("readelf", "-d", built / "server"))
         self.start(built / "server")
         hashed = self.call(built / "server", 'eu/a.Hash:2 Of {"text": "x"}')
         self.assertRegex(hashed["text"], "^ab.{11}$")

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -61,6 +62,18 @@ ec failure_of(const expected<actors::web_response>& x) {
 }
 
 } // namespace
+
+// The first case of the suite, so that libcurl is not loaded yet.
+TEST_CASE_FIXTURE(one_reply_server, "web_client: a lack of descriptors may pass") {
+  auto limits = rlimit{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &limits) == 0);
+  const auto none = rlimit{0, limits.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
+  const auto response = actors::make_web_client()->send(request);
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &limits) == 0);
+  CHECK(failure_of(response) == ec::unreachable);
+  CHECK(answer_with("HTTP/1.1 204 No Content\r\n\r\n"));
+}
 
 TEST_CASE_FIXTURE(one_reply_server, "web_client: a redirection is a response") {
   const auto response

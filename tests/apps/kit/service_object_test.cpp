@@ -104,8 +104,8 @@ struct service_object_fixture {
       router::call_answer{item(count).SerializeAsString(), 1, {}, {}});
   }
 
-  std::optional<expected<std::string>>
-    answer; // First: unfinished calls answer at the end.
+  // Destroyed last, because unfinished calls write to it when the runtime ends.
+  std::optional<expected<std::string>> answer;
   actors::actor_context context;
   std::vector<std::string> notes;
   fake_runtime runtime;
