@@ -20,21 +20,56 @@ in_feature = -L "^folder:$$folder(/|\$$)"
   samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
   everything console install docs site form format tidy gcc asan tsan clean
 
-help: ## List the targets
-	@sed -nE 's/^([a-z-]+):.*## (.*)/\1|\2/p' $(MAKEFILE_LIST) \
-	  | while IFS='|' read -r target text; do printf '%-14s %s\n' "$$target" "$$text"; done
+## Use
 
-setup: ## Install what the build needs (apt-get)
-	@tools/setup.sh
-
-setup-tests: ## Install what the tests need, too
-	@tools/setup.sh test
-
-run: ## Build, start three nodes, sell through a kill, open a shell; SQL=yes adds MariaDB
+run: ## Build, start three nodes, kill one during a sale, open a shell; SQL=yes adds MariaDB
 	$(if $(filter-out yes no,$(SQL)),$(error SQL must be yes or no, not '$(SQL)'))
 	@tools/setup.sh run $(if $(filter yes,$(SQL)),sql)
 	@$(MAKE) --no-print-directory build
 	@SQL=$(SQL) tools/run.sh
+
+build: build/build.ninja ## Build the release programs into build/bin
+	@tools/build_time.sh build programs
+	cmake --build build -j $(JOBS) --target programs
+
+install: build/build.ninja ## Install what apps are built with into PREFIX
+	cmake --build build -j $(JOBS) --target package
+	cmake --install build --prefix "$(PREFIX)"
+
+deb: build/build.ninja ## Make the Debian packages in build/packages
+	@tools/setup.sh deb
+	cmake --build build -j $(JOBS) --target troupe-deb
+
+image: build/build.ninja ## Make the OCI image in build/packages
+	cmake --build build -j $(JOBS) --target troupe-image
+
+site: ## Build the manual as a site with navigation and search, in build-site
+	@tools/setup.sh site
+	/usr/bin/python3 -B tools/manual_site.py . build-site
+	@echo "To read it at http://127.0.0.1:8000/: python3 -m http.server -b 127.0.0.1 -d build-site"
+
+setup: ## Install what the build needs (apt-get)
+	@tools/setup.sh
+
+clean: ## Remove everything that was built
+	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage build-site
+
+help: ## List the targets
+	@awk -F ':.*## ' '/^## / { print "\n" substr($$0, 4) } \
+	  /^[a-z-]+:.*## / { printf "  %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+## Develop
+
+unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
+	@$(find_feature); \
+	cmake --build build-dev -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
+	tools/ctest.sh build-dev --progress -L '^(unit|actor)$$' -LE '^long$$' $(in_feature)
+
+check: form build/build.ninja ## Check form, run clang-tidy on changed files, and run the unit and actor tests
+	cmake --build build -j $(JOBS)
+	cmake --build build -j $(JOBS) --target protos
+	@python3 tests/tidy/clang_tidy.py build changed
+	@tools/ctest.sh build -L '^(unit|actor)$$' -LE '^long$$'
 
 test: form build/build.ninja ## Check form, build, run the quick tests; FEATURE=NAME: also the long ones, of one folder
 ifdef FEATURE
@@ -48,6 +83,44 @@ ifeq ($(CHECKS),yes)
 	@$(MAKE) --no-print-directory static-samples
 endif
 endif
+
+samples: static-samples ## What CI runs after `make test`: a part of the long tests and of each long check
+	python3 tests/long_tests.py build --jobs $(JOBS)
+
+static-samples: setup-tests build/build.ninja
+	@echo "TURN=$$(python3 tests/turn.py) repeats the samples and seeds of this run"
+	cmake --build build -j $(JOBS) --target protos
+	python3 tests/tidy/headers_alone.py build changed
+	python3 tests/tidy/gcc_sources.py build
+	python3 tests/tidy/clang_tidy.py build changed
+	python3 tests/mutants/run.py build --jobs $(JOBS) --sample
+	python3 tests/model/run.py --jobs $(JOBS) --sample build
+
+form: setup-tests ## Check format, layering and the other rules of form, and run the linters
+	@failed=0; \
+	tools/format.sh --check || failed=1; \
+	for rule in layering conventions dead_files messages_without_sender; do \
+	  python3 tests/tidy/$$rule.py || failed=1; \
+	done; \
+	python3 tests/tidy/linters.py build || failed=1; \
+	exit $$failed
+
+format: setup-tests ## Format every source file
+	@tools/format.sh
+
+docs: build ## Generate the pages that follow from the sources
+	python3 tools/reference.py build/bin/troupe
+
+console: setup-tests ## Bundle the console's page anew, with npm
+	cd monitor/console && npm ci --no-audit --no-fund && npm run check && npm run build
+
+everything: setup-tests build/build.ninja ## Build the programs and all their tests
+	cmake --build build -j $(JOBS) --target all all-tests
+
+setup-tests: ## Install what the tests need, too
+	@tools/setup.sh test
+
+## Long checks
 
 test-all: form everything ## Run the quick and the long tests, the long forms of scripts, and the static samples
 	@tools/ctest.sh build
@@ -69,22 +142,21 @@ test-mysql: build ## Run the SQL tests with MySQL 8.4, or MYSQL_VERSION=8.0; nee
 	@tools/setup.sh test
 	cd build && /usr/bin/python3 -B ../tests/packages/with_mysql.py
 
-unit: build-dev/build.ninja ## Build and run only the unit and actor tests of the folder FEATURE=NAME
-	@$(find_feature); \
-	cmake --build build-dev -j $(JOBS) --target "unit-tests-of-$${folder//\//-}"; \
-	tools/ctest.sh build-dev --progress -L '^(unit|actor)$$' -LE '^long$$' $(in_feature)
+asan: build-asan/build.ninja ## Run unit and actor tests, seeds and real nodes with AddressSanitizer and UBSan
+tsan: build-tsan/build.ninja ## The same with ThreadSanitizer
+asan tsan:
+	@tools/setup.sh sanitizers
+	cmake --build build-$@ -j $(JOBS) --target sanitized-tests
+	@tools/sanitize.sh build-$@
 
-samples: static-samples ## What CI runs after `make test`: a part of the long tests and of each long check
-	python3 tests/long_tests.py build --jobs $(JOBS)
-
-static-samples: setup-tests build/build.ninja
-	@echo "TURN=$$(python3 tests/turn.py) repeats the samples and seeds of this run"
+tidy: setup-tests build/build.ninja ## Compile every header alone, and run clang-tidy on every source file
 	cmake --build build -j $(JOBS) --target protos
-	python3 tests/tidy/headers_alone.py build changed
-	python3 tests/tidy/gcc_sources.py build
-	python3 tests/tidy/clang_tidy.py build changed
-	python3 tests/mutants/run.py build --jobs $(JOBS) --sample
-	python3 tests/model/run.py --jobs $(JOBS) --sample build
+	python3 tests/tidy/headers_alone.py build all
+	@python3 tests/tidy/clang_tidy.py build all
+
+gcc: build build-gcc/build.ninja ## Build everything with g++; each seed must give the same simulation as with clang
+	cmake --build build-gcc -j $(JOBS) --target all all-tests
+	python3 tests/simulation/same_runs.py build/bin/troupe build-gcc/bin/troupe
 
 sim: build ## Simulate five nodes under all faults, seeds SEEDS
 	build/bin/troupe sim --seeds $(SEEDS) --nodes 5 --seconds 60 --faults all --jobs $(JOBS)
@@ -121,75 +193,9 @@ mutants: setup-tests build/build.ninja ## Break the code in known ways; the simu
 model: setup-tests ## Search the model of the replication protocol; each broken rule must show
 	python3 tests/model/run.py --jobs $(JOBS)
 
-bench: setup-tests build/build.ninja ## Measure against yardsticks for docs/performance.md; BENCH=NAME: one table
+bench: setup-tests build/build.ninja ## Measure against Redis and others, for docs/performance.md; BENCH=NAME: one table
 	python3 tests/bench/run.py build --write docs/performance.md \
 	  $(if $(BENCH),--only $(BENCH))
-
-check: form build/build.ninja ## The loop at the desk: form, tidy of what changed, unit, actor
-	cmake --build build -j $(JOBS)
-	cmake --build build -j $(JOBS) --target protos
-	@python3 tests/tidy/clang_tidy.py build changed
-	@tools/ctest.sh build -L '^(unit|actor)$$' -LE '^long$$'
-
-build: build/build.ninja ## Build the release programs into build/bin
-	@tools/build_time.sh build programs
-	cmake --build build -j $(JOBS) --target programs
-
-everything: setup-tests build/build.ninja ## Build the programs and all their tests
-	cmake --build build -j $(JOBS) --target all all-tests
-
-console: setup-tests ## Bundle the console's page anew, with npm
-	cd monitor/console && npm ci --no-audit --no-fund && npm run check && npm run build
-
-install: build/build.ninja ## Install what apps are built with into PREFIX
-	cmake --build build -j $(JOBS) --target package
-	cmake --install build --prefix "$(PREFIX)"
-
-deb: build/build.ninja ## Make the Debian packages in build/packages
-	@tools/setup.sh deb
-	cmake --build build -j $(JOBS) --target troupe-deb
-
-image: build/build.ninja ## Make the OCI image in build/packages
-	cmake --build build -j $(JOBS) --target troupe-image
-
-docs: build ## Generate the pages that follow from the sources
-	python3 tools/reference.py build/bin/troupe
-
-site: ## Build the manual as a site with navigation and search, in build-site
-	@tools/setup.sh site
-	/usr/bin/python3 -B tools/manual_site.py . build-site
-	@echo "To read it at http://127.0.0.1:8000/: python3 -m http.server -b 127.0.0.1 -d build-site"
-
-form: setup-tests ## Check format, layering and the other rules of form, and run the linters
-	@failed=0; \
-	tools/format.sh --check || failed=1; \
-	for rule in layering conventions dead_files messages_without_sender; do \
-	  python3 tests/tidy/$$rule.py || failed=1; \
-	done; \
-	python3 tests/tidy/linters.py build || failed=1; \
-	exit $$failed
-
-format: setup-tests ## Format every source file
-	@tools/format.sh
-
-tidy: setup-tests build/build.ninja ## Compile every header alone, and run clang-tidy on every source file
-	cmake --build build -j $(JOBS) --target protos
-	python3 tests/tidy/headers_alone.py build all
-	@python3 tests/tidy/clang_tidy.py build all
-
-gcc: build build-gcc/build.ninja ## Build everything with g++; each seed must give the same simulation as with clang
-	cmake --build build-gcc -j $(JOBS) --target all all-tests
-	python3 tests/simulation/same_runs.py build/bin/troupe build-gcc/bin/troupe
-
-asan: build-asan/build.ninja ## Run unit and actor tests, seeds and real nodes with AddressSanitizer and UBSan
-tsan: build-tsan/build.ninja ## The same with ThreadSanitizer
-asan tsan:
-	@tools/setup.sh sanitizers
-	cmake --build build-$@ -j $(JOBS) --target sanitized-tests
-	@tools/sanitize.sh build-$@
-
-clean: ## Remove everything that was built
-	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage build-site
 
 # --fresh, because CMake forgets the rest of a preset when its compiler changes.
 build/build.ninja: CMakePresets.json | setup

@@ -109,6 +109,7 @@ echo "The console shows the cluster in a browser: $console"
 /usr/bin/python3 apps/mall/open_shop.py "$(node 0 http)" examples/shop/sale.json "$opens"
 address="http://127.0.0.1:$((front_base + 1))/"
 echo "The shop is at $address"
+[[ -z $sql ]] || echo "MariaDB is behind 127.0.0.1:$((sql_base + 1)): user shop, password in $password_file"
 
 kill_one_in_the_middle() {
   sleep $((length / 2))

@@ -156,7 +156,7 @@ app_command node_command(
       flags.push_back(flag_of(key, x));
   auto result = app_command{
     .name = "node",
-    .about = "run a node until it leaves",
+    .about = "run a node in the foreground",
     .flags = std::move(flags),
     .run = [x, services = std::move(services)] { return run(*x, services); },
     .details

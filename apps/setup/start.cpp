@@ -202,7 +202,7 @@ void print_node(const machine& x, std::uint64_t process, const std::string& shar
     std::cout
       << "Stop:     kill " << process
       << "\n          It runs in the background, and does not start with the machine."
-         "\n          Repeat this command to start it again; it needs no token then.\n";
+         "\n          Repeat this command to start it again; 'join' needs no token then.\n";
 }
 
 } // namespace

@@ -37,6 +37,10 @@ error unknown_command(const std::vector<std::string>& names, const std::string& 
   if (name.starts_with("troupe-") && name.find("-key") != name.npos)
     return misuse(
       "a key is no command; name its file with --key-file when you start the shell");
+  if (name == "backup" || name == "restore")
+    return misuse(
+      "run 'troupe " + name
+      + "' outside the shell; 'help storage' lists related commands");
   const auto hint = suggestion(name, names);
   return misuse(
     "unknown command '" + name + "'" + (hint.empty() ? "; 'help' lists all" : hint));
@@ -125,6 +129,9 @@ expected<typed_command> parse_line(const command_list& commands, std::string_vie
     } else if (auto trouble = take_flag(rest, result)) {
       return trouble;
     }
+  // The help of `front` also explains `front set`.
+  if (what->name() == "help" && commands.find(result.given.first_argument()) != nullptr)
+    result.given.arguments.resize(1);
   if (auto trouble = check_arguments(result.what, result.given))
     return trouble;
   const auto& first = result.given.first_argument();

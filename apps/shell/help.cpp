@@ -113,7 +113,7 @@ parts::shown help(const command_list& commands, const parts::invocation& given) 
     rows.push_back({{}, {}});
   }
   result.text.notes.push_back(
-    {"'help COMMAND' explains a command, and 'help TOPIC' lists only one of these topics."});
+    {"'help COMMAND' explains a command, 'help TOPIC' lists a topic, and 'help' all."});
   return result;
 }
 

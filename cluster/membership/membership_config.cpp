@@ -38,7 +38,7 @@ config_key preset_key() {
   using preset = membership_preset;
   auto result = config_section<membership_config>{"membership"}.choice(
     "preset", &membership_config::preset, {preset::lan, preset::wan, preset::test},
-    "Sets all other keys of this section for an environment: lan (one data centre), wan "
+    "Sets all other membership settings for an environment: lan (one data centre), wan "
     "(between data centres: slower and more tolerant) or test (processes of one machine: "
     "about five times as fast). Keys that are set explicitly override the preset. The "
     "defaults shown here are those of lan. Set the same value on all nodes.");

@@ -29,7 +29,7 @@ std::vector<config_key> keys_of_runs() {
       "nodes share. Empty: the cluster makes none."),
     key(
       "keep", &c::keep, {1, 10'000},
-      "Backups that stay. Older ones are removed when a new one is complete."),
+      "Number of backups to keep. Older ones are removed when a new one is complete."),
     key(
       "key_file", &c::key_file,
       "File with the key that encrypts backups. 'troupe backup key FILE' makes one. Keep "

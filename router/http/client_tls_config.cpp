@@ -22,8 +22,9 @@ const std::vector<config_key>& client_tls_config::keys() {
       "how often the addresses of the machine are, while clients connect."),
     key(
       "automatic", &c::automatic,
-      "Lets the node make and renew a certificate for these ports, which then accept TLS only. "
-      "It needs a cluster key. 'troupe key ca' prints the root. tls.certificates overrides it."),
+      "Lets the node make and renew a certificate for the Redis, HTTP and SQL ports, which "
+      "then accept TLS only. It needs a cluster key. 'troupe key ca' prints the root. "
+      "tls.certificates overrides it."),
     key(
       "names", &c::names,
       "Further DNS names and IP addresses for the certificate of tls.automatic. It always has "

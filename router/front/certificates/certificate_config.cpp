@@ -38,8 +38,8 @@ const std::vector<config_key>& acme_config::keys() {
       "Mail address at which the authority can reach you. Some authorities need none."),
     key(
       "agree_to_terms", &c::agree_to_terms,
-      "Whether you agree to the authority's terms of service. Nothing is ordered without "
-      "it."),
+      "Whether you agree to the certificate authority's terms of service. Nothing is "
+      "ordered without it."),
     key(
       "ca_file", &c::ca_file,
       "A PEM file with the authorities of the directory's HTTPS certificate. Empty means "

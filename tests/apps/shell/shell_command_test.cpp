@@ -30,6 +30,12 @@ TEST_CASE("help: a topic lists only its commands, the most used first") {
   CHECK(shown.json.find(R"("topic":"cluster")") == std::string::npos);
 }
 
+TEST_CASE("help: a command with its action is explained like the command") {
+  const auto line = parse_line(all, "help front set");
+  REQUIRE(line);
+  CHECK(help(all, line->given).json.starts_with(R"({"command":"front)"));
+}
+
 TEST_CASE("help: a command of a newer node is listed as another one") {
   CHECK_FALSE(parse_line(all, "help other"));
   auto newer = description{};
@@ -78,6 +84,8 @@ TEST_CASE("command: what is wrong is named, with the nearest right word") {
     {"status x", "unexpected argument 'x'; usage: status"},
     {"leave --yse", "leave has no flag '--yse'; did you mean --yes?"},
     {"members --x", "members has no flag '--x'"},
+    {"help restore",
+     "run 'troupe restore' outside the shell; 'help storage' lists related commands"},
     {"help storge", "unknown command 'storge'; did you mean storage?"},
     {"help membrs", "unknown command 'membrs'; did you mean members?"},
     {"  ", "no command; 'help' lists all"},
