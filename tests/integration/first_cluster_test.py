@@ -110,7 +110,7 @@ class FirstCluster(Machines):
         lines = lines_in(printed["a"])
         self.assertEqual(len(lines), 2)
         for (machine, written), line in zip(steps[1:], lines):
-            self.assertEqual(written.replace("TOKEN", token_in(line)), line)
+            self.assertEqual(written.replace(f"TOKEN_{machine.upper()}", token_in(line)), line)
             issued, expires = re.search(r"/(\d+)/(\d+):", line).groups()
             self.assertEqual(int(expires) - int(issued), 3600)
             printed[machine] = self.succeeds(self.on(machine, line)).stdout
