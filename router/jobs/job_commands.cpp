@@ -59,6 +59,11 @@ parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
       {"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint});
   for (const auto& node : x.silent_nodes())
     text.notes.push_back({node + " does not answer", tone::warning});
+  for (const auto shard : x.missing_shards())
+    text.notes.push_back(
+      {"the jobs of shard " + std::to_string(shard)
+         + " are missing: no master runs them now",
+       tone::warning});
   return {parts::to_json_array(rows), std::move(text)};
 }
 

@@ -27,6 +27,9 @@ constexpr auto sleep_max = duration{10s};
 // How many of its next starts a job shows.
 constexpr auto next_starts_max = std::size_t{5};
 
+// Further questions are answered at once.
+constexpr auto waiting_lists_max = std::size_t{64};
+
 // Jobs that this node reads at once when it becomes the master.
 constexpr auto page_count = std::size_t{1'000};
 constexpr auto page_bytes = std::size_t{1} << 20;
@@ -118,6 +121,8 @@ void jobs_state::on(const router::data_changed& x) {
     else if (since == time_point::max())
       since = now().now;
   }
+  map_ = x.now->map;
+  answer_lists();
 }
 
 void jobs_state::on(const storage::outbox_owned& x) {
@@ -160,8 +165,13 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
           return jobs.read(jobs_of(x.rows), at);
         });
         const auto found = shards_.find(shard);
-        if (x.next && found != shards_.end() && found->second.mastership == mastership)
+        if (found == shards_.end() || found->second.mastership != mastership)
+          return;
+        found->second.is_read = !x.next;
+        if (x.next)
           read_page(shard, *x.next);
+        else
+          answer_lists();
       },
       [this, shard, mastership, from](const error& why) {
         const auto found = shards_.find(shard);
@@ -205,6 +215,7 @@ void jobs_state::tick(std::uint64_t number) {
     perform(shard, x.jobs.tick(now()));
     perform(shard, x.timers.tick(now().now, now().wall));
   }
+  answer_lists();
   plan_tick();
 }
 
@@ -212,6 +223,8 @@ void jobs_state::plan_tick() {
   const auto plan = [this](time_point when) {
     timer_.plan(self_, *environment_->context->clock, when);
   };
+  for (const auto& x : lists_)
+    plan(x.until);
   for (const auto& [shard, x] : shards_) {
     plan(x.read_again_at);
     if (const auto wait = x.jobs.wait(now()))
@@ -381,15 +394,47 @@ caf::result<found_job> jobs_state::on(const change_job& x) {
   return promise;
 }
 
-job_list jobs_state::on(const list_jobs& x) const {
-  auto result = job_list{};
-  for (const auto& [shard, each] : shards_) {
-    result.count += each.jobs.size();
-    std::ranges::move(
-      each.jobs.list(x.part, x.count_max - result.jobs.size()),
-      std::back_inserter(result.jobs));
+caf::result<job_list> jobs_state::on(const list_jobs& x) {
+  auto promise = self_->make_response_promise<job_list>();
+  const auto wait = lists_.size() < waiting_lists_max ? x.patience : duration::zero();
+  lists_.push_back({x, now().now + wait, promise});
+  answer_lists();
+  if (!lists_.empty())
+    plan_tick();
+  return promise;
+}
+
+std::set<shard_id> jobs_state::missing_shards() const {
+  auto result = std::set<shard_id>{};
+  for (const auto& [slots, shard] : map_->ranges()) {
+    const auto master = map_->master_of(shard);
+    if ((!master || *master == environment_->self) && !shards_.contains(shard))
+      result.insert(shard);
   }
+  for (const auto& [shard, each] : shards_)
+    if (!each.is_read)
+      result.insert(shard);
   return result;
+}
+
+void jobs_state::answer_lists() {
+  if (lists_.empty())
+    return;
+  const auto missing = missing_shards();
+  for (auto& x : std::exchange(lists_, {})) {
+    if (!missing.empty() && now().now < x.until) {
+      lists_.push_back(std::move(x));
+      continue;
+    }
+    auto result = job_list{.jobs = {}, .missing = missing};
+    for (const auto& [shard, each] : shards_) {
+      result.count += each.jobs.size();
+      std::ranges::move(
+        each.jobs.list(x.what.part, x.what.count_max - result.jobs.size()),
+        std::back_inserter(result.jobs));
+    }
+    x.promise.deliver(std::move(result));
+  }
 }
 
 failing_jobs jobs_state::on(const list_failing_jobs& x) const {

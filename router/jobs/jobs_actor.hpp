@@ -23,6 +23,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,11 +57,14 @@ struct found_job {
 struct list_jobs {
   std::string part;
   std::size_t count_max = 0;
+  duration patience{}; ///< How long the answer may wait for missing shards.
 };
 
 struct job_list {
   std::size_t count = 0; ///< Of all jobs.
   std::vector<std::pair<std::string, job>> jobs;
+  /// Shards without a master, and those of this node whose jobs it has not read yet.
+  std::set<shard_id> missing;
 };
 
 /// Asks for the jobs that this node runs and whose last run has failed.
@@ -117,7 +121,7 @@ public:
   void on(const router::data_changed& x);
   caf::result<found_job> on(const change_job& x);
   caf::result<found_job> on(const find_job& x);
-  [[nodiscard]] job_list on(const list_jobs& x) const;
+  caf::result<job_list> on(const list_jobs& x);
   [[nodiscard]] failing_jobs on(const list_failing_jobs& x) const;
   void on(const web_answer& x);
   void tick(std::uint64_t number);
@@ -131,6 +135,12 @@ private:
     std::optional<storage::outbox_place> unread{};
     time_point read_again_at = time_point::max();
     router::timer_queue timers{};
+    bool is_read = false;
+  };
+  struct waiting_list {
+    list_jobs what;
+    time_point until;
+    caf::typed_response_promise<job_list> promise;
   };
   struct counters {
     counter& done;
@@ -156,6 +166,8 @@ private:
     const shard_jobs::request& x, const std::function<void(const error&)>& done);
   void ask_server(const shard_jobs::request& x, std::function<void(const error&)> done);
   void tell(const shard_jobs::finished_run& x);
+  [[nodiscard]] std::set<shard_id> missing_shards() const;
+  void answer_lists();
 
   // In timers_actor.cpp.
   using timer_event
@@ -179,6 +191,8 @@ private:
   std::map<shard_id, owned_shard> shards_;
   /// When other shards lost their last master; `time_point::max()` if they have one.
   std::map<shard_id, time_point> vacant_since_;
+  router::data_map_ptr map_ = std::make_shared<router::data_map>();
+  std::vector<waiting_list> lists_;
   std::map<std::uint64_t, web_request> web_requests_;
   std::uint64_t last_web_request_ = 0;
   actors::wake_timer timer_;

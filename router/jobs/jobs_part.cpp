@@ -36,6 +36,9 @@ constexpr auto failing_max = std::size_t{20};
 // A node that takes longer is named as one that did not answer.
 constexpr auto peer_deadline = duration{2s};
 
+// A master reads its jobs after a start, an election and a restore.
+constexpr auto reading_patience = peer_deadline / 2;
+
 struct jobs_tools {
   explicit jobs_tools(const parts::environment& in)
       : environment{
@@ -113,11 +116,14 @@ void ask_actor(
 void list_own(
   const parts::asked& in, const v1::OwnJobsQuery& x,
   const parts::answer<v1::OwnJobsQuery>& to) {
-  ask_actor(in, list_jobs{x.part(), listed_max}, to, [to](const job_list& found) {
+  const auto question = list_jobs{x.part(), listed_max, reading_patience};
+  ask_actor(in, question, to, [to](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
     for (const auto& [name, each] : found.jobs)
       *reply.add_jobs() = row_of(name, each);
+    for (const auto shard : found.missing)
+      reply.add_missing_shards(shard.value());
     to(std::move(reply));
   });
 }
@@ -136,6 +142,9 @@ void list(
         return;
       }
       all->set_count(all->count() + y->count());
+      for (const auto shard : y->missing_shards())
+        if (std::ranges::count(all->missing_shards(), shard) == 0)
+          all->add_missing_shards(shard);
       for (auto& row : *y->mutable_jobs()) {
         row.set_node(node);
         all->add_jobs()->Swap(&row);

@@ -96,7 +96,7 @@ class EarlierDataTest(SampleTest):
         self.succeeds(
             troupe("restore", "--connect", node["link"], "--from", self.folder / "backup"))
         self.check_contents(node["link"], node["resp"])
-        self.assertIn("yearly", str(self.ask(node["link"], "jobs")))
+        wait_until(lambda: "yearly" in str(self.ask(node["link"], "jobs")), "the restored job")
 
 
 if __name__ == "__main__":

@@ -6,9 +6,13 @@
 
 #include <chrono>
 #include <cstddef>
+#include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include <caf/event_based_actor.hpp>
 #include <doctest/doctest.h>
 
 namespace troupe::test {
@@ -59,16 +63,32 @@ struct jobs_world {
     system.settle();
   }
 
-  std::size_t job_count() {
-    auto answer = system.self()->request(actor, caf::infinite, jobs::list_jobs{{}, 100});
-    system.settle();
-    auto result = std::size_t{0};
-    answer.receive(
-      [&](const jobs::job_list& x) { result = x.jobs.size(); },
-      [](const error& why) { FAIL(render(why)); });
-    return result;
+  /// Shard 1 has all slots.
+  void announce(std::optional<node_id> master) {
+    auto slots = storage::slot_map{};
+    slots.ranges.push_back({{slot{0}, slot{storage::slot_count - 1}}, shard_id{1}});
+    auto now = std::make_shared<router::data_snapshot>();
+    now->map = std::make_shared<router::data_map>(
+      router::data_map{1, slots, {{shard_id{1}, {{}, master, {}}}}, {}});
+    system.self()->send(actor, router::data_changed{now});
   }
 
+  /// The answer goes to `listed`.
+  void ask_for_list(duration patience) {
+    listed.reset();
+    system.spawn([this, patience](caf::event_based_actor* self) {
+      self->request(actor, caf::infinite, jobs::list_jobs{{}, 100, patience})
+        .then([this](const jobs::job_list& x) { listed = x; });
+    });
+    system.settle();
+  }
+
+  std::size_t job_count() {
+    ask_for_list({});
+    return listed.value().jobs.size();
+  }
+
+  std::optional<jobs::job_list> listed;
   deterministic_system system;
   test_context context{system};
   jobs::jobs_environment environment;
@@ -85,6 +105,32 @@ TEST_CASE("jobs_actor: jobs that could not be read are read again") {
   x.system.advance(5s);
   CHECK(x.job_count() == 2);
   CHECK(x.rows.asked == 4);
+}
+
+TEST_CASE("jobs_actor: a list waits until a new master has read its jobs") {
+  auto x = jobs_world{};
+  x.announce(x.environment.self);
+  x.ask_for_list(60s);
+  CHECK(!x.listed);
+  x.rows.failures = 1;
+  x.become_master();
+  CHECK(!x.listed);
+  x.system.advance(5s);
+  CHECK(x.listed.value().jobs.size() == 2);
+  CHECK(x.listed.value().missing.empty());
+}
+
+TEST_CASE("jobs_actor: a list that cannot wait longer names the shards that it lacks") {
+  auto x = jobs_world{};
+  SUBCASE("no master") { x.announce(std::nullopt); }
+  SUBCASE("a disk that fails") {
+    x.rows.failures = 100;
+    x.become_master();
+  }
+  x.ask_for_list(1s);
+  CHECK(!x.listed);
+  x.system.advance(1s);
+  CHECK(x.listed.value().missing == std::set{shard_id{1}});
 }
 
 TEST_CASE("jobs_actor: a node that is no longer the master does not read on") {
