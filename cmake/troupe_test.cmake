@@ -135,6 +135,12 @@ function(troupe_label_test TEST)
   if(NOT has_weight)
     set_property(TEST "${TEST}" PROPERTY PROCESSORS ${TROUPE_WEIGHT_${arg_RING}})
   endif()
+  # The longest tests start first, so that none runs alone at the end.
+  get_property(has_cost TEST "${TEST}" PROPERTY COST SET)
+  if(arg_LONG AND NOT has_cost)
+    math(EXPR cost "${TROUPE_WEIGHT_${arg_RING}} * ${arg_LONG}")
+    set_property(TEST "${TEST}" PROPERTY COST ${cost})
+  endif()
 endfunction()
 
 # troupe_sanitize(TEST...): the sanitizers run these beside the quick unit and actor tests.
@@ -228,7 +234,7 @@ function(troupe_test)
     set(test "suite: ${arg_NAME} ${variables}")
     add_test(NAME "${test}" COMMAND ${TROUPE_LAST} $<TARGET_FILE:${program}> ${filter}
       WORKING_DIRECTORY "${PROJECT_BINARY_DIR}")
-    set_tests_properties("${test}" PROPERTIES ENVIRONMENT "${arg_FULL}" TIMEOUT 3600)
+    set_tests_properties("${test}" PROPERTIES ENVIRONMENT "${arg_FULL}" TIMEOUT 3600 COST 1000)
     troupe_label_test("${test}" RING simulation FULL FOLDERS ${arg_FOLDERS} NEEDS ${program})
   endif()
 endfunction()

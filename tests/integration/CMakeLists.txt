@@ -315,6 +315,8 @@ troupe_script_form(sql_tables_comparison_test 3 300 SQL_STATEMENTS=50000)
 troupe_script_form(timers_test 4 120 TIMER_ENTITIES=100000)
 troupe_script_form(zookeeper_comparison_test 3 50 ZOOKEEPER=full)
 troupe_script_form(zookeeper_test 2 70 ZOOKEEPER=full)
+# It keeps all cores busy, so nothing is lost if all other results come first.
+set_property(TEST "integration: building_test BUILDING=full" PROPERTY COST -1)
 
 # Traffic at every port, for the sanitizers.
 foreach(name IN ITEMS access_test api_test data_loops_test front_http2_test front_test
