@@ -44,7 +44,8 @@ parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
   auto text = parts::text_table{
     {{"NAME"}, {"WHEN"}, {"WHAT"}, {"NEXT"}, {"LAST"}, {"LATE", true}, {"NODE"}},
     {},
-    "no jobs; 'help jobs' shows how to add one"};
+    x.missing_shards().empty() ? "no jobs; 'help jobs' shows how to add one"
+                               : "no jobs are known"};
   for (const auto& row : rows)
     text.rows.push_back(
       {{row.name()},
@@ -61,8 +62,7 @@ parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
     text.notes.push_back({node + " does not answer", tone::warning});
   for (const auto shard : x.missing_shards())
     text.notes.push_back(
-      {"the jobs of shard " + std::to_string(shard)
-         + " are missing: no master runs them now",
+      {"the list may lack jobs of shard " + std::to_string(shard) + "; try again",
        tone::warning});
   return {parts::to_json_array(rows), std::move(text)};
 }
@@ -163,6 +163,7 @@ error run_jobs(
   if (action.empty() || (action == "list" && words.size() <= 2)) {
     auto query = v1::JobsQuery{};
     query.set_part(words.size() == 2 ? words[1] : "");
+    query.set_may_wait(true);
     return ask(
       in, query, done, [clock = in.node->context.clock](const v1::JobsQuery::Reply& all) {
         return view_jobs(all, clock->wall_time());

@@ -421,8 +421,9 @@ void jobs_state::answer_lists() {
   if (lists_.empty())
     return;
   const auto missing = missing_shards();
+  const auto is_whole = missing.empty() && !map_->ranges().empty();
   for (auto& x : std::exchange(lists_, {})) {
-    if (!missing.empty() && now().now < x.until) {
+    if (!is_whole && now().now < x.until) {
       lists_.push_back(std::move(x));
       continue;
     }

@@ -116,7 +116,8 @@ void ask_actor(
 void list_own(
   const parts::asked& in, const v1::OwnJobsQuery& x,
   const parts::answer<v1::OwnJobsQuery>& to) {
-  const auto question = list_jobs{x.part(), listed_max, reading_patience};
+  const auto question
+    = list_jobs{x.part(), listed_max, x.may_wait() ? reading_patience : duration::zero()};
   ask_actor(in, question, to, [to](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
@@ -133,6 +134,7 @@ void list(
   const parts::answer<v1::JobsQuery>& to) {
   auto question = v1::OwnJobsQuery{};
   question.set_part(x.part());
+  question.set_may_wait(x.may_wait());
   const auto all = std::make_shared<v1::JobsQuery::Reply>();
   cluster::ask_all<v1::OwnJobsQuery>(
     in, question, peer_deadline,

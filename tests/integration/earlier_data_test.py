@@ -95,6 +95,8 @@ class EarlierDataTest(SampleTest):
         node = self.nodes()[0]
         self.succeeds(
             troupe("restore", "--connect", node["link"], "--from", self.folder / "backup"))
+        at_once = self.succeeds(troupe("shell", "--connect", node["link"], "-c", "jobs"))
+        self.assertRegex(at_once.stdout, "yearly|may lack jobs of shard|does not answer")
         self.check_contents(node["link"], node["resp"])
         wait_until(lambda: "yearly" in str(self.ask(node["link"], "jobs")), "the restored job")
 

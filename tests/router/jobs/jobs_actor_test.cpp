@@ -109,8 +109,10 @@ TEST_CASE("jobs_actor: jobs that could not be read are read again") {
 
 TEST_CASE("jobs_actor: a list waits until a new master has read its jobs") {
   auto x = jobs_world{};
-  x.announce(x.environment.self);
   x.ask_for_list(60s);
+  CHECK(!x.listed);
+  x.announce(x.environment.self);
+  x.system.settle();
   CHECK(!x.listed);
   x.rows.failures = 1;
   x.become_master();
