@@ -25,10 +25,12 @@ using namespace std::chrono_literals;
 constexpr auto crowd_rate = std::uint32_t{500};
 constexpr auto crowd_opens = duration{15s};
 constexpr auto crowd_wall = wall_point{1000h};
+constexpr auto crowd_skew_max = duration{600ms}; // Between two wall clocks.
 
 struct crowd_node {
   std::optional<room_desk> desk{};
   std::uint64_t life = 0;
+  duration started{};
   duration boot{};
   duration skew{}; // Of the wall clock.
   std::int64_t drift_ppm = 0;
@@ -43,6 +45,7 @@ struct crowd_visitor {
   duration came{};
   duration numbered{};
   std::optional<duration> admitted{};
+  duration excused{}; // Of its delay.
 };
 
 class crowd_world {
@@ -90,7 +93,7 @@ public:
     }
   }
 
-  /// By the rate alone, from the write that has called the first place.
+  /// By the rate alone, from the call of the first place.
   [[nodiscard]] duration turn_of(std::uint64_t place) const {
     const auto later
       = std::max<std::int64_t>(0, static_cast<std::int64_t>(place) - crowd_rate);
@@ -115,8 +118,9 @@ private:
 
   void start(crowd_node& x) {
     x.desk.emplace(rule_, random_.fork());
+    x.started = now_;
     x.boot = random_.between(0s, 100h);
-    x.skew = random_.between(0ms, 600ms) - 300ms;
+    x.skew = random_.between(0ms, crowd_skew_max) - crowd_skew_max / 2;
     if (first_call_) // No wall clock matters to a line that moves.
       x.skew += random_.chance(0.5) ? 1h : -1h;
     x.drift_ppm = static_cast<std::int64_t>(random_.below(1'000)) - 500;
@@ -183,11 +187,19 @@ private:
     if (put.expected != version_)
       return [](room_desk& x, const room_moment& at) { return x.lost(at); };
     record_ = encode_line(put.line);
-    if (!first_call_ && put.line.serving > 0)
-      first_call_ = now_;
+    if (!first_call_)
+      note_time(put.line);
     return [version = ++version_](room_desk& x, const room_moment& at) {
       return x.written(version, at);
     };
+  }
+
+  /// The line follows the fastest clock. Until it moves, a node may take its time from a wall
+  /// clock, and so make the first call with a time that is already over.
+  void note_time(const room_line& x) {
+    lag_min_ = std::min(lag_min_, now_ - x.at);
+    if (x.serving > 0)
+      first_call_ = std::max(x.at + lag_min_, now_ - crowd_skew_max);
   }
 
   void visit(std::size_t i) {
@@ -195,8 +207,15 @@ private:
     if (!node.desk || node.paused_until > now_)
       return after(20ms, [this, i] { visit(i); });
     const auto visitor = room_visitor{visitors[i].ticket};
-    if (const auto decision = node.desk->decide(visitor, moment_of(node)))
+    if (const auto decision = node.desk->decide(visitor, moment_of(node))) {
+      // A node that has just started is behind by the age of the record, so it may ask a
+      // visitor whose turn has come to try once more.
+      const auto is_put_off = decision->outcome == room_outcome::waiting && first_call_
+                              && turn_of(decision->place) <= now_;
+      if (is_put_off && now_ < node.started + 1s)
+        visitors[i].excused = 1s;
       return take(i, *decision);
+    }
     node.held[*node.desk->hold(visitor, moment_of(node))] = i;
     perform(node, node.desk->tick(moment_of(node)));
   }
@@ -231,6 +250,7 @@ private:
   std::uint64_t version_ = 0;
   duration stalled_until_{};
   std::optional<duration> first_call_;
+  duration lag_min_ = duration::max(); // Of the times in the records.
   std::size_t admitted_count_ = 0;
 };
 
@@ -259,7 +279,7 @@ void check_turns(const crowd_world& world, const std::vector<duration>& faults) 
     const auto is_in_fault = std::ranges::any_of(
       faults, [&](duration y) { return y - 2s < turn && turn < y + 5s; });
     auto& worst = is_in_fault ? latest_in_fault : latest;
-    worst = std::max(worst, *x.admitted - turn);
+    worst = std::max(worst, *x.admitted - turn - x.excused);
     earliest = std::min(earliest, *x.admitted - turn);
   }
   CHECK(earliest / 1ms > -100);
