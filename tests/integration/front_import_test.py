@@ -225,7 +225,9 @@ def _(request, theirs, ours):
 
 @tolerated("a fixed text has one type, whatever the ending of the path")
 def _(request, theirs, ours):
-    is_fixed = not theirs.requests and "last-modified" not in theirs.response.fields
+    page = theirs.response
+    replaces_error = page.start["status"] >= "400" and "x-powered-by" not in page.fields
+    is_fixed = (replaces_error or not theirs.requests) and "last-modified" not in page.fields
     if is_fixed and re.search(r"\.\w+$", unquote(request.target.split("?")[0])):
         drop("content-type", theirs.response, ours.response)
 

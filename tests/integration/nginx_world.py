@@ -195,7 +195,8 @@ def send(request: Request, address: str) -> Message:
             except (ConnectionError, ssl.SSLError):
                 return Message({"status": "closed"}, {}, b"")
             body = response.read()
-    if body and response.headers["Content-Encoding"] == "gzip":
+    # A range counts the bytes of the compressed file, and cannot be decompressed alone.
+    if body and response.headers["Content-Encoding"] == "gzip" and response.status != 206:
         body = gzip.decompress(body)
     return Message({"status": str(response.status)}, by_name(response.headers.items()), body)
 
