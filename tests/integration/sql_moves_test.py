@@ -218,11 +218,22 @@ class Growth(unittest.TestCase):
         self.assertEqual(totals, collections.Counter(key for key, n in written if n % 2))
         self.report(writers)
 
+    def print_logs(self, begin, end):
+        """What all nodes have logged around a period of the monotonic clock."""
+        offset = time.time() - time.monotonic()
+        first, last = (time.strftime("time=%Y-%m-%dT%H:%M:%S", time.gmtime(x + offset))
+                       for x in (begin - 1, end + 2))
+        print(*sorted(line for node in range(len(self.cluster.ports))
+                      for line in self.cluster.log(node).splitlines() if first <= line < last),
+              sep="\n")
+
     def report(self, writers):
         longest = collections.defaultdict(float)
         for wait in writers.waits:
             cause = ("failover" if overlaps(wait, self.failovers)
                      else "death" if overlaps(wait, self.mover_deaths) else "move")
+            if cause != "failover" and wait[1] - wait[0] > WAIT_MAX >= longest[cause]:
+                self.print_logs(*wait)
             longest[cause] = max(longest[cause], wait[1] - wait[0])
         errors = collections.Counter(
             error[2] for error in writers.errors if not overlaps(error, self.failovers))

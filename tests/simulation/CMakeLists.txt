@@ -1,4 +1,4 @@
-troupe_test(NAME simulation RING simulation LONG 100 FOLDERS cluster registry storage/replica
+troupe_test(NAME simulation RING simulation LONG 160 FOLDERS cluster registry storage/replica
   SOURCES
     byte_network.cpp
     link_promises.cpp
