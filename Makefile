@@ -16,6 +16,11 @@ PREFIX ?= /usr/local
 find_feature = folder=$$(python3 tools/feature.py cmake/folders.txt '$(FEATURE)')
 in_feature = -L "^folder:$$folder(/|\$$)"
 
+# Runs quoted commands two at a time, because each leaves cores idle for a while. All run, and a
+# command that fails is named.
+side_by_side = printf '%s\0' $(1) | xargs -0 -n 1 -P $(if $(filter 1,$(JOBS)),1,2) \
+  sh -c '$$0 || { echo "failed: $$0"; exit 1; }'
+
 .PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image unit \
   samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
   everything console install docs site form format tidy gcc asan tsan clean
@@ -90,20 +95,17 @@ samples: static-samples ## What CI runs after `make test`: a part of the long te
 static-samples: setup-tests build/build.ninja
 	@echo "TURN=$$(python3 tests/turn.py) repeats the samples and seeds of this run"
 	cmake --build build -j $(JOBS) --target protos
-	python3 tests/tidy/headers_alone.py build changed
-	python3 tests/tidy/gcc_sources.py build
-	python3 tests/tidy/clang_tidy.py build changed
-	python3 tests/mutants/run.py build --jobs $(JOBS) --sample
-	python3 tests/model/run.py --jobs $(JOBS) --sample build
+	@$(call side_by_side, \
+	  'python3 tests/mutants/run.py build --jobs $(JOBS) --sample' \
+	  'python3 tests/tidy/clang_tidy.py build changed' \
+	  'python3 tests/model/run.py --jobs $(JOBS) --sample build' \
+	  'python3 tests/tidy/gcc_sources.py build' \
+	  'python3 tests/tidy/headers_alone.py build changed')
 
 form: setup-tests ## Check format, layering and the other rules of form, and run the linters
-	@failed=0; \
-	tools/format.sh --check || failed=1; \
-	for rule in layering conventions dead_files messages_without_sender; do \
-	  python3 tests/tidy/$$rule.py || failed=1; \
-	done; \
-	python3 tests/tidy/linters.py build || failed=1; \
-	exit $$failed
+	@$(call side_by_side, 'python3 tests/tidy/linters.py build' 'tools/format.sh --check' \
+	  $(foreach rule,layering conventions dead_files messages_without_sender, \
+	    'python3 tests/tidy/$(rule).py'))
 
 format: setup-tests ## Format every source file
 	@tools/format.sh
