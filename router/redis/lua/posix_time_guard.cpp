@@ -2,12 +2,23 @@
 
 #include <ctime>
 
+// Under a sanitizer, a script would run out of time before it reaches its other limits.
+#ifdef __clang__
+#  if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
+#    define TROUPE_SLOW_SCRIPTS
+#  endif
+#endif
+
 namespace troupe::router {
 
 namespace {
 
 constexpr auto guard_interval = std::chrono::milliseconds{20};
+#ifdef TROUPE_SLOW_SCRIPTS
+constexpr auto guarded_time_max = std::chrono::seconds{4};
+#else
 constexpr auto guarded_time_max = std::chrono::milliseconds{800};
+#endif
 
 std::chrono::nanoseconds time_on(clockid_t clock) {
   auto now = timespec{};
