@@ -8,6 +8,7 @@
 #include "tests/support/temporary_directory.hpp"
 
 #include <chrono>
+#include <csignal>
 #include <fstream>
 #include <sstream>
 #include <thread>
@@ -38,6 +39,8 @@ sim_result play(const sim_request& request) {
   std::this_thread::sleep_for((20 - request.seed % 20) * 1ms);
   if (request.seed == 13 || request.seed == 19)
     result.violations = {"I2: thirteen"};
+  if (request.seed == 14) // The child has inherited doctest's handler, which allocates.
+    static_cast<void>(std::signal(SIGABRT, SIG_DFL));
   TROUPE_ASSERT(request.seed != 14);
   if (request.seed == 15)
     ::_exit(3);
