@@ -82,9 +82,11 @@ foreach(part IN LISTS parts)
   list(APPEND members ${objects})
 endforeach()
 if(TROUPE_BATCHES)
+  # GNU ld takes many minutes for so many sections, unless a script places them.
+  find_program(TROUPE_JOINING_LINKER NAMES ld.gold ld.lld ld REQUIRED)
+  set(join "${TROUPE_JOINING_LINKER}" -r -o joined.o)
   # For clang, this halves the installed library. The static variables of g++'s templates would
   # then collide with the copies in an app.
-  set(join "${CMAKE_LINKER}" -r -o joined.o)
   if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set(join "${CMAKE_CURRENT_SOURCE_DIR}/join.sh" joined.o)
   endif()
