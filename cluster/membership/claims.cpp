@@ -15,6 +15,7 @@ void membership::hear(
     if (outdated_accusation(claim))
       corrections.push_back(*table_.find(claim.node.id));
   }
+  tell_ages(corrections);
   if (!corrections.empty())
     send(from, gossip{std::move(corrections)});
 }
@@ -22,12 +23,16 @@ void membership::hear(
 /// Returns true if the sender of `claim` has missed a refutation. `hear` then sends it
 /// the refutation immediately, because otherwise the sender may declare the member dead.
 /// Measured without this rule, at 10 % message loss: one in some thousand lost
-/// refutations has that effect.
+/// refutations has that effect. The same holds for a missed death, without which the sender would
+/// wait for `suspicion_max`.
 bool membership::outdated_accusation(const member& claim) const {
   const auto* known = table_.find(claim.node.id);
   auto accuses
     = claim.state == member_state::suspect || claim.state == member_state::dead;
-  return accuses && known != nullptr && known->state == member_state::alive;
+  if (!accuses || known == nullptr)
+    return false;
+  return known->state == member_state::alive
+         || (claim.state == member_state::suspect && known->state == member_state::dead);
 }
 
 void membership::absorb(const member& claim, time_point now) {

@@ -14,6 +14,8 @@ namespace {
 /// below.
 constexpr auto relay_count_max = std::size_t{1'024};
 
+constexpr auto asked_suspicions_max = 4;
+
 } // namespace
 
 void membership::probe_next(time_point now) {
@@ -33,7 +35,12 @@ void membership::start_probe(const node_id& target, time_point now) {
   next.ends_at = now + config_.probe_interval * health_.multiplier();
   last_seq_ = last_seq_.next();
   probes_.emplace(last_seq_, std::move(next));
-  send(target, ping{last_seq_, target, claims_for(target)});
+  auto claims = claims_for(target);
+  // Gossip may have passed this node by. If the target knows the outcome, it sends that back.
+  for (auto left = asked_suspicions_max; const auto& [id, open] : suspicions_)
+    if (id != target && open.min_elapsed(now) && left-- > 0)
+      claims.push_back(*table_.find(id));
+  send(target, ping{last_seq_, target, std::move(claims)});
 }
 
 bool membership::probing(const node_id& target) const {

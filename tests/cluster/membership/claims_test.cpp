@@ -266,3 +266,28 @@ TEST_CASE("membership claims: announce updates the same incarnation") {
   CHECK(events(other.hear(3, gossip{{row}})) == std::vector{member_event::updated});
   CHECK(other.core.find(numbered(3))->endpoints == moved);
 }
+
+TEST_CASE("membership claims: a node that gossip has passed by asks for the outcome") {
+  auto subject = driven_membership{};
+  subject.meet(10);
+  (void)subject.hear(2, suspicion_of(3, 2));
+  (void)subject.pass_answering(10s); // Its own gossip has ended.
+  REQUIRE(subject.state_of(3) == suspect);
+  const auto pings = sent<ping>(subject.pass_answering(3s));
+  REQUIRE(pings.size() > 1);
+  for (const auto& [to, x] : pings) {
+    REQUIRE(x.claims.size() == 1);
+    CHECK(x.claims[0].node.id == numbered(3));
+  }
+}
+
+TEST_CASE("membership claims: who still suspects a dead member is told of its death") {
+  auto subject = driven_membership{};
+  subject.meet(10);
+  (void)subject.hear(2, suspicion_of(3, 2));
+  (void)subject.pass_answering(60s);
+  const auto told = sent<gossip>(subject.hear(4, suspicion_of(3, 4)));
+  REQUIRE(told.size() == 1);
+  CHECK(told[0].first == numbered(4));
+  CHECK(told[0].second.claims.at(0).state == dead);
+}
