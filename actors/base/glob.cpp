@@ -1,6 +1,7 @@
 #include "actors/base/glob.hpp"
 
 #include <cstddef>
+#include <cstring>
 
 namespace troupe {
 
@@ -14,29 +15,28 @@ std::string_view issuer_in(std::string_view caller) {
 
 } // namespace
 
-// Only the last star needs to be tried again with more text: earlier ones cannot help.
+// The first place of each middle part is the best one. glibc's memmem takes linear time.
 bool glob_matches(std::string_view pattern, std::string_view text) {
-  auto at = std::size_t{0};
-  auto i = std::size_t{0};
-  auto after_star = std::string_view::npos;
-  auto star_until = std::size_t{0};
-  while (i < text.size()) {
-    if (at < pattern.size() && pattern[at] == '*') {
-      after_star = ++at;
-      star_until = i;
-    } else if (at < pattern.size() && pattern[at] == text[i]) {
-      ++at;
-      ++i;
-    } else if (after_star != std::string_view::npos) {
-      at = after_star;
-      i = ++star_until;
-    } else {
+  auto star = pattern.find('*');
+  if (star == std::string_view::npos)
+    return pattern == text;
+  if (!text.starts_with(pattern.substr(0, star)))
+    return false;
+  text.remove_prefix(star);
+  for (;;) {
+    pattern.remove_prefix(star + 1);
+    star = pattern.find('*');
+    if (star == std::string_view::npos)
+      return text.ends_with(pattern);
+    if (star == 0)
+      continue;
+    const auto* found = text.empty() ? nullptr
+                                     : static_cast<const char*>(::memmem(
+                                       text.data(), text.size(), pattern.data(), star));
+    if (found == nullptr)
       return false;
-    }
+    text.remove_prefix(static_cast<std::size_t>(found - text.data()) + star);
   }
-  while (at < pattern.size() && pattern[at] == '*')
-    ++at;
-  return at == pattern.size();
 }
 
 bool means_caller(std::string_view pattern, std::string_view caller) {

@@ -1,30 +1,18 @@
 #include "router/rules/glob.hpp"
 
-#include <cstddef>
-#include <vector>
+#include <algorithm>
 
 namespace troupe::router {
 
-// Row i says for each j whether the rests a[i..] and b[j..] overlap; from the last to the first.
+// If both have a star, a text can have all their middle parts. So only the two ends decide.
 bool globs_overlap(std::string_view a, std::string_view b) {
-  auto below = std::vector<bool>(b.size() + 1);
-  auto row = std::vector<bool>(b.size() + 1);
-  for (auto i = a.size() + 1; i-- > 0;) {
-    for (auto j = b.size() + 1; j-- > 0;) {
-      const auto star_a = i < a.size() && a[i] == '*';
-      const auto star_b = j < b.size() && b[j] == '*';
-      if (i == a.size() && j == b.size())
-        row[j] = true;
-      else if (star_a || star_b)
-        row[j] = (star_a && below[j]) || (star_b && row[j + 1])
-                 || (star_a && j < b.size() && row[j + 1])
-                 || (star_b && i < a.size() && below[j]);
-      else
-        row[j] = i < a.size() && j < b.size() && a[i] == b[j] && below[j + 1];
-    }
-    below.swap(row);
-  }
-  return below[0];
+  if (a.find('*') == std::string_view::npos)
+    return glob_matches(b, a);
+  if (b.find('*') == std::string_view::npos)
+    return glob_matches(a, b);
+  const auto front = std::min(a.find('*'), b.find('*'));
+  const auto back = std::min(a.size() - a.rfind('*'), b.size() - b.rfind('*')) - 1;
+  return a.starts_with(b.substr(0, front)) && a.ends_with(b.substr(b.size() - back));
 }
 
 } // namespace troupe::router

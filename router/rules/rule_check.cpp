@@ -3,7 +3,9 @@
 #include "router/rules/term_logic.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -127,6 +129,59 @@ fault_of_share(std::span<const routing_rule* const> before, const routing_rule& 
       taken)};
 }
 
+/// Finds the rules that may apply wherever another one does, without comparing all pairs. A rule
+/// that names a service, or demands one of some plain values, can do so only for rules that name
+/// these too.
+class wider_rules {
+public:
+  explicit wider_rules(const std::vector<const routing_rule*>& all) {
+    auto counts = std::map<std::string_view, std::size_t>{};
+    for (const auto* x : all)
+      for (const auto& term : when_of(*x))
+        if (is_plain(term))
+          ++counts[term.values.front().text];
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      const auto service
+        = all[i]->service.find('*') == std::string::npos ? all[i]->service : "";
+      const condition_term* rarest = nullptr;
+      for (const auto& term : when_of(*all[i]))
+        if (is_plain(term)
+            && (rarest == nullptr || counts[term.values.front().text] < counts[rarest->values.front().text]))
+          rarest = &term;
+      if (rarest == nullptr)
+        places_[{service, ""}].push_back(i);
+      else
+        for (const auto& value : rarest->values)
+          places_[{service, value.text}].push_back(i);
+    }
+  }
+
+  [[nodiscard]] std::set<std::size_t> of(const routing_rule& x) const {
+    auto result = std::set<std::size_t>{};
+    const auto add = [&](const std::string& value) {
+      for (const auto& service : {x.service, std::string{}})
+        if (const auto found = places_.find({service, value}); found != places_.end())
+          result.insert(found->second.begin(), found->second.end());
+    };
+    add("");
+    for (const auto& term : when_of(x))
+      if (is_plain(term))
+        add(term.values.front().text);
+    return result;
+  }
+
+private:
+  static bool is_plain(const condition_term& x) {
+    return !x.negated && !x.values.empty()
+           && std::ranges::all_of(x.values, [](const auto& y) {
+                return y.what == condition_value::kind::literal;
+              });
+  }
+
+  // By service and value. Empty: any.
+  std::map<std::pair<std::string, std::string>, std::vector<std::size_t>> places_;
+};
+
 } // namespace
 
 std::string_view to_string(rule_fault x) {
@@ -152,16 +207,23 @@ std::vector<rule_finding> check_rules(const std::vector<routing_rule>& all) {
     return a->priority > b->priority;
   });
   auto result = std::vector<rule_finding>{};
-  for (auto x = order.begin(); x != order.end(); ++x) {
-    auto found = fault_alone(**x);
+  const auto wider = wider_rules{order};
+  for (std::size_t i = 0; i < order.size(); ++i) {
+    const auto& x = *order[i];
+    auto before = std::vector<const routing_rule*>{};
+    auto behind = before;
+    for (const auto other : wider.of(x))
+      if (other != i)
+        (other < i ? before : behind).push_back(order[other]);
+    auto found = fault_alone(x);
     if (!found)
-      found = fault_of_share({order.begin(), x}, **x);
-    for (auto earlier = order.begin(); !found && earlier != x; ++earlier)
-      found = fault_after(**earlier, **x);
-    for (auto later = x + 1; !found && later < order.end(); ++later)
-      found = fault_before(**later, **x);
+      found = fault_of_share(before, x);
+    for (auto earlier = before.begin(); !found && earlier != before.end(); ++earlier)
+      found = fault_after(**earlier, x);
+    for (auto later = behind.begin(); !found && later != behind.end(); ++later)
+      found = fault_before(**later, x);
     if (found)
-      result.push_back({found->first, (*x)->name, (*x)->at, std::move(found->second)});
+      result.push_back({found->first, x.name, x.at, std::move(found->second)});
   }
   std::sort(result.begin(), result.end(), [](const auto& a, const auto& b) {
     return std::tie(a.at, a.rule) < std::tie(b.at, b.rule);
