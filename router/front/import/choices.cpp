@@ -9,7 +9,9 @@ namespace troupe::nginx {
 
 namespace {
 
+// Each item of a list may add a way to these.
 constexpr auto ways_max = std::size_t{1'000};
+constexpr auto listed_ways_max = std::size_t{20'000};
 
 bool has_value(const std::vector<std::string>& values, std::string_view x) {
   return std::ranges::find(values, x) != values.end();
@@ -19,8 +21,6 @@ bool has_value(const std::vector<std::string>& values, std::string_view x) {
 std::optional<bool> implied_by(
   const condition& earlier, const expression& test,
   const std::vector<std::string>& values) {
-  if (earlier.regex == test.text())
-    return earlier.holds;
   if (!earlier.holds) {
     const auto is_excluded = [&](const auto& x) { return has_value(earlier.values, x); };
     return !values.empty() && std::ranges::all_of(values, is_excluded)
@@ -62,13 +62,57 @@ bool choices::decide(
     position_ < trail_.size() && trail_[position_].subject == subject
     && trail_[position_].regex == test.text())
     return trail_[position_++].holds;
-  for (std::size_t i = 0; i < position_; ++i)
-    if (trail_[i].subject == subject)
+  if (const auto same = places_.find({subject, test.text()});
+      same != places_.end() && same->second < position_)
+    return trail_[same->second].holds;
+  for (const auto i : with_values_)
+    if (i < position_ && trail_[i].subject == subject)
       if (const auto answer = implied_by(trail_[i], test, values))
         return *answer;
-  trail_.resize(position_++);
-  trail_.push_back({subject, test.text(), values});
+  cut_trail(position_++);
+  add_to_trail({subject, test.text(), values});
   return true;
+}
+
+void choices::cut_trail(std::size_t size) {
+  for (; trail_.size() > size; trail_.pop_back()) {
+    places_.erase({trail_.back().subject, trail_.back().regex});
+    if (!trail_.back().values.empty())
+      with_values_.pop_back();
+  }
+  std::erase_if(bookmarks_, [size](const auto& x) { return x.second.position > size; });
+}
+
+void choices::add_to_trail(condition x) {
+  places_[{x.subject, x.regex}] = trail_.size();
+  if (!x.values.empty())
+    with_values_.push_back(trail_.size());
+  trail_.push_back(std::move(x));
+}
+
+std::size_t choices::first_of(
+  const void* list, const std::string& subject, std::size_t count,
+  const std::function<bool(std::size_t)>& test) {
+  const auto key = std::pair{list, subject};
+  auto next = bookmark{0, position_, position_};
+  auto is_first_use = true; // On this way.
+  if (const auto found = bookmarks_.find(key); found != bookmarks_.end()) {
+    is_first_use = found->second.entry == position_;
+    if (is_first_use)
+      position_ = found->second.position;
+    if (position_ >= found->second.position)
+      next.index = found->second.index;
+  }
+  for (; next.index < count; ++next.index) {
+    next.position = position_;
+    if (test(next.index))
+      break;
+    if (is_first_use)
+      bookmarks_[key] = next;
+  }
+  if (auto& size = list_sizes_[list]; next.index > size)
+    item_count_ += next.index - std::exchange(size, next.index);
+  return next.index;
 }
 
 class explorer {
@@ -86,22 +130,28 @@ private:
   void repeat() {
     choices_.position_ = 0;
     last_ = follow_(choices_);
-    is_too_large_ = ++ways_ > ways_max || choices_.trail_.size() > ways_max;
+    const auto most = std::min(ways_max + choices_.item_count_, listed_ways_max);
+    is_too_large_ = ++ways_ > most || choices_.trail_.size() > most;
   }
 
   /// The ways that begin with the first `depth` answers of the last one.
   branch_list below(std::size_t depth) {
-    auto& trail = choices_.trail_;
-    if (is_too_large_ || depth >= trail.size())
-      return last_ ? branch_list{{branch{{}, *last_}}, true} : branch_list{};
-    auto question = trail[depth];
-    auto yes = below(depth + 1);
-    if (is_too_large_)
-      return {};
-    trail.resize(depth + 1);
-    trail[depth].holds = false;
-    repeat();
-    return joined(std::move(question), std::move(yes), below(depth + 1));
+    // A list is a long chain of questions with the answer no, so those get no recursion.
+    auto chain = std::vector<std::pair<condition, branch_list>>{};
+    for (; !is_too_large_ && depth < choices_.trail_.size(); ++depth) {
+      auto question = choices_.trail_[depth];
+      chain.emplace_back(question, below(depth + 1));
+      if (is_too_large_)
+        return {};
+      question.holds = false;
+      choices_.cut_trail(depth);
+      choices_.add_to_trail(std::move(question));
+      repeat();
+    }
+    auto result = last_ ? branch_list{{branch{{}, *last_}}, true} : branch_list{};
+    for (auto x = chain.rbegin(); x != chain.rend() && !is_too_large_; ++x)
+      result = joined(std::move(x->first), std::move(x->second), std::move(result));
+    return result;
   }
 
   static branch_list joined(condition question, branch_list first, branch_list second) {
@@ -119,9 +169,11 @@ private:
     if (!first.is_complete)
       for (auto& x : second.branches)
         x.conditions.push_back(question);
-    std::ranges::move(second.branches, std::back_inserter(first.branches));
-    first.is_complete = first.is_complete && second.is_complete;
-    return first;
+    std::move(
+      first.branches.rbegin(), first.branches.rend(),
+      std::front_inserter(second.branches));
+    second.is_complete = first.is_complete && second.is_complete;
+    return second;
   }
 
   const std::function<std::optional<route_draft>(choices&)>& follow_;

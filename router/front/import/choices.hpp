@@ -8,9 +8,12 @@
 #include "router/front/import/re2_expression.hpp"
 
 #include <cstddef>
+#include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace troupe::nginx {
@@ -31,10 +34,35 @@ public:
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
 
+  /// Returns the first index below `count` that passes `test`, or `count`. Skips those that have
+  /// failed with the same answers before, so all ways through a list take linear time.
+  /// @pre `test` depends only on `list`, `subject` and the answers. All its failures have the
+  /// same effect.
+  [[nodiscard]] std::size_t first_of(
+    const void* list, const std::string& subject, std::size_t count,
+    const std::function<bool(std::size_t)>& test);
+
 private:
   friend class explorer;
 
+  /// The last item of a list that has failed.
+  struct bookmark {
+    std::size_t index = 0;
+    std::size_t entry = 0;    ///< `position_` before the first item.
+    std::size_t position = 0; ///< And before this one.
+  };
+
+  /// The answers from `size` on will change.
+  void cut_trail(std::size_t size);
+  void add_to_trail(condition x);
+
   std::vector<condition> trail_;
+  std::map<std::pair<std::string, std::string>, std::size_t>
+    places_;                             // By subject and regex.
+  std::vector<std::size_t> with_values_; // Only these tell about other expressions.
+  std::map<std::pair<const void*, std::string>, bookmark> bookmarks_;
+  std::map<const void*, std::size_t> list_sizes_; // As far as they were tried.
+  std::size_t item_count_ = 0;                    // Their sum.
   std::size_t position_ = 0;
 };
 
@@ -46,8 +74,8 @@ struct branch {
 };
 
 struct branch_list {
-  std::vector<branch> branches{}; ///< The first one whose conditions hold applies.
-  bool is_complete = false;       ///< Whether one applies to each request.
+  std::deque<branch> branches{}; ///< The first one whose conditions hold applies.
+  bool is_complete = false;      ///< Whether one applies to each request.
 
   friend bool operator==(const branch_list&, const branch_list&) = default;
 };

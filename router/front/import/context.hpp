@@ -16,6 +16,9 @@
 
 namespace troupe::nginx {
 
+/// What each directive, and each row of a map, adds to `import_context::steps_left`.
+inline constexpr auto steps_of_directive = std::size_t{1'000};
+
 struct import_context {
   const configuration& files;
   const import_options& options;

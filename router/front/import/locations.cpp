@@ -135,7 +135,8 @@ private:
     auto result = ways_of(x, route_of);
     if (!result)
       book_.refuse_block(
-        *x.block, "its conditions give more than 1,000 ways; simplify them");
+        *x.block,
+        "its conditions give more than 1,000 ways, or its lists more than 20,000; simplify them");
     if (!result || (x.how != match_kind::server && book_.is_closed(*x.block)))
       return {{branch{{}, closed_route(*x.block)}}, true};
     return std::move(*result);
@@ -353,7 +354,7 @@ private:
   server_facts& server_;
   std::deque<location_node> nodes_;
   bool has_expressions_ = false; // Directly within the server.
-  std::vector<branch> early_;
+  std::deque<branch> early_;
   std::vector<route_draft> routes_;
 };
 

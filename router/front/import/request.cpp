@@ -442,6 +442,7 @@ std::string symbolic_request::mapped(const directive& map) {
   if (rows == context.maps.end()) {
     rows = context.maps.try_emplace(&map).first;
     for (const auto& x : rows_of_map(map)) {
+      context.steps_left += steps_of_directive;
       const auto key = expression::of_pcre(x.regex, x.any_case);
       if (key)
         rows->second.emplace_back(*key, x.value);
@@ -449,13 +450,16 @@ std::string symbolic_request::mapped(const directive& map) {
         context.book.refuse_block(map, sentence_of(key.error()));
     }
   }
-  for (const auto& [key, value] : rows->second) {
+  const auto& all = rows->second;
+  auto is_empty = false;
+  const auto found = choices_.first_of(&map, subject, all.size(), [&](std::size_t i) {
     // nginx tries no expression on an empty value.
-    if (key.match("") && map.own("").empty() && equals(map, subject, {""}))
-      break;
-    if (matches(map, subject, key))
-      return evaluate(map, value);
-  }
+    is_empty
+      = all[i].first.match("") && map.own("").empty() && equals(map, subject, {""});
+    return is_empty || matches(map, subject, all[i].first);
+  });
+  if (found < all.size() && !is_empty)
+    return evaluate(map, all[found].second);
   const auto otherwise = map.own("default");
   return otherwise.empty() || otherwise[0]->arguments.empty()
            ? ""

@@ -79,6 +79,8 @@ public:
 
   void set_proxy_host(std::string host) { proxy_host_ = std::move(host); }
 
+  [[nodiscard]] choices& ways() { return choices_; }
+
 private:
   struct captures {
     const expression* of_path = nullptr;

@@ -4,6 +4,7 @@
 #include "router/front/import/answers.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace troupe::nginx {
@@ -70,10 +71,26 @@ private:
   }
 
   flow run(const directive& block) {
-    for (const auto& x : block.children)
-      if (const auto next = is_step(*x) ? step(*x) : flow::on; next != flow::on)
+    for (auto rest = std::span{block.children}; !rest.empty(); rest = rest.subspan(1)) {
+      rest = rest.subspan(passed_rewrites(rest));
+      if (rest.empty())
+        break;
+      if (const auto next = is_step(*rest[0]) ? step(*rest[0]) : flow::on;
+          next != flow::on)
         return next;
+    }
     return flow::on;
+  }
+
+  /// Counts the directives at the beginning that are rewrites of other paths.
+  std::size_t passed_rewrites(std::span<const std::unique_ptr<directive>> all) {
+    const auto is_rewrite
+      = [](const directive& x) { return is_step(x) && x.name == "rewrite"; };
+    if (!is_rewrite(*all[0]))
+      return 0;
+    return request_.ways().first_of(all[0].get(), {}, all.size(), [&](std::size_t i) {
+      return !is_rewrite(*all[i]) || rewrite_applies(*all[i]);
+    });
   }
 
   flow step(const directive& x) {
@@ -139,17 +156,23 @@ private:
     return run(x);
   }
 
-  flow run_rewrite(const directive& x) {
+  bool rewrite_applies(const directive& x) {
     book_.keep(x);
-    auto text = x.arguments[1];
     const auto flag = x.arguments.size() == 3 ? x.arguments[2] : "";
     if (
-      text.empty() || (!flag.empty() && !is_among(flag, "last break redirect permanent")))
+      x.arguments[1].empty()
+      || (!flag.empty() && !is_among(flag, "last break redirect permanent")))
       book_.refuse(
         x, "write an expression, a path, and last, break, redirect or permanent");
     const auto* test = request_.context.compile(x, x.arguments[0]);
-    if (test == nullptr || !request_.matches(x, request_.path(), *test))
+    return test != nullptr && request_.matches(x, request_.path(), *test);
+  }
+
+  flow run_rewrite(const directive& x) {
+    if (!rewrite_applies(x))
       return flow::on;
+    auto text = x.arguments[1];
+    const auto flag = x.arguments.size() == 3 ? x.arguments[2] : "";
     route_.origin = &x;
     const auto keeps_query = !text.ends_with('?');
     text.resize(text.size() - (keeps_query ? 0 : 1));

@@ -348,9 +348,11 @@ std::string directive::place() const { return fmt::format("{}:{}", file, line); 
 
 std::vector<const directive*> directive::own(std::string_view wanted) const {
   auto result = std::vector<const directive*>{};
-  for (const auto& x : children)
-    if (x->is_valid && x->name == wanted)
-      result.push_back(x.get());
+  for (auto i = by_name.size(); i < children.size(); ++i)
+    by_name.emplace(children[i]->name, children[i].get());
+  for (auto [x, end] = by_name.equal_range(wanted); x != end; ++x)
+    if (x->second->is_valid)
+      result.push_back(x->second);
   return result;
 }
 

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -35,6 +36,9 @@ struct directive {
   /// Set by `survey` if context and number of arguments are right. Only such directives are
   /// found by the functions below.
   bool is_valid = false;
+
+  /// Of `children`. `own` fills it.
+  mutable std::multimap<std::string, const directive*, std::less<>> by_name{};
 
   [[nodiscard]] std::string place() const;
 

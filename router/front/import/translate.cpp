@@ -42,7 +42,6 @@ constexpr auto differences = std::to_array<std::string_view>({
 
 // The work of an import is at most proportional to its input (import_context::spend).
 constexpr auto steps_of_import = std::size_t{500'000};
-constexpr auto steps_of_directive = std::size_t{1'000};
 
 /// What `front set` would refuse, each as "routes:LINE: sentence".
 std::vector<std::string> mistakes_in(const std::string& routes) {

@@ -388,4 +388,14 @@ location /g/ { alias /srv/; expires 1d; } location @c { set $h u; proxy_pass htt
   CHECK(valid_count > 100);
 }
 
+TEST_CASE("nginx import: a list may have thousands of redirects") {
+  auto rows = std::string{};
+  for (auto i = 0; i < 2'000; ++i)
+    rows += "/old" + std::to_string(i) + " /new" + std::to_string(i) + ";\n";
+  const auto report
+    = report_of("map $uri $to {" + rows + "} server { if ($to) { return 301 $to; } }");
+  check_has(report, "/new1999");
+  check_lacks(report, "simplify");
+}
+
 } // namespace troupe::nginx::test
