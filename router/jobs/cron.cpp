@@ -148,7 +148,7 @@ expected<std::uint64_t> read_item(const field_rule& of, std::string_view text) {
   if (high < low)
     return wrong(of, text, "goes backwards; write two ranges, such as 22-23,0-2");
   auto result = std::uint64_t{0};
-  for (auto x = low; x <= high; x += *step)
+  for (auto x = std::uint64_t{low}; x <= high; x += *step)
     result |= std::uint64_t{1} << x;
   return result;
 }

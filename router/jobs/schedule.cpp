@@ -51,7 +51,12 @@ std::optional<wall_point> schedule::next_after(wall_point x) const {
   if (const auto* single = std::get_if<wall_point>(&what_))
     return x < *single ? std::optional{*single} : std::nullopt;
   const auto& [length, first] = std::get<interval>(what_);
-  return x < first ? first : first + ((x - first) / length + 1) * length;
+  if (x < first)
+    return first;
+  const auto last = first + (x - first) / length * length;
+  if (last > wall_point::max() - length)
+    return std::nullopt;
+  return last + length;
 }
 
 bool schedule::is_too_far(wall_point due, wall_point now) const {
@@ -62,7 +67,7 @@ bool schedule::is_too_far(wall_point due, wall_point now) const {
   }
   // The node that has added the job may be a little ahead of its master.
   const auto* repeated = std::get_if<interval>(&what_);
-  return repeated != nullptr && due > now + repeated->length + 1s;
+  return repeated != nullptr && due - now - 1s > repeated->length;
 }
 
 // Searches by halves, because there may be millions of due times since an outage began.

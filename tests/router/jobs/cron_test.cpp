@@ -38,6 +38,7 @@ TEST_CASE("cron: numbers, lists, ranges and steps") {
   CHECK(next("7,3 * * * *", new_year + 3min) == new_year + 7min);
   CHECK(next("10-20/5 2 * * *", new_year + 2h + 11min) == new_year + 2h + 15min);
   CHECK(next("50/5 * * * *", new_year + 55min) == new_year + 1h + 50min);
+  CHECK(next("5/4294967295 * * * *") == new_year + 5min);
   CHECK(next("0 0 1 * *") == local_days{2024y / 2 / 1});
   CHECK(next("0 0 29 2 *", local_days{2096y / 3 / 1}) == local_days{2104y / 2 / 29});
 }

@@ -108,3 +108,8 @@ TEST_CASE("schedule: the last of millions of missed runs is found quickly") {
     january.last_until(utc(sys_days{2024y / 1 / 1}), december)
     == utc(sys_days{2024y / 2 / 1}) - 1min);
 }
+
+TEST_CASE("schedule: a stored interval that leads beyond all times is never due") {
+  const auto start = utc(to_summer);
+  CHECK_FALSE(schedule::every(days{100'000}, start).next_after(start));
+}
