@@ -27,4 +27,5 @@ troupe_library(NAME actors_base
     saved_text.cpp
     sip_hash.cpp
     text.cpp
+    text_gate.cpp
   DEPS CAF::core ISAL::isal fmt::fmt spdlog::spdlog)

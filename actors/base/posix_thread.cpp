@@ -1,8 +1,10 @@
 #include "actors/base/posix_thread.hpp"
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstdint>
+#include <memory>
 #include <utility>
 
 #include <pthread.h>
@@ -13,7 +15,36 @@
 
 namespace troupe {
 
+namespace {
+
+/// Lets a signal's handler run after the thread's own stack has overflowed.
+class signal_stack {
+public:
+  signal_stack() {
+    auto stack = stack_t{};
+    if (::sigaltstack(nullptr, &stack) != 0 || stack.ss_flags != SS_DISABLE)
+      return; // A sanitizer has its own.
+    memory_ = std::make_unique_for_overwrite<bytes>();
+    stack = {.ss_sp = memory_->data(), .ss_flags = 0, .ss_size = memory_->size()};
+    ::sigaltstack(&stack, nullptr);
+  }
+  signal_stack(const signal_stack&) = delete;
+  signal_stack& operator=(const signal_stack&) = delete;
+  ~signal_stack() {
+    const auto none = stack_t{.ss_sp = nullptr, .ss_flags = SS_DISABLE, .ss_size = 0};
+    if (memory_)
+      ::sigaltstack(&none, nullptr);
+  }
+
+private:
+  using bytes = std::array<char, std::size_t{128} << 10>;
+  std::unique_ptr<bytes> memory_;
+};
+
+} // namespace
+
 void begin_thread(const char* name) {
+  thread_local const auto stack = signal_stack{};
   auto signals = sigset_t{};
   sigfillset(&signals);
   for (const auto own : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGPROF})

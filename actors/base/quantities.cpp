@@ -175,7 +175,8 @@ expected<duration> parse_duration(std::string_view text) {
       return bad_quantity(text, "is not a whole number of ns");
     sum += part->value;
   } while (!rest.empty());
-  return duration{static_cast<duration::rep>(sum)};
+  // More means "never" just as well. Files that earlier releases have accepted stay valid.
+  return std::min(duration{static_cast<duration::rep>(sum)}, duration_max);
 }
 
 expected<byte_size> parse_size(std::string_view text) {

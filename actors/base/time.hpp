@@ -21,6 +21,9 @@ struct node_time {
 using duration = node_time::duration;
 using time_point = node_time::time_point;
 
+/// The longest duration from outside: 100 years. A time plus two of them does not overflow.
+inline constexpr auto duration_max = duration{std::chrono::days{36'500}};
+
 /// The clock type of `wall_point`: Unix time, which is UTC without leap seconds.
 struct wall_base {
   using duration = troupe::duration;

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/posix_thread.hpp"
+#include "actors/engine/asio_probes.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/engine/node_clock.hpp"
 
@@ -469,6 +470,7 @@ event_loops::event_loops(std::size_t count, std::size_t data_count)
     all_.push_back(
       std::make_unique<event_loop>(i == 0 ? nullptr : &of_node(), i < data_count));
   for (std::size_t i = 0; i < count; ++i) {
+    add_probed_loop(*all_[i], i >= data_count);
     // The threads of the node and of the app swap their loops, so they share a name.
     const auto* name = i > 0 && i < data_count ? "troupe-data" : "troupe-loop";
     threads_.emplace_back([name, first = all_[i].get()] {
@@ -481,8 +483,10 @@ event_loops::event_loops(std::size_t count, std::size_t data_count)
 
 event_loops::~event_loops() {
   TROUPE_ASSERT(event_loop::current() == nullptr);
-  for (const auto& loop : all_)
+  for (const auto& loop : all_) {
+    remove_probed_loop(*loop);
     loop->end();
+  }
   for (auto& thread : threads_)
     thread.join();
 }

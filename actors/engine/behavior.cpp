@@ -1,6 +1,7 @@
 #include "actors/engine/behavior.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/engine/in_worker.hpp"
 
 #include <exception>
 #include <memory>
@@ -38,6 +39,10 @@ caf::result<caf::message> answer_unknown(
   caf::scheduled_actor* self, caf::message_view& view, behavior_metrics& metrics) {
   if (view.content().match_elements<caf::ping_atom>())
     return caf::make_message(caf::pong_atom_v);
+  if (view.content().match_elements<continuation>()) {
+    view.content().get_as<continuation>(0).run();
+    return caf::message{};
+  }
   metrics.dropped_messages.add();
   // Return an error for requests only. An actor that sent a plain message does not expect
   // an answer, and CAF's default error handler would terminate it.

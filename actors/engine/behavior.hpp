@@ -10,6 +10,7 @@
 /// | message without a handler | is counted and dropped |
 /// | request without a handler | is counted and fails with ec::invalid_argument |
 /// | `caf::ping_atom` | is answered with `caf::pong_atom` |
+/// | `continuation` | is run (`in_worker.hpp`) |
 /// | error that answers no request | is counted |
 /// | DOWN message | is counted; actors that monitor others replace this handler |
 /// | exit message | ends the actor with the reason in the message |
@@ -32,11 +33,14 @@
 
 namespace troupe::actors {
 
+class workers;
+
 /// Services that all actors of a node share. There is one per node, and it outlives them.
 struct actor_context {
   node_clock* clock = nullptr;
   metrics_registry* metrics = nullptr;
   logger log;
+  actors::workers* workers = nullptr; ///< Null in simulations.
 };
 
 /// Counters for all actors with the same `name()`.

@@ -56,7 +56,12 @@ const std::vector<config_key>& engine_config::keys() {
       "turn_max", &c::turn_max, {10ms, 1min},
       "An actor that computes for longer than this without a pause is named in the log, "
       "because all others of its thread have to wait. Smaller wakes the idle node more "
-      "often.")};
+      "often."),
+    key(
+      "hang_max", &c::hang_max, {2s, 24h},
+      "If a loop of the node runs nothing else for so long, the process prints the stacks of its "
+      "threads and exits, so that a service manager starts it again. A loop of the app only "
+      "makes /health fail.")};
   return result;
 }
 

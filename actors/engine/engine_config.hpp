@@ -15,6 +15,7 @@ struct engine_config {
   std::uint32_t loop_count = 0;
   std::uint32_t data_loop_count = 0;
   std::chrono::milliseconds turn_max{250};
+  std::chrono::milliseconds hang_max{30'000};
 
   /// The cores to plan with, if the process may use `usable_count` of the machine's. Such a
   /// limit does not reduce a number of data loops that was set.

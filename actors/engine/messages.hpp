@@ -21,6 +21,8 @@
 #include <caf/type_id.hpp>
 
 CAF_ADD_ATOM(actors, troupe::actors::atom, tree, "tree")
+CAF_ADD_ATOM(actors, troupe::actors::atom, crash, "crash")
+CAF_ADD_ATOM(actors, troupe::actors::atom, renew, "renew")
 
 namespace troupe::actors {
 

@@ -46,7 +46,7 @@ std::string_view to_string(child_state x) {
 
 supervisor::supervisor(
   std::string name, supervisor_config config, const std::vector<child_rule>& children)
-    : name_{std::move(name)}, config_{config} {
+    : name_{std::move(name)}, config_{std::move(config)} {
   for (const auto& rule : children) {
     TROUPE_ASSERT(find(rule.name) == nullptr);
     children_.emplace_back().rule = rule;
@@ -111,6 +111,16 @@ supervisor::output supervisor::answered(std::string_view name, time_point now) {
 supervisor::output supervisor::shutdown(time_point now) {
   if (phase_ == phase::running)
     end_all({});
+  return proceed(now);
+}
+
+supervisor::output supervisor::renew(time_point now) {
+  ++last_batch_;
+  for (auto& x : children_)
+    if (phase_ == phase::running && x.state != child_state::ended && !x.removed) {
+      x.batch = last_batch_;
+      put_down(x, child_state::waiting);
+    }
   return proceed(now);
 }
 

@@ -89,6 +89,9 @@ public:
   /// Stops all children, then ends the supervisor. Repeated calls have no effect.
   [[nodiscard]] output shutdown(time_point now);
 
+  /// Stops all children and starts them again. That counts as no failure.
+  [[nodiscard]] output renew(time_point now);
+
   /// Adds a child after all others and starts it. Fails with ec::already_exists if the
   /// name is taken, and with ec::stopping if the supervisor is shutting down.
   [[nodiscard]] expected<output> add(child_rule rule, time_point now);

@@ -84,11 +84,15 @@ void tell_children(self_pointer self, const supervisor::output& out) {
 }
 
 void end(self_pointer self, const error& verdict) {
-  const auto& state = self->state;
+  auto& state = self->state;
   if (verdict)
     state.context->log.error(
       "supervisor gave up", "supervisor", state.name, "why", verdict);
-  self->quit(verdict ? verdict : state.exit_reason);
+  state.is_off = verdict && state.gave_up;
+  if (state.is_off)
+    state.gave_up(verdict);
+  else
+    self->quit(verdict ? verdict : state.exit_reason);
 }
 
 // Starts a timer unless a pending one fires early enough. Timers that fire too early have
@@ -171,6 +175,26 @@ caf::result<void> remove_child(self_pointer self, const std::string& name) {
   return caf::unit;
 }
 
+void crash_children(self_pointer self, std::string name) {
+  const auto& state = self->state;
+  if (name == state.name && state.core->find(name) == nullptr && !state.running.empty())
+    name = state.core->children().front().rule.name;
+  for (const auto& [own_name, child] : state.running)
+    if (child.supervises)
+      caf::anon_send(caf::actor_cast<supervisor_actor>(child.actor), atom::crash_v, name);
+    else if (own_name == name)
+      self->send_exit(child.actor, fail(ec::internal, "an injected fault"));
+}
+
+void renew_children(self_pointer self, const std::string& name) {
+  if (name.empty())
+    return perform(self, self->state.core->renew(now(self)));
+  if (const auto* child = find_running(self->state, name);
+      child != nullptr && child->supervises)
+    caf::anon_send(
+      caf::actor_cast<supervisor_actor>(child->actor), atom::renew_v, std::string{});
+}
+
 // -- the tree
 
 // A tree that still lacks the answers of some child supervisors.
@@ -202,7 +226,10 @@ void ask(
       budget * 3 / 4)
     .then(
       [tree, place](tree_node& inside) {
-        tree->result.children[place].children = std::move(inside.children);
+        auto& shown = tree->result.children[place];
+        shown.children = std::move(inside.children);
+        if (inside.state == "off")
+          shown.state = inside.state;
         arrived(tree);
       },
       [tree, place](const error&) {
@@ -215,7 +242,7 @@ caf::result<tree_node> describe_tree(self_pointer self, duration budget) {
   const auto& state = self->state;
   const auto tree = std::make_shared<gathering>();
   tree->promise = self->make_response_promise<tree_node>();
-  tree->result = {state.name, "running", 0, {}};
+  tree->result = {state.name, state.is_off ? "off" : "running", 0, {}};
   tree->missing = 1; // Until the end of this function, so that it cannot reach 0 earlier.
   for (const auto& x : state.core->children()) {
     tree->result.children.push_back(describe(x));
@@ -247,13 +274,17 @@ supervisor_actor::behavior_type make_supervisor(
     rules.push_back(rule_of(x));
     state.starts[x.name] = std::move(x.start);
   }
-  state.core.emplace(state.name, config, rules);
+  state.gave_up = config.gave_up;
+  state.core.emplace(state.name, std::move(config), rules);
   state.restarts = &context->metrics->make_counter(
     "troupe_actors_restarts_total", "Children that a supervisor started again.",
     {{"supervisor", state.name}});
   self->set_down_handler([self](const caf::down_msg& x) { child_down(self, x); });
   self->set_exit_handler([self](const caf::exit_msg& x) {
     self->state.exit_reason = x.reason;
+    self->state.gave_up = nullptr;
+    if (self->state.is_off)
+      return self->quit(x.reason);
     perform(self, self->state.core->shutdown(now(self)));
   });
   perform(self, state.core->start(now(self)));
@@ -263,6 +294,8 @@ supervisor_actor::behavior_type make_supervisor(
     [self](caf::delete_atom, const std::string& child) {
       return remove_child(self, child);
     },
+    [self](atom::crash, std::string& child) { crash_children(self, std::move(child)); },
+    [self](atom::renew, const std::string& child) { renew_children(self, child); },
     [self](caf::pong_atom) { pong_from(self, self->current_sender()); },
     [self](caf::tick_atom) {
       self->state.ticks.erase(self->state.ticks.begin());

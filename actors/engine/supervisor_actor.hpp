@@ -41,6 +41,11 @@ using supervisor_actor = caf::typed_actor<
   // Stops and removes a child. Answers before the child has ended. Fails with
   // ec::not_found for an unknown name.
   caf::replies_to<caf::delete_atom, std::string>::with<void>,
+  // Ends the actors of this name anywhere in the tree, as an exception would. The name of a
+  // supervisor stands for its first child.
+  caf::reacts_to<atom::crash, std::string>,
+  // Lets the child supervisor of this name start its children anew. Empty: this supervisor.
+  caf::reacts_to<atom::renew, std::string>,
   // From children: the answer to a watchdog ping.
   caf::reacts_to<caf::pong_atom>,
   // Private: the actor's own timer.
@@ -86,6 +91,8 @@ struct supervisor_state {
   counter* restarts = nullptr;
   std::multiset<time_point> ticks; ///< Due times of the pending timers.
   error exit_reason;
+  std::function<void(const error&)> gave_up; ///< Empty once it is told to end.
+  bool is_off = false;
 };
 
 /// @pre `context` outlives the actor; the names of the children differ; `config` is

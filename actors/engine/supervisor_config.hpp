@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <string>
 
 namespace troupe::actors {
@@ -62,6 +63,9 @@ struct supervisor_config {
 
   /// If a child has run for this long, its next restart delay is `backoff_min` again.
   duration healthy_after = std::chrono::seconds{30};
+
+  /// If set, a supervisor that gives up calls this and stays, with all its children ended.
+  std::function<void(const error& why)> gave_up{};
 
   /// Returns ec::invalid_config for the first invalid value, or none.
   [[nodiscard]] error validate() const;

@@ -3,6 +3,7 @@ troupe_library(NAME actors_net
     asio_error.cpp
     asio_input_watch.cpp
     asio_name_lookup.cpp
+    connection_failure.cpp
     memory_budget.cpp
     port_budget.cpp
     port_listener_io.cpp

@@ -1,6 +1,7 @@
 #include "actors/net/socket_poller_io.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/net/connection_failure.hpp"
 
 #include <algorithm>
 #include <array>
@@ -34,8 +35,9 @@ bool socket_poller::add(int descriptor, socket_owner& owner) {
   event.data.u64 = std::uint64_t{x.generation} << 32 | index;
   if (::epoll_ctl(events_.native_handle(), EPOLL_CTL_ADD, descriptor, &event) != 0)
     return false;
+  const auto own = ticket{static_cast<std::uint32_t>(index), x.generation};
   x.input
-    = input_watch::of(context_, descriptor, [&owner] { owner.input_arrived(false); });
+    = input_watch::of(context_, descriptor, [this, own] { tell_input(own, false); });
   if (!x.input)
     return false;
   x.owner = &owner;
@@ -75,6 +77,22 @@ socket_owner* socket_poller::owner_of(ticket x) const {
   return found.generation == x.generation ? found.owner : nullptr;
 }
 
+template <class Event>
+void socket_poller::tell(ticket about, const Event& event) {
+  try {
+    if (auto* owner = owner_of(about))
+      event(*owner);
+  } catch (const std::exception& why) {
+    actors::report_connection_failure(why);
+    if (auto* owner = owner_of(about))
+      owner->failed();
+  }
+}
+
+void socket_poller::tell_input(ticket about, bool ended) {
+  tell(about, [ended](socket_owner& x) { x.input_arrived(ended); });
+}
+
 void socket_poller::handle_events() {
   constexpr auto endings = std::uint32_t{EPOLLRDHUP | EPOLLHUP | EPOLLERR};
   auto events = std::array<epoll_event, sockets_at_once>{};
@@ -87,11 +105,9 @@ void socket_poller::handle_events() {
       static_cast<std::uint32_t>(event.data.u64 >> 32)};
     // Each call may close any socket.
     if ((event.events & EPOLLOUT) != 0)
-      if (auto* owner = owner_of(about))
-        owner->output_possible();
+      tell(about, [](socket_owner& x) { x.output_possible(); });
     if ((event.events & endings) != 0)
-      if (auto* owner = owner_of(about))
-        owner->input_arrived(true);
+      tell_input(about, true);
   }
 }
 
@@ -111,10 +127,9 @@ void socket_poller::handle_reports() {
   has_planned_ = false;
   auto count = std::min(reports_.size(), sockets_at_once);
   for (; count > 0 && !reports_.empty(); --count) {
-    auto* owner = owner_of(reports_.front());
+    const auto next = reports_.front();
     reports_.pop_front();
-    if (owner != nullptr)
-      owner->input_arrived(false);
+    tell_input(next, false);
   }
   plan_reports();
 }

@@ -36,6 +36,10 @@ public:
   /// After the socket has refused output: it accepts some again.
   virtual void output_possible() = 0;
 
+  /// One of the above has thrown. Call it in the `catch`: the default throws on, and so ends the
+  /// process.
+  virtual void failed() { throw; }
+
 protected:
   ~socket_owner() = default;
 };
@@ -79,6 +83,9 @@ private:
     std::uint32_t generation = 0;
   };
 
+  template <class Event>
+  void tell(ticket about, const Event& event);
+  void tell_input(ticket about, bool ended);
   void watch();
   void handle_events();
   void plan_reports();

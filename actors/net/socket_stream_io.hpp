@@ -5,6 +5,7 @@
 /// Only what the socket does not accept is copied, and sent later.
 #pragma once
 
+#include "actors/net/connection_failure.hpp"
 #include "actors/net/socket_poller_io.hpp"
 #include "actors/net/tls_io.hpp"
 
@@ -45,6 +46,14 @@ public:
 protected:
   ~socket_stream_owner() = default;
 };
+
+/// For work of a connection that no event of its socket has begun. If it throws, the connection
+/// is broken.
+template <class Work>
+void contain(socket_stream_owner& connection, const Work& work) {
+  if (!actors::survives(work))
+    connection.broken();
+}
 
 class socket_stream final : public socket_owner {
 public:
@@ -126,6 +135,7 @@ public:
 private:
   void input_arrived(bool ended) override;
   void output_possible() override;
+  void failed() override { owner_.broken(); }
   [[nodiscard]] input read_encrypted(char* to, std::size_t size);
   void keep(std::string_view text, std::size_t& sent);
   void report_memory();

@@ -13,6 +13,10 @@ namespace troupe::apps {
 [[nodiscard]] expected<std::string>
 read_text(const std::string& what, const std::string& path);
 
+/// The same for a running node, which must not wait for a pipe or a device. Reads 64 MiB at most.
+[[nodiscard]] expected<std::string>
+read_regular_file(const std::string& what, const std::string& path);
+
 /// The kind of a parameter of a shell command (parts::parameter) that names a file. The
 /// shell reads the file, and the command gets its content.
 inline constexpr auto file_parameter = std::string_view{"file"};

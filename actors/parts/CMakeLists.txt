@@ -9,6 +9,7 @@ troupe_library(NAME actors_parts LEVEL 1
     troubles.cpp
   COLD
     command.cpp
+    document.cpp
     command_form_wire.cpp
     parts.proto
     shell_wire.cpp

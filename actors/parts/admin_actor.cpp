@@ -1,7 +1,9 @@
 #include "actors/parts/admin_actor.hpp"
 
 #include "actors/engine/behavior.hpp"
+#include "actors/parts/read_only.hpp"
 #include "actors/parts/rights_of.hpp"
+#include "actors/parts/troubles.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -36,6 +38,19 @@ bool permits(actors::key_role role, const question& what) {
   }
 }
 
+error with_parts_that_are_off(const error& why, board* values) {
+  if (why != ec::stopping || values == nullptr)
+    return why;
+  auto off = std::string{};
+  for (const auto& x : troubles_of(*values)->list())
+    if (x.condition == "part_off")
+      off += (off.empty() ? "" : ", ") + x.subject;
+  return off.empty()
+           ? why
+           : fail(
+             ec::stopping, sentence_of(why) + "; off until the node restarts: " + off);
+}
+
 } // namespace
 
 void admin_state::start(const environment* node, const std::vector<question>& questions) {
@@ -48,19 +63,20 @@ caf::result<admin_reply> admin_state::on(const admin_request& x) {
   auto promise = self_->make_response_promise<admin_reply>();
   answer(
     {x.method, x.body, std::clamp(x.deadline, deadline_min, deadline_max), x.who},
-    [promise](expected<std::string> body) mutable {
+    [promise, values = node_->board](expected<std::string> body) mutable {
       if (!promise.pending())
         return;
       if (body)
         promise.deliver(admin_reply{std::move(*body)});
       else
-        promise.deliver(actors::ours(body.error()));
+        promise.deliver(with_parts_that_are_off(actors::ours(body.error()), values));
     });
   return promise;
 }
 
 void admin_state::answer(const admin_request& x, const receiver<std::string>& done) {
-  const auto found = questions_.find(x.method);
+  const auto mark = x.method.ends_with(read_only_mark) ? std::string{read_only_mark} : "";
+  const auto found = questions_.find(x.method.substr(0, x.method.size() - mark.size()));
   if (found == questions_.end()) {
     done(fail(
       ec::not_found,
@@ -73,14 +89,15 @@ void admin_state::answer(const admin_request& x, const receiver<std::string>& do
     return;
   }
   // What a question leads to is also asked by the same person.
-  auto others = [this, deadline = x.deadline, who = x.who](
+  auto others = [this, deadline = x.deadline, who = x.who, mark](
                   const std::string& method, const std::string& body,
                   const receiver<std::string>& to) {
-    answer({method, body, deadline, who}, to);
+    answer({method + mark, body, deadline, who}, to);
   };
   found->second.run(
-    {self_, node_, x.deadline, others, x.who ? x.who->name : std::string{}}, x.body,
-    done);
+    {self_, node_, x.deadline, others, x.who ? x.who->name : std::string{},
+     x.who && x.who->role == actors::key_role::viewer},
+    x.body, done);
 }
 
 /// Returns an error if the sender's key does not permit the question. Logs who changes
@@ -95,7 +112,9 @@ error admin_state::refusal(const question& what, const admin_request& x) {
     = !changes || what.for_tokens // Rights for `*` mean people and programs.
       || actors::permits(
         rights_of(who.name, node_->board), actors::right::operate, x.method);
-  if (!permits(who.role, what) || !is_covered) {
+  if (
+    !permits(who.role, what) || !is_covered
+    || (x.method.ends_with(read_only_mark) && !what.for_viewers)) {
     if (const auto suppressed = refusals_.take(node_->context.clock->now()))
       log.warn(
         "refused", "who", who.name, "from", who.address, "method", x.method, "suppressed",

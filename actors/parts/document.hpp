@@ -69,6 +69,9 @@ struct document {
 
   document_warnings warnings{};        ///< Empty: there are none.
   const document_form* form = nullptr; ///< Null: it is stored as it is written.
+
+  /// Returns a text as viewers and the journal see it. Null: it has no secrets.
+  std::string (*without_secrets)(const std::string& text) = nullptr;
 };
 
 /// The documents of all parts of a node. Published on the board.
@@ -76,15 +79,16 @@ struct document_list {
   std::vector<document> all;
 };
 
-/// Makes a check from a function that takes a text and returns an `expected`.
+/// Makes a check that runs on a worker.
+[[nodiscard]] document_check checked_by(std::function<error(const std::string&)> check);
+
+/// The same from a function that takes a text and returns an `expected`.
 template <class Parse>
 [[nodiscard]] document_check parsed_by(Parse parse_text) {
-  return [parse_text](
-           const asked&, const std::string& text,
-           const std::function<void(const error&)>& done) {
+  return checked_by([parse_text](const std::string& text) {
     const auto parsed = parse_text(text);
-    done(parsed ? error{} : parsed.error());
-  };
+    return parsed ? error{} : parsed.error();
+  });
 }
 
 /// For `document::apply`: sends each version to the actor of this type, if there is one.

@@ -1,5 +1,6 @@
 // Converts Protobuf messages to JSON. Protobuf's own converter prints 64-bit numbers as
 // strings, which scripts would have to convert.
+#include "actors/base/text_gate.hpp"
 #include "actors/parts/command.hpp"
 
 #include <string>
@@ -46,11 +47,12 @@ std::string json_text(std::string_view x) {
   return json(x).dump(-1, ' ', false, json::error_handler_t::replace);
 }
 
-bool is_json(std::string_view text) { return nlohmann::json::accept(text); }
+bool is_json(std::string_view text) { return nlohmann::json::accept(gated_json(text)); }
 
 std::string indented_json(std::string_view text) {
   using json = nlohmann::ordered_json;
-  return json::parse(text).dump(2, ' ', false, json::error_handler_t::replace);
+  return json::parse(gated_json(text))
+    .dump(2, ' ', false, json::error_handler_t::replace);
 }
 
 std::string to_json(const Message& x) {

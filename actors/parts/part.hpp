@@ -48,6 +48,9 @@ struct environment {
   /// system.
   std::function<void(std::shared_ptr<void> object, std::function<void()> release)> keep;
 
+  /// How often an actor of this part has started again. For ids that must not repeat.
+  std::uint32_t restart_count = 0;
+
   template <class Config>
   [[nodiscard]] const Config& config_of() const {
     return config->of<Config>();
@@ -114,6 +117,10 @@ struct part {
   /// Names of parts whose actors must start before those of this part.
   std::vector<std::string_view> needs{};
 
+  /// Parts outside of the core whose actors this one keeps handles of, or subscribes at. Its
+  /// actors start anew when theirs have.
+  std::vector<std::string_view> restarts_with{};
+
   std::vector<config_schema> config{};
 
   /// Registers codecs for the messages that the part sends to other nodes.
@@ -122,7 +129,8 @@ struct part {
   /// Publishes values for other parts. Called before any actor starts.
   void (*prepare)(environment&) = nullptr;
 
-  /// Returns the part's actors in start order. Called when the part starts.
+  /// Returns the part's actors in start order. Called when the part starts. When an actor ends,
+  /// it starts again with those behind it (apps/node/supervision.hpp).
   std::vector<actors::child_spec> (*children)(environment&) = nullptr;
 
   /// Opens the part's port, or returns null if this node has none. Called in real

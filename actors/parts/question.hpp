@@ -76,6 +76,7 @@ struct asked {
   duration deadline{};                 ///< How long the caller waits for the answer.
   question_router others;              ///< Answers other questions of this node.
   std::string who{}; ///< The name in the asker's key. Empty: the key is that of a node.
+  bool is_viewer = false; ///< A viewer must see no tokens, and learn nothing about files.
 
   /// Asks this node another question.
   template <class Query>

@@ -5,6 +5,7 @@ troupe_library(NAME actors_remote
     codec.cpp
     delivery.cpp
     error_wire.cpp
+    json_wire.cpp
     reference_table.cpp
     remote.cpp
     transport_error.cpp

@@ -5,6 +5,7 @@
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
+#include "actors/base/text_gate.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -110,13 +111,22 @@ std::optional<std::string> joined_texts_of(const toml::node& value) {
 
 toml_place toml_entry::place() const { return place_of(value_->source()); }
 
+std::string_view toml_entry::source() const {
+  const auto from = [this](const toml::source_position& at) {
+    auto rest = without_byte_order_mark(file_->text); // toml++ does not count the mark.
+    for (auto i = at.line; i > 1; --i)
+      rest.remove_prefix(rest.find('\n') + 1);
+    for (auto i = at.column; i > 1 && !rest.empty(); --i)
+      rest.remove_prefix(utf8_size(rest));
+    return rest;
+  };
+  const auto rest = from(value_->source().begin);
+  return rest.substr(0, rest.size() - from(value_->source().end).size());
+}
+
 toml_place toml_entry::content_place() const {
   const auto at = place();
-  auto rest = without_byte_order_mark(file_->text); // toml++ does not count the mark.
-  for (auto i = at.line; i > 1; --i)
-    rest.remove_prefix(rest.find('\n') + 1);
-  for (auto i = at.column; i > 1; --i)
-    rest.remove_prefix(utf8_size(rest));
+  auto rest = source();
   if (!rest.starts_with(R"(""")") && !rest.starts_with("'''"))
     return {at.line, at.column + 1};
   // A line break directly after three quotes does not belong to the content.
@@ -287,6 +297,9 @@ error read_toml(
   std::string_view text, const toml_report& report, const toml_entry::reader& read) {
   if (auto trouble = check_encoding(text, report))
     return trouble;
+  auto place = toml_place{};
+  if (const auto why = check_toml(text, place.line, {.bytes_max = std::size_t{64} << 20}))
+    return mistake_at(report, place, sentence_of(why));
   try {
     const auto root = toml::parse(text);
     const auto in = toml_entry::file{text, report};

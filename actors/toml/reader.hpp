@@ -69,6 +69,9 @@ public:
   /// @pre The value is a text.
   [[nodiscard]] toml_place content_place() const;
 
+  /// The part of the file that has a text, with its quotes.
+  [[nodiscard]] std::string_view source() const;
+
   /// The place of the key, as messages name it: "a.toml:4".
   [[nodiscard]] std::string origin() const;
 

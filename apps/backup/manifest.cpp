@@ -1,5 +1,6 @@
 #include "apps/backup/manifest.hpp"
 
+#include "actors/base/text_gate.hpp"
 #include "actors/parts/readable.hpp"
 
 #include <algorithm>
@@ -138,7 +139,7 @@ std::string to_json(const manifest& x) {
 }
 
 expected<manifest> parse_manifest(const std::string& text) {
-  const auto x = json::parse(text, nullptr, false);
+  const auto x = json::parse(gated_json(text), nullptr, false);
   if (!x.is_object())
     return fail(ec::corrupt, "it is no JSON object");
   auto in = field_reader{};

@@ -217,7 +217,7 @@ public:
     if (auto why = order_->force || is_repeated ? error{} : check_unused())
       return why;
     auto why = write_backup();
-    if (why && why != ec::cancelled)
+    if (why && why != ec::cancelled && (has_begun_ || why != ec::unauthorized))
       return fail(
         why == ec::invalid_argument ? ec::wrong_state : code_of(why),
         sentence_of(why)
@@ -326,6 +326,7 @@ private:
     const auto begun = ask_patiently(*client_, begin, order_->deadline);
     if (!begun)
       return begun.error();
+    has_begun_ = true;
     const auto closed_at = std::chrono::steady_clock::now();
     longest_call_ = std::chrono::milliseconds{begun->delivery_max_ms()};
     say("clients, jobs and messages wait until the restore has ended");
@@ -459,6 +460,7 @@ private:
   std::size_t row_count_ = 0;
   std::uint32_t format_ = 1; // Of the shard that is being restored.
   std::uint64_t hash_seed_ = entropy_seed();
+  bool has_begun_ = false;
   bool had_data_ = false;   // When the shards closed.
   duration longest_call_{}; // Of the messages and jobs that were under way then.
 };

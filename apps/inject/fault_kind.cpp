@@ -70,6 +70,7 @@ constexpr auto faults = [] {
     {rollback, "rollback", "", "The disk is replaced by an earlier copy of itself."},
     {disk_fills, "disk_fills", "",
      "Another program takes the disk, except for a few megabytes."},
+    {end_actor, "end_actor", "ACTOR", "An actor ends, as it does after an exception."},
   });
 }();
 

@@ -64,6 +64,7 @@ enum class fault_kind : std::uint8_t {
   lost_end,
   rollback,
   disk_fills,
+  end_actor,
 };
 
 using fault_kinds = std::vector<fault_kind>;

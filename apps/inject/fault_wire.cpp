@@ -14,6 +14,7 @@ void to_wire(const injected_fault& x, inject_v1::InjectedFault& out) {
   out.set_stall_ns(x.stall.count());
   out.set_length_ns(x.length.count());
   out.set_jump_ns(x.jump.count());
+  out.set_actor(x.actor);
 }
 
 bool from_wire(const inject_v1::InjectedFault& in, injected_fault& out) {
@@ -31,6 +32,7 @@ bool from_wire(const inject_v1::InjectedFault& in, injected_fault& out) {
   out.stall = duration{in.stall_ns()};
   out.length = duration{in.length_ns()};
   out.jump = duration{in.jump_ns()};
+  out.actor = in.actor();
   return true;
 }
 

@@ -140,6 +140,9 @@ inject(admin_client& client, duration deadline, const parts::invocation& given) 
     add(result.json, json_of(x.node.value(), reply->id(), x.what) + "}");
     result.text.rows.push_back(
       {{x.node.value()}, {std::to_string(reply->id())}, {target_of(x.node, x.what)}});
+    if (!x.what.actor.empty())
+      result.text.notes.push_back(
+        {"the actor " + x.what.actor + " of " + x.node.value() + " ends"});
   }
   result.json += "]";
   return result;
@@ -203,6 +206,7 @@ std::string inject_help() {
            "  inject reset n1:n2 0.01        the probability for each portion of bytes\n"
            "  inject wall_jump n1 24h        a day ahead; the clock jumps only ahead\n"
            "  inject disk_fills n1           n1 only sees a nearly full disk\n"
+           "  inject end_actor n1 jobs       an actor of 'tree'; one of the core ends the node\n"
            "  inject pause n1 --for 5s       'heal' cannot end it early.";
 }
 

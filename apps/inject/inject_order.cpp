@@ -95,6 +95,10 @@ error read_value_of(const std::string& text, injected_fault& fault) {
     return take_time(text, fault.stall);
   if (fault.kind == fault_kind::wall_jump)
     return take_time(text, fault.jump);
+  if (fault.kind == fault_kind::end_actor) {
+    fault.actor = text;
+    return {};
+  }
   return wrong_order(std::string{to_string(fault.kind)} + " takes no value");
 }
 

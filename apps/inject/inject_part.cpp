@@ -8,6 +8,7 @@
 #include "cluster/link/link_config.hpp"
 #include "monitor/journal/journal_actor.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -93,6 +94,34 @@ std::string text_of(const injected_fault& x) {
   return result + (parameters.empty() ? "" : ", " + parameters);
 }
 
+bool has_running(const actors::tree_node& tree, const std::string& name) {
+  return std::ranges::any_of(tree.children, [&name](const actors::tree_node& x) {
+    return (x.name == name && x.state == "running") || has_running(x, name);
+  });
+}
+
+/// It is over at once, so the injector does not list it.
+void end_named_actor(
+  const parts::asked& in, const injected_fault& x, const std::string& author,
+  const parts::answer<inject_v1::InjectCommand>& to) {
+  if (!in.node->board->get<injector_actor>())
+    return to.fail(not_allowed(in));
+  const auto root = in.node->board->get<actors::supervisor_actor>();
+  in.self->request(root, in.deadline, actors::atom::tree_v, in.deadline / 2)
+    .then(
+      [in, x, author, to, root](const actors::tree_node& tree) {
+        if (!has_running(tree, x.actor))
+          return to.fail(fail(
+            ec::not_found,
+            "no actor '" + x.actor
+              + "' is running under a supervisor; 'tree' shows those as 'running'"));
+        record_fault(in, text_of(x), author);
+        to({});
+        caf::anon_send(root, actors::atom::crash_v, x.actor);
+      },
+      to.failed());
+}
+
 void inject(
   const parts::asked& in, const inject_v1::InjectCommand& x,
   const parts::answer<inject_v1::InjectCommand>& to) {
@@ -101,6 +130,8 @@ void inject(
     to.fail(fail(ec::invalid_argument, "this node does not know this kind of fault"));
     return;
   }
+  if (fault.kind == fault_kind::end_actor)
+    return end_named_actor(in, fault, x.author(), to);
   const auto text = text_of(fault);
   ask_injector<inject_reply>(
     in, to, inject_command{std::move(fault)},

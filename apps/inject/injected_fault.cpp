@@ -52,6 +52,12 @@ error check_values(const injected_fault& x) {
            : x.jump < -injected_jump_max || x.jump > injected_jump_max
              ? refused("wall_jump is given more than a year")
              : error{};
+  if (x.kind == fault_kind::end_actor && x.actor.empty())
+    return refused(
+      "end_actor needs a node and an actor of 'tree', as in 'end_actor n1 jobs'");
+  if (x.kind == fault_kind::end_actor && x.length != none)
+    return refused(
+      "end_actor takes no --for: the actor's supervisor decides when it starts");
   return std::ranges::find(injectable_faults, x.kind) != injectable_faults.end()
            ? error{}
            : refused("a live node cannot be ordered to have the fault " + name);
@@ -77,7 +83,7 @@ std::string parameters_of(const injected_fault& x) {
            + (x.jitter > none ? ", up to " + to_text(x.jitter) + " more" : "");
   if (x.kind == fault_kind::wall_jump)
     return x.jump < none ? to_text(-x.jump) + " behind" : to_text(x.jump) + " ahead";
-  return x.kind == fault_kind::slow_disk ? to_text(x.stall) + " each sync" : "";
+  return x.kind == fault_kind::slow_disk ? to_text(x.stall) + " each sync" : x.actor;
 }
 
 } // namespace troupe::apps

@@ -31,7 +31,7 @@ inline constexpr auto injectable_faults
   = std::array{fault_kind::partition,  fault_kind::one_way,   fault_kind::delay,
                fault_kind::loss,       fault_kind::reset,     fault_kind::slow_disk,
                fault_kind::stall_disk, fault_kind::full_disk, fault_kind::pause,
-               fault_kind::disk_fills, fault_kind::wall_jump};
+               fault_kind::disk_fills, fault_kind::wall_jump, fault_kind::end_actor};
 
 /// Names a fault within one life of its node; never reused there.
 using injection_id = strong<struct injection_id_tag, std::uint64_t>;
@@ -45,6 +45,7 @@ struct injected_fault {
   duration stall{};             ///< Of `slow_disk`: added to each sync.
   duration length{};            ///< Until it ends; 0: as long as the node allows.
   duration jump{};              ///< Of `wall_jump`: added to the time of day.
+  std::string actor{};          ///< Of `end_actor`: its name in the tree.
 
   friend bool operator==(const injected_fault&, const injected_fault&) = default;
 };

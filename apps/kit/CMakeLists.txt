@@ -60,6 +60,7 @@ troupe_library(NAME ${kit}
     service_streams.cpp
     service_waits.cpp
     sessions.cpp
+    json.cpp
     stream_inboxes.cpp
     stored_calls.cpp
     stored_types.cpp

@@ -43,20 +43,20 @@ apps::service_maker adapted(const service_maker& services) {
 service_environment::service_environment(
   const parts::environment& part, cluster::node_identity identity)
     : engine_{part.engine}, context_{&part.context}, self_{std::move(identity)},
-      calls_{part.board->get<router::external_calls_actor>()},
+      board_{part.board},
       gateway_{engine_->spawn(
-        router::make_gateway, context_, calls_,
+        router::make_gateway, context_, board_,
         part.board->get<const router::service_client_environment*>()->router)},
       data_{part.board->get<router::data_client_actor>()} {}
 
 void service_environment::call(
   const std::string& service, router::call_request what, callback done) const {
   router::call_through(
-    calls_, router::gateway_call{service, std::move(what)}, std::move(done));
+    board_->get<router::external_calls_actor>(),
+    router::gateway_call{service, std::move(what)}, std::move(done));
 }
 
 void service_environment::release() {
-  calls_ = nullptr;
   gateway_ = nullptr;
   data_ = nullptr;
   started_.clear();

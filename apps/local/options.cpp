@@ -1,6 +1,7 @@
 #include "apps/local/options.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/text_gate.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "storage/shards/storage_config.hpp"
 
@@ -122,7 +123,7 @@ expected<std::string> print_options(const cluster_options& options) {
 
 expected<cluster_options> parse_options(std::string_view text) {
   try {
-    const auto json = nlohmann::json::parse(text);
+    const auto json = nlohmann::json::parse(gated_json(text));
     if (json.at("format") != format)
       return fail(
         ec::version_mismatch,

@@ -20,12 +20,14 @@ troupe_library(NAME apps_node
     node_part.cpp
     own_inventory.cpp
     parts.cpp
+    posix_stacks.cpp
     process_signals.cpp
     retired_keys.cpp
     run_node.cpp
     service_manager.cpp
     services_part.cpp
     start_check.cpp
+    supervision.cpp
     tree_view.cpp
   DEPS troupe::router_access troupe::router_front_proxy troupe::router_sql_supervisor
     troupe::router_zookeeper_port
@@ -36,4 +38,4 @@ troupe_library(NAME apps_node
     troupe::router_listing troupe::apps_inject troupe::storage_space troupe::apps_migration troupe::router_types
     troupe::router_dubbo_registry
     troupe::router_redis_import troupe::router_redis_statistics troupe::router_join
-    troupe::monitor_live troupe::router_issuers troupe::monitor_inventory)
+    troupe::monitor_live troupe::router_issuers troupe::monitor_inventory absl::symbolize)

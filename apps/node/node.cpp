@@ -13,6 +13,7 @@
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
 #include "apps/node/retired_keys.hpp"
+#include "apps/node/supervision.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "cluster/link/handshake.hpp"
@@ -111,7 +112,8 @@ node::node(
     const auto name = std::string{part.name};
     environments_.push_back(
       {.engine = in_.engine,
-       .context = {&clock_, &metrics_, logger{in_.log, identity_.name.value(), name}},
+       .context
+       = {&clock_, &metrics_, logger{in_.log, identity_.name.value(), name}, in_.workers},
        .names = &directory_,
        .board = &board_,
        .config = &config_,
@@ -270,7 +272,8 @@ std::vector<actors::child_spec> node::children_of(parts::part_stage stage) {
   auto result = std::vector<actors::child_spec>{};
   for (const auto& part : *in_.part_list)
     if (part.stage == stage && part.children != nullptr)
-      for (auto& child : part.children(environment_of(part.name)))
+      for (auto& child :
+           supervised_children(part, *in_.part_list, environment_of(part.name)))
         result.push_back(std::move(child));
   return result;
 }
@@ -281,9 +284,10 @@ std::vector<actors::child_spec> node::first_children() {
   const auto start_admins = [this](caf::actor_system& engine) {
     const auto admin
       = actors::child_spec{"admin", [this](auto&) { return start_admin(); }};
+    // It never stays off, because nobody could then see or mend anything.
     return expected<actors::child_handle>{engine.spawn(
       actors::make_supervisor, &environment_of("node").context, "admins",
-      actors::supervisor_config{}, std::vector{admin})};
+      restarts_for_ever(), std::vector{admin})};
   };
   result.push_back(
     {.name = "admins", .start = start_admins, .shutdown_deadline = actors::no_deadline});

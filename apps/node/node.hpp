@@ -1,11 +1,7 @@
 /// A node: all parts under one supervisor.
 ///
 /// The same code runs in production (`run_node.hpp`) and in the simulator; only the
-/// environment differs. When an actor of a part ends because of a bug, the whole node
-/// ends, and restarts with the next incarnation. A registry that restarted within an
-/// incarnation would publish new entries under old versions. There are two exceptions:
-/// the admin actor is restarted alone, and a failed replica is quarantined until the node
-/// restarts.
+/// environment differs. `supervision.hpp` says what happens when an actor ends.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -61,6 +57,7 @@ struct node_environment {
   std::uint64_t seed = 0;
   std::uint64_t pid = 0;
   actors::event_loops* loops = nullptr;  ///< Null in simulations.
+  actors::workers* workers = nullptr;    ///< Null in simulations.
   std::optional<fault_seams> faults{};   ///< Only in nodes that accept injected faults.
   cluster::tls_keys* keys = nullptr;     ///< Null: nobody needs a key.
   actors::port_budget* budget = nullptr; ///< Null in simulations.

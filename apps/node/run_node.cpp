@@ -1,13 +1,17 @@
 #include "apps/node/run_node.hpp"
 
+#include "actors/base/line_limit.hpp"
 #include "actors/base/random.hpp"
 #include "actors/engine/asio_loop.hpp"
+#include "actors/engine/asio_probes.hpp"
 #include "actors/engine/asio_watchdog.hpp"
 #include "actors/engine/engine_config.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/engine/system_config.hpp"
+#include "actors/engine/workers.hpp"
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/posix_descriptors.hpp"
+#include "actors/net/connection_failure.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "apps/inject/injected_disk.hpp"
@@ -20,6 +24,7 @@
 #include "apps/node/masterships.hpp"
 #include "apps/node/node.hpp"
 #include "apps/node/node_config.hpp"
+#include "apps/node/posix_stacks.hpp"
 #include "apps/node/process_signals.hpp"
 #include "apps/node/service_manager.hpp"
 #include "apps/node/start_check.hpp"
@@ -40,6 +45,7 @@
 #include <condition_variable>
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -110,6 +116,7 @@ struct own_process {
 
 /// Ends the process without destructors, because a thread is stuck.
 [[noreturn]] void exit_hard(const log_sink& log, const char* why) {
+  print_all_stacks();
   static_cast<void>(conclude(fail(ec::internal, std::string{why} + "; exiting hard")));
   log.flush();
   _exit(EXIT_FAILURE);
@@ -157,13 +164,20 @@ void report_phase(
 
 // Waits until the node has ended, by itself or because a signal made it leave.
 error wait_for_end(
-  own_process& own, verdict& verdict, node& node, duration leave_max, const logger& log) {
+  own_process& own, verdict& verdict, node& node, duration leave_max, const logger& log,
+  const std::function<void()>& probe) {
   using clock = std::chrono::steady_clock;
   auto leave_by = std::optional<clock::time_point>{};
-  for (;;) {
-    const auto event = own.signals.wait(
-      leave_by ? std::max(duration{*leave_by - clock::now()}, duration{0})
-               : duration{-1});
+  for (auto probe_at = clock::now();;) {
+    if (clock::now() >= probe_at) {
+      probe();
+      probe_at = clock::now() + actors::probe_interval;
+    }
+    const auto until = std::min(probe_at, leave_by.value_or(probe_at));
+    const auto event
+      = own.signals.wait(std::max(duration{until - clock::now()}, duration{0}));
+    if (event == process_signals::event::deadline && until != leave_by)
+      continue;
     if (event == process_signals::event::wake)
       report_phase(own.manager, node, leave_max, log);
     if (auto why = verdict.get())
@@ -178,6 +192,37 @@ error wait_for_end(
     }
   }
 }
+
+void exit_if_hanging(
+  service_manager& manager, duration hang_max, const logger& log, const log_sink& sink) {
+  // The manager's watchdog is for the case that this thread hangs, too.
+  static_cast<void>(manager.alive());
+  if (actors::probe_loops() < hang_max)
+    return;
+  log.error(
+    "a loop hangs, so the node ends; stderr has the stacks", "hang_max", hang_max);
+  exit_hard(sink, "a loop has hung for engine.hang_max");
+}
+
+/// Logs the exceptions of connections while it exists.
+class connection_failure_log {
+public:
+  connection_failure_log(const logger& log, const actors::node_clock& clock) {
+    actors::on_connection_failure([this, log, &clock](const char* why) {
+      const auto lock = std::lock_guard{mutex_};
+      if (const auto suppressed = lines_.take(clock.now()))
+        log.error(
+          "connection closed by an exception", "why", why, "suppressed", *suppressed);
+    });
+  }
+  connection_failure_log(const connection_failure_log&) = delete;
+  connection_failure_log& operator=(const connection_failure_log&) = delete;
+  ~connection_failure_log() { actors::on_connection_failure({}); }
+
+private:
+  std::mutex mutex_;
+  line_limit lines_{10, 1s};
+};
 
 /// Exits the process unless the object is destroyed within `stop_deadline`.
 class exit_if_stuck {
@@ -369,6 +414,8 @@ error run_on_disk(
   auto clock = actors::boottime_clock{*engine};
   const auto stores = storage::rocksdb_engine{limits.stores, limits.store_files.get()};
   auto verdict = apps::verdict{own.signals};
+  const auto failures = connection_failure_log{node_log, clock};
+  auto workers = actors::workers{};
   auto result = error{};
   {
     auto environment = node_environment{
@@ -382,6 +429,7 @@ error run_on_disk(
       .seed = random(),
       .pid = static_cast<std::uint64_t>(getpid()),
       .loops = &loops,
+      .workers = &workers,
       .keys = keys.get(),
       .budget = &limits.ports,
       .ballast = &limits.ballast,
@@ -394,13 +442,16 @@ error run_on_disk(
     if (auto trouble = node.open_ports())
       return trouble;
     node.start();
-    result = wait_for_end(own, verdict, node, settings.leave_max, node_log);
+    result = wait_for_end(own, verdict, node, settings.leave_max, node_log, [&] {
+      exit_if_hanging(own.manager, threads.hang_max, node_log, log);
+    });
     limits.ballast.stop();
     stop_or_exit(own.signals, node, log);
     // Actors use the node until they end; the engine's destructor waits for all of them.
     node.forget();
     // Actors that have their own threads may still be waiting for the disk.
     const auto limit = exit_if_stuck{"a thread waits for the disk", log};
+    workers.stop();
     engine.reset();
   }
   return result;
@@ -435,6 +486,7 @@ error run_in(own_process& own, const config_set& config, service_maker services)
 
 int run_node(const config_set& config, service_maker services) {
   keep_free_memory_longer();
+  print_stack_at_fatal_signals();
   auto own = own_process{};
   const auto why = run_in(own, config, std::move(services));
   const auto code = conclude(why);

@@ -75,6 +75,7 @@ service_manager service_manager::of_environment() {
   const auto* name = std::getenv(notify_variable);
   auto result = service_manager{name == nullptr ? "" : name};
   ::unsetenv(notify_variable);
+  result.has_watchdog_ = std::getenv("WATCHDOG_USEC") != nullptr;
   return result;
 }
 
@@ -93,6 +94,10 @@ error service_manager::ready(std::string_view status) {
 error service_manager::stopping(std::string_view status, duration within) {
   return send(
     std::exchange(is_stopping_, true) ? "" : "STOPPING=1\n" + more_time(within), status);
+}
+
+error service_manager::alive() {
+  return has_watchdog_ ? send("WATCHDOG=1\n", std::string{status_}) : error{};
 }
 
 error service_manager::send(const std::string& lines, std::string_view status) {

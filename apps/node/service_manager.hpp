@@ -36,11 +36,15 @@ public:
   /// The same as `show`. The first call also says that the process ends `within` this time.
   [[nodiscard]] error stopping(std::string_view status, duration within);
 
+  /// Feeds the watchdog, if the manager has one.
+  [[nodiscard]] error alive();
+
 private:
   [[nodiscard]] error send(const std::string& lines, std::string_view status);
 
   std::string socket_;
   std::string status_;
+  bool has_watchdog_ = false;
   bool is_ready_ = false;
   bool is_stopping_ = false;
 };

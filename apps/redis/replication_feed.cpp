@@ -171,7 +171,7 @@ expected<bool> replication_feed::next_command(std::vector<std::string_view>& wor
       offset_ = first_offset_ + parsed_bytes_ - parser_.pending_bytes();
       return true;
     }
-    if (found == outcome::broken)
+    if (found != outcome::more)
       return fail(
         ec::malformed, fmt::format(
                          "cannot read the command of the Redis behind offset {}: {}",

@@ -1,3 +1,4 @@
+#include "actors/base/text_gate.hpp"
 #include "actors/parts/parts.pb.h"
 #include "apps/base/connection.hpp"
 #include "apps/report/facts.hpp"
@@ -46,7 +47,7 @@ answer_to(admin_client& node, const char* command, report_clock::time_point end)
   const auto reply = node.ask(request, *deadline);
   if (!reply)
     return reply.error();
-  auto answer = document::parse(reply->json(), nullptr, false);
+  auto answer = document::parse(gated_json(reply->json()), nullptr, false);
   if (answer.is_discarded())
     return fail(ec::malformed, "the answer is not JSON");
   return harmless_answer(command, std::move(answer));

@@ -1,6 +1,7 @@
 #include "apps/report/privacy.hpp"
 
 #include "actors/base/error.hpp"
+#include "actors/base/text_gate.hpp"
 #include "monitor/inventory/setting_rules.hpp"
 
 #include <algorithm>
@@ -21,6 +22,7 @@ constexpr auto harmless_events = std::string_view{
 constexpr auto harmless_conditions = std::string_view{
   " shard_without_master node_dead replicas_missing peers_unreachable slaves_behind error_rate"
   " disk_full certificate_expires clock_differs disk_reserve disk_hangs descriptors_low"
+  " part_off"
   " provider_overloaded replica_damaged records_lost clone_refused clone_accepted backup_old "};
 
 constexpr auto harmless_keys = std::string_view{
@@ -96,7 +98,7 @@ std::size_t end_of_value(std::string_view text) {
 /// The fields of a line, or no object. See actors/base/log.hpp for the formats.
 document fields_of_line(std::string_view line) {
   if (line.starts_with(R"({"time":)"))
-    return document::parse(line, nullptr, false);
+    return document::parse(gated_json(line), nullptr, false);
   if (!line.starts_with("time="))
     return {};
   auto result = document::object();
@@ -107,8 +109,9 @@ document fields_of_line(std::string_view line) {
     const auto key = std::string{line.substr(0, equals)};
     line.remove_prefix(equals + 1);
     const auto value = line.substr(0, end_of_value(line));
-    auto parsed
-      = value.starts_with('"') ? document::parse(value, nullptr, false) : document(value);
+    auto parsed = value.starts_with('"')
+                    ? document::parse(gated_json(value), nullptr, false)
+                    : document(value);
     if (!parsed.is_string())
       return {};
     result.emplace(key, std::move(parsed));

@@ -1,5 +1,6 @@
 #include "cluster/keys/published_keys.hpp"
 
+#include "actors/base/text_gate.hpp"
 #include "cluster/keys/base64.hpp"
 
 #include <algorithm>
@@ -91,7 +92,7 @@ expected<std::vector<public_key>> as_list(expected<public_key> key) {
 }
 
 expected<std::vector<public_key>> read_json_keys(std::string_view text) {
-  const auto root = json::parse(text, nullptr, false);
+  const auto root = json::parse(gated_json(text), nullptr, false);
   if (!root.is_object())
     return no_key("this begins like a JSON Web Key, but is no valid JSON");
   if (root.contains("jwks_uri"))
@@ -169,7 +170,7 @@ expected<std::vector<public_key>> read_public_keys(std::string_view text) {
 }
 
 expected<key_document> read_key_document(std::string_view text) {
-  const auto root = json::parse(text, nullptr, false);
+  const auto root = json::parse(gated_json(text), nullptr, false);
   if (!root.is_object())
     return no_key("the answer is no JSON object");
   if (root.contains("keys"))

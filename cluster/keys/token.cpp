@@ -1,5 +1,6 @@
 #include "cluster/keys/token.hpp"
 
+#include "actors/base/text_gate.hpp"
 #include "cluster/keys/base64.hpp"
 
 #include <algorithm>
@@ -24,7 +25,7 @@ constexpr auto token_characters
 /// A JSON object, or null.
 json object_in(std::string_view part) {
   const auto text = from_base64url(part);
-  auto result = text ? json::parse(*text, nullptr, false) : json{};
+  auto result = text ? json::parse(gated_json(*text), nullptr, false) : json{};
   if (!result.is_object())
     result = nullptr;
   return result;

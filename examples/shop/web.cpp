@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <google/protobuf/util/json_util.h>
+#include <troupe/json.hpp>
 #include <troupe/sessions.hpp>
 
 namespace shop {
@@ -50,7 +51,7 @@ Response json_of(const google::protobuf::Message& x, unsigned status = 200) {
 template <class Message>
 result<Message> body_of(const Request& x) {
   auto message = Message{};
-  if (!google::protobuf::util::JsonStringToMessage(x.body(), &message).ok())
+  if (!troupe::parse_json(x.body(), message).empty())
     return wrong("the body is not the JSON that this request needs");
   return message;
 }

@@ -402,6 +402,7 @@ parts::part alerts_part() {
     .name = "alerts",
     .stage = parts::part_stage::member,
     .needs = {"data", "journal"},
+    .restarts_with = {"journal"},
     .config = {schema_of<alerts_config>()},
     .prepare = prepare_webhook,
     .children = alerts_children,

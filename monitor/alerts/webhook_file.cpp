@@ -40,7 +40,7 @@ expected<std::string> read_small_file(const std::string& path, std::uintmax_t by
   if (bytes > bytes_max)
     return fail(
       ec::invalid_config, fmt::format("{} has more than {} bytes", path, bytes_max));
-  return apps::read_text("the file", path);
+  return apps::read_regular_file("the file", path);
 }
 
 error wrong_file(const char* setting, const error& why) {

@@ -330,6 +330,7 @@ parts::part capacity_part() {
     .name = "capacity",
     .stage = parts::part_stage::member,
     .needs = {"journal", "router"},
+    .restarts_with = {"journal"},
     .children = capacity_children,
     .questions
     = {parts::answering(probe), parts::seeing(parts::answering(show)),

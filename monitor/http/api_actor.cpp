@@ -1,5 +1,7 @@
 #include "monitor/http/api_actor.hpp"
 
+#include "actors/parts/read_only.hpp"
+
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -23,12 +25,6 @@ constexpr auto end_begins_within = duration{1s};
 
 /// Whether a command can have an effect. Some have it with certain arguments only.
 bool can_change(const parts::v1::Command& x) { return x.effect() != parts::v1::NONE; }
-
-/// The same person as a viewer, to whom the node answers only questions that change
-/// nothing.
-actors::peer_proof as_viewer(const actors::peer_proof& who) {
-  return {key_role::viewer, who.name, who.address};
-}
 
 /// Takes one answer. Gives an error if it is destroyed without one.
 class awaited_answer {
@@ -114,9 +110,11 @@ void api_state::run(const api_order& x) {
   const auto ends_us
     = what.ends_node()
       && (order->arguments().empty() || order->arguments(0) == config_.node);
+  auto question = question_of(*order, deadline, x.who);
+  if (must_not_change)
+    question.method += parts::read_only_mark;
   ask(
-    question_of(*order, deadline, must_not_change ? as_viewer(x.who) : x.who),
-    ends_us ? end_begins_within : deadline + answer_grace,
+    std::move(question), ends_us ? end_begins_within : deadline + answer_grace,
     [this, what, ends_us, must_not_change, is_viewer,
      done = x.done](const expected<std::string>& body) {
       if (body)

@@ -3,6 +3,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/remote/json_wire.hpp"
 #include "cluster/keys/keys.hpp"
 
 #include <algorithm>
@@ -62,10 +63,10 @@ error add_body(
       ec::invalid_argument,
       "line " + std::to_string(other->line) + ": " + other->sentence);
   auto all = Struct{};
-  if (const auto read = google::protobuf::util::JsonStringToMessage(
-        std::string{without_byte_order_mark(body)}, &all);
-      !read.ok())
-    return fail(ec::invalid_argument, "the body is no JSON object: " + read.ToString());
+  if (const auto why = actors::read_json(body, all, actors::few_json_values))
+    return why == ec::malformed ? fail(
+             ec::invalid_argument, "the body is no JSON object: " + sentence_of(why))
+                                : why;
   for (const auto& [name, value] : all.fields()) {
     const auto is_right = name == "args"    ? value.has_list_value()
                           : name == "flags" ? value.has_struct_value()

@@ -86,7 +86,9 @@ std::unique_ptr<router::http_exchange> event_streams::open(const port_request& x
   const auto what = watches_in(x, rights ? x.who.name : "");
   if (!what)
     return refuse(x, what.error());
-  if (x.head.method != "GET" || x.head.body != router::body_kind::none)
+  if (
+    x.head.method != "GET" || x.head.body == router::body_kind::chunked
+    || x.head.body_bytes > 0)
     return refuse(x, fail(ec::invalid_argument, "streams are requested with GET"));
   if (closed_)
     return refuse(x, fail(ec::stopping, "this node is leaving; use another one"));

@@ -1,5 +1,6 @@
 #include "monitor/http/health_io.hpp"
 
+#include "actors/engine/asio_probes.hpp"
 #include "monitor/health/catch_up_actor.hpp"
 #include "monitor/health/data_check_actor.hpp"
 
@@ -16,6 +17,11 @@ namespace troupe::monitor {
 namespace {
 
 using failing_shards = expected<std::vector<std::uint32_t>>;
+
+parts::health present_health(const parts::environment& in) {
+  return actors::has_hanging_loop() ? parts::health{"hanging", false}
+                                    : in.board->get<parts::health>();
+}
 
 /// `check` and `list` are the names of fields.
 router::http_response checked_health_of(
@@ -37,7 +43,7 @@ template <class Actor, class Request>
 void ask_checker(
   const parts::environment& in, const std::function<void(const failing_shards&)>& done) {
   const auto checker = in.board->get<Actor>();
-  if (in.board->get<parts::health>().ready && checker)
+  if (present_health(in).ready && checker)
     caf::anon_send(checker, Request{done});
   else
     done(fail(ec::wrong_state, "this node is not ready"));
@@ -46,8 +52,7 @@ void ask_checker(
 void show_data_health(
   const parts::environment& in, const router::http_responder& respond) {
   ask_checker<data_check_actor, check_data>(in, [&in, respond](const failing_shards& x) {
-    respond(
-      checked_health_of(in.board->get<parts::health>(), "data", "unreached_shards", x));
+    respond(checked_health_of(present_health(in), "data", "unreached_shards", x));
   });
 }
 
@@ -63,7 +68,7 @@ std::string plain_check_name(std::string_view text) {
 } // namespace
 
 router::http_response show_health(const parts::environment& in) {
-  const auto health = in.board->get<parts::health>();
+  const auto health = present_health(in);
   return {
     health.ready ? 200U : 503U,
     "application/json",
@@ -91,8 +96,7 @@ void show_checked_health(
     in, [&in, checks, respond](const failing_shards& x) {
       if (checks.data && x && x->empty())
         return show_data_health(in, respond);
-      respond(checked_health_of(
-        in.board->get<parts::health>(), "caught_up", "shards_behind", x));
+      respond(checked_health_of(present_health(in), "caught_up", "shards_behind", x));
     });
 }
 

@@ -39,7 +39,8 @@ std::vector<actors::child_spec> journal_children(parts::environment& in) {
       journal_environment{
         &in.context, in.board->get<router::data_client_actor>(),
         in.config_of<journal_config>(),
-        to_string(self.id) + "/" + std::to_string(self.incarnation.value()) + "/"});
+        to_string(self.id) + "/" + std::to_string(self.incarnation.value())
+          + (in.restart_count > 0 ? "." + std::to_string(in.restart_count) : "") + "/"});
     in.board->put(actor);
     in.board->put(parts::journal_writer{[actor](parts::journal_note x) {
       const auto kind = std::ranges::find(
@@ -86,7 +87,10 @@ void events(
     return to.fail(kind.error());
   auto query = journal_query{{}, *kind, x.node(), x.count_max()};
   if (x.minutes() > 0)
-    query.since = in.node->context.clock->wall_time() - std::chrono::minutes{x.minutes()};
+    query.since = in.node->context.clock->wall_time()
+                  - std::min(
+                    std::chrono::minutes{x.minutes()},
+                    std::chrono::floor<std::chrono::minutes>(duration_max));
   in.self->request(actor, in.deadline, std::move(query))
     .then(
       [to](const journal_excerpt& found) {

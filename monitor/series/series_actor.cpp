@@ -61,13 +61,20 @@ void series_state::start(const series_environment* environment, random_source ra
   environment_ = environment;
   random_.emplace(random);
   const auto& context = *environment->context;
-  recorder_.emplace(now(), context.clock->wall_time());
-  writer_.emplace(
-    environment->self.id, environment->self.name.value(), environment->config);
+  auto& kept = environment->memory;
+  const auto is_first = !kept.writer;
+  if (is_first) {
+    kept.recorder.emplace(now(), context.clock->wall_time());
+    kept.writer.emplace(
+      environment->self.id, environment->self.name.value(), environment->config);
+  }
+  recorder_ = &*kept.recorder;
+  writer_ = &*kept.writer;
   dropped_ = &context.metrics->make_counter(
     "troupe_monitor_dropped_minutes_total",
     "Minutes whose metrics were dropped, because no shard could store them.");
-  load();
+  if (is_first)
+    load();
   measure_lags();
   plan();
 }
@@ -97,7 +104,7 @@ void series_state::load() {
   const auto bytes = read_file(*environment_->disk, file_name, file_bytes_max);
   if (!bytes && bytes.error() == ec::not_found)
     return;
-  has_file_ = true;
+  environment_->memory.has_file = true;
   auto found = bytes ? decode_unwritten(as_text(*bytes))
                      : expected<std::deque<unwritten_minute>>{bytes.error()};
   if (!found) {
@@ -155,7 +162,7 @@ caf::result<caf::ok_atom> series_state::finish() {
     recorder_->finish(environment_->context->metrics->snapshot(), load_of_node(), now()),
     true);
   // The file comes first, because the node may end before the shards answer.
-  has_file_ = true;
+  environment_->memory.has_file = true;
   const auto bytes = encode(writer_->unwritten());
   if (auto why = replace_file(*environment_->disk, file_name, as_bytes(bytes)))
     environment_->context->log.warn("the last metrics cannot be saved", "why", why);
@@ -168,7 +175,9 @@ caf::result<caf::ok_atom> series_state::finish() {
 
 void series_state::write_more() {
   if (writer_->unwritten().empty()) {
-    if (std::exchange(has_file_, false)) // If it stays, its minutes are written again.
+    if (std::exchange(
+          environment_->memory.has_file,
+          false)) // If it stays, its minutes are written again.
       static_cast<void>(environment_->disk->remove(file_name));
     end();
   }

@@ -38,6 +38,13 @@ using series_actor = caf::typed_actor<
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
+/// Outlives a restart of the actor, which would otherwise count all events once more.
+struct series_memory {
+  std::optional<series_recorder> recorder;
+  std::optional<series_writer> writer;
+  bool has_file = false;
+};
+
 /// What the actor needs of its node. Outlives it.
 struct series_environment {
   const actors::actor_context* context = nullptr;
@@ -47,6 +54,7 @@ struct series_environment {
   storage::shards_actor shards;
   series_config config;
   process_usage (*usage)() = nullptr; ///< Null in simulations.
+  mutable series_memory memory{};
 };
 
 class series_state {
@@ -74,14 +82,13 @@ private:
   pointer self_;
   const series_environment* environment_ = nullptr;
   std::optional<random_source> random_;
-  std::optional<series_recorder> recorder_;
-  std::optional<series_writer> writer_;
+  series_recorder* recorder_ = nullptr;
+  series_writer* writer_ = nullptr;
   counter* dropped_ = nullptr;
   std::map<std::string, std::uint64_t> lags_; // As of the beginning of the minute.
   actors::wake_timer alarm_;
   time_point write_at_; // No request is sent earlier.
   bool writing_ = false;
-  bool has_file_ = false;
   std::optional<time_point> end_by_; // Set when the node ends.
   std::optional<caf::typed_response_promise<caf::ok_atom>> ending_;
 };

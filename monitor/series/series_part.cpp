@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cmath>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -42,8 +43,11 @@ struct series_tools {
 };
 
 std::vector<actors::child_spec> series_children(parts::environment& in) {
-  const auto start_writer = [&in](auto&) -> expected<actors::child_handle> {
-    const auto* tools = in.make<series_tools>(in);
+  const auto start_writer = [&in, made = std::make_shared<const series_tools*>()](
+                              auto&) -> expected<actors::child_handle> {
+    auto& tools = *made;
+    if (tools == nullptr)
+      tools = in.make<series_tools>(in);
     const auto writer
       = in.spawn_blocking(make_series, &tools->environment, in.random.fork());
     in.board->put(writer);
@@ -98,6 +102,8 @@ error check_scopes(const v1::SeriesQuery& x, const chart& what) {
 expected<chart> chart_of(const v1::SeriesQuery& x) {
   auto result = chart{};
   result.node = x.node();
+  if (x.names_size() > 100)
+    return invalid("name at most 100 series");
   for (const auto& name : x.names()) {
     auto found = find_series(name);
     if (!found)

@@ -72,8 +72,10 @@ std::vector<actors::child_spec> call_policy_children(parts::environment& in) {
     in.board->put(actor);
     return actors::child_handle{actor};
   };
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(make_call_policy, call_policy_environment_of(in));
+  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
+    // To read the largest rules takes too long for the loop.
+    const auto actor
+      = in.spawn_blocking(make_call_policy, call_policy_environment_of(in));
     in.board->put(actor);
     return actors::child_handle{actor};
   };

@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/text_gate.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/parts/rights_of.hpp"
@@ -294,6 +295,8 @@ expected<v1::CallCommand> ask_call(const parts::invocation& typed) {
     limit = std::min<std::chrono::milliseconds>(limit, std::chrono::hours{24});
     result.set_deadline_ns(duration{limit}.count());
   }
+  if (auto why = check_json(result.json()))
+    return why;
   if (!parts::is_json(result.json()))
     return fail(
       ec::invalid_argument,
@@ -303,6 +306,8 @@ expected<v1::CallCommand> ask_call(const parts::invocation& typed) {
 
 expected<parts::shown>
 view_call(const v1::CallCommand::Reply& x, const parts::invocation&) {
+  if (auto why = check_json(x.json()))
+    return why;
   if (!parts::is_json(x.json()))
     return fail(ec::malformed, "the service's reply is not JSON");
   auto text = parts::text_table{{{}}, {}, {}};

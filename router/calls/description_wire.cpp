@@ -2,6 +2,7 @@
 
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/remote/json_wire.hpp"
 #include "router/balance/rendezvous.hpp"
 
 #include <algorithm>
@@ -108,9 +109,12 @@ std::string why_not(const std::string& json, const Descriptor& type) {
   if (const auto other = find_other_encoding(json, "the request"))
     return "line " + std::to_string(other->line) + ": " + other->sentence;
   auto value = protobuf::Value{};
-  if (const auto status = protobuf::util::JsonStringToMessage(json, &value); !status.ok())
+  const auto wrong = actors::read_json(json, value, actors::few_json_values);
+  if (wrong == ec::invalid_argument)
+    return {}; // Better words are not worth the time.
+  if (wrong)
     return R"(the request is not valid JSON; write it as {"field": "value"}: )"
-           + std::string{status.message()};
+           + sentence_of(wrong);
   if (!value.has_struct_value())
     return R"(the request must be a JSON object: {"field": "value"})";
   return wrong_field(value.struct_value(), type);
@@ -234,6 +238,8 @@ expected<std::string> service_description::request_from_json(
   const auto& type = *method.input_type();
   auto result = std::string{};
   const auto text = without_byte_order_mark(json);
+  if (auto why = check_json(text))
+    return why;
   const auto status = protobuf::util::JsonToBinaryString(
     types_.get(), url_of(type), {text.data(), text.size()}, &result);
   if (status.ok())

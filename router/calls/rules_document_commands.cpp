@@ -1,5 +1,6 @@
 #include "router/calls/rules_document_commands.hpp"
 
+#include "actors/engine/in_worker.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/call_documents.hpp"
@@ -26,18 +27,14 @@ namespace {
 using rule_list = std::vector<router::routing_rule>;
 using warned = std::function<void(std::vector<std::string>)>;
 
-void check_call_rules(
-  const parts::asked&, const std::string& text,
-  const std::function<void(const error&)>& done) {
-  const auto written = rules_as_written(text);
-  const auto rules = parse_rule_file(written, "line");
+error check_call_rules(const std::string& text) {
+  const auto rules = parse_rule_file(rules_as_written(text), "line");
   if (!rules)
-    return done(rules.error());
+    return rules.error();
   if (const auto findings = rule_findings(*rules, "line"); !findings.empty())
-    return done(fail(ec::invalid_argument, findings));
-  if (const auto stored = rules_to_store(text); !stored)
-    return done(stored.error());
-  done({});
+    return fail(ec::invalid_argument, findings);
+  const auto stored = rules_to_store(text);
+  return stored ? error{} : stored.error();
 }
 
 std::vector<router::known_provider_names>
@@ -85,18 +82,26 @@ void warn_of_earlier_nodes(
 }
 
 void warn_of_rules(const parts::asked& in, const std::string& text, const warned& done) {
-  auto parsed = parse_rule_file(rules_as_written(text), "line");
-  if (!parsed)
-    return done({});
+  using findings = std::pair<rule_list, std::vector<std::string>>;
   in.ask(
     registry::v1::ServicesQuery{},
-    [in, rules = std::move(*parsed),
-     done](const expected<registry::v1::ServicesQuery::Reply>& found) {
-      auto warnings = std::vector<std::string>{};
-      if (found)
-        for (const auto& x : router::unknown_names(rules, names_in(*found)))
-          warnings.push_back("line:" + x);
-      warn_of_earlier_nodes(in, rules, std::move(warnings), done);
+    [in, text, done](const expected<registry::v1::ServicesQuery::Reply>& found) {
+      const auto look = [text, found] {
+        auto result = findings{};
+        if (auto parsed = parse_rule_file(rules_as_written(text), "line"))
+          result.first = std::move(*parsed);
+        if (found)
+          for (const auto& x : router::unknown_names(result.first, names_in(*found)))
+            result.second.push_back("line:" + x);
+        return result;
+      };
+      actors::in_worker<findings>(
+        in.self, in.node->context, actors::kind_of_check(in.is_viewer), look,
+        [in, done](expected<findings> x) {
+          if (!x)
+            return done({sentence_of(x.error())});
+          warn_of_earlier_nodes(in, x->first, std::move(x->second), done);
+        });
     });
 }
 
@@ -114,7 +119,7 @@ parts::document checked_rules_document() {
   return {
     .name = rules_document.name,
     .journal_kind = "rules",
-    .check = check_call_rules,
+    .check = parts::checked_by(check_call_rules),
     .shows_use = true,
     .warnings = warn_of_rules,
     .form = &rules_form};

@@ -52,6 +52,7 @@ error take_attachments_and_deadline(const service_request& x, external_call& to)
 unsigned status_of(ec code) {
   switch (code) {
     case ec::invalid_argument:
+    case ec::invalid_config:
     case ec::malformed:
       return 400;
     case ec::unauthorized:

@@ -1,6 +1,7 @@
 #include "router/calls/service_wire.hpp"
 
 #include "actors/base/saved_text.hpp"
+#include "actors/remote/json_wire.hpp"
 
 #include <limits>
 #include <utility>
@@ -13,14 +14,13 @@ error read_content(
   content_form form, const std::string& content, google::protobuf::Message& out) {
   if (form == content_form::json) {
     const auto text = without_byte_order_mark(content);
-    const auto status
-      = google::protobuf::util::JsonStringToMessage({text.data(), text.size()}, &out);
-    if (status.ok())
+    const auto why = actors::read_json(text, out);
+    if (!why)
       return {};
     const auto other = find_other_encoding(text, "the request");
     return fail(
-      ec::malformed, "not a " + out.GetTypeName() + ": "
-                       + (other ? other->sentence : std::string{status.message()}));
+      ec::malformed,
+      "not a " + out.GetTypeName() + ": " + (other ? other->sentence : sentence_of(why)));
   }
   if (
     content.size() <= std::numeric_limits<int>::max()

@@ -1,3 +1,4 @@
+#include "actors/parts/on_demand.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/outside_attachments.hpp"
@@ -21,6 +22,7 @@ constexpr auto stream_deadline_max = duration{std::chrono::years{10}};
 error read_stream_ticket(const parts::asked& in, const std::string& bytes, uuid& result) {
   if (!cluster::uuid_from_wire(bytes, result) || result.nil())
     return fail(ec::malformed, "the ticket of a stream has 16 random bytes");
+  parts::demand(*in.node->board, "streams");
   if (
     !in.node->board->get<stream_relay_actor>()
     || !in.node->board->get<external_calls_actor>())
@@ -70,6 +72,7 @@ void read_stream_for(
 }
 
 std::vector<actors::child_spec> stream_children(parts::environment& in) {
+  parts::start_on_demand(*in.board, "streams");
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto relay = spawn_stream_relay(engine, &in.context);
     in.board->put(relay);
@@ -85,6 +88,7 @@ parts::part streams_part() {
     .name = "streams",
     .stage = parts::part_stage::member,
     .needs = {"router"},
+    .restarts_with = {"router"},
     .children = stream_children,
     .questions
     = {parts::using_services(parts::answering(open_stream_for)), parts::using_services(parts::answering(read_stream_for))},

@@ -2,9 +2,13 @@
 
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
+#include "actors/engine/in_worker.hpp"
+#include "actors/parts/document.hpp"
+#include "actors/parts/part.hpp"
 #include "actors/toml/reader.hpp"
 #include "router/documents/admin.pb.h"
 #include "router/documents/line_diff.hpp"
+#include "storage/catalog/evaluator.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -124,6 +128,8 @@ error with_file(
   if (x.arguments.size() < 2)
     return misuse(fmt::format("{} {} needs FILE", of.name, x.arguments.front()));
   const auto text = normalised_text(x.arguments[1]); // The HTTP API passes it as it is.
+  if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos)
+    return misuse("line:1:1: the lines end with CR alone; save the file with LF or CRLF");
   if (x.has_flag(force_flag) || !says_nothing(text)) {
     then(text, std::nullopt);
     return {};
@@ -182,12 +188,29 @@ error run_check(
 error run_diff(
   const catalog_document& of, const parts::asked& in, const parts::invocation& x,
   const receiver& to) {
-  with_versions(of, in, to, [to, x](const versions& all) {
-    const auto& present = all.versions(0).text();
-    if (x.arguments.size() > 1)
-      to(view_diff(present, normalised_text(x.arguments[1])));
-    else
-      to(view_diff(all.versions_size() > 1 ? all.versions(1).text() : "", present));
+  const auto has_file = x.arguments.size() > 1;
+  const auto file = has_file ? normalised_text(x.arguments[1]) : std::string{};
+  if (auto why = check_document_size(file))
+    return why;
+  auto hide = decltype(parts::document::without_secrets){};
+  const auto documents = in.node->board->get<parts::document_list>();
+  for (const auto& each : documents.all)
+    if (in.is_viewer && each.name == of.name)
+      hide = each.without_secrets;
+  with_versions(of, in, to, [=](const versions& all) {
+    const auto compare = [all, has_file, file, hide] {
+      const auto& present = all.versions(0).text();
+      auto result
+        = has_file
+            ? view_diff(present, hide != nullptr ? hide(file) : file)
+            : view_diff(all.versions_size() > 1 ? all.versions(1).text() : "", present);
+      if (hide != nullptr)
+        result.text.notes.push_back(
+          {"the values that viewers cannot see are not compared"});
+      return result;
+    };
+    actors::in_worker<parts::shown>(
+      in.self, in.node->context, actors::kind_of_check(in.is_viewer), compare, to);
   });
   return {};
 }
@@ -305,6 +328,15 @@ void try_edit(
 }
 
 } // namespace
+
+error check_document_size(std::string_view text) {
+  const auto most = storage::catalog_limits{}.value_bytes_max;
+  if (text.size() <= most)
+    return {};
+  return fail(
+    ec::too_large,
+    fmt::format("the file has {} bytes, at most {} are allowed", text.size(), most));
+}
 
 parts::shown warning_of(const std::vector<std::string>& warnings, parts::shown x) {
   auto list = std::string{};

@@ -22,6 +22,8 @@ struct catalog_document {
   bool starts_empty = false;
 };
 
+[[nodiscard]] error check_document_size(std::string_view text);
+
 /// Runs the actions set, check, diff, rollback, show and history. Returns nothing if `x` has
 /// another action.
 ///

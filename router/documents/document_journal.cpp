@@ -56,12 +56,16 @@ void record_document(
   auto query = v1::DocumentQuery{};
   query.set_name(name);
   in.ask(
-    query, [board = in.node->board, name, event = std::move(event)](
-             const expected<v1::DocumentQuery::Reply>& x) mutable {
+    query,
+    [board = in.node->board, name, hide = what.without_secrets,
+     event = std::move(event)](const expected<v1::DocumentQuery::Reply>& x) mutable {
+      const auto text_of = [&](int i) {
+        const auto text = i < x->versions_size() ? x->versions(i).text() : "";
+        return hide != nullptr ? hide(text) : text;
+      };
       if (x && !x->versions().empty())
-        event.text = summary_of_change(
-          name, x->versions(0).version(),
-          x->versions_size() > 1 ? x->versions(1).text() : "", x->versions(0).text());
+        event.text
+          = summary_of_change(name, x->versions(0).version(), text_of(1), text_of(0));
       parts::note(*board, std::move(event));
     });
 }

@@ -1,10 +1,13 @@
+#include "actors/engine/in_worker.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/admin.pb.h"
 #include "router/documents/authored_text.hpp"
+#include "router/documents/document_commands.hpp"
 #include "router/documents/document_journal.hpp"
 #include "router/documents/documents_actor.hpp"
 #include "router/documents/parts.hpp"
+#include "storage/catalog/evaluator.hpp"
 
 #include <chrono>
 #include <functional>
@@ -12,6 +15,8 @@
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <fmt/format.h>
 
 namespace troupe::apps {
 
@@ -74,6 +79,26 @@ void reply_with_used(
       to.failed());
 }
 
+void reply_without_secrets(
+  const parts::asked& in, const parts::document& what, v1::DocumentQuery::Reply whole,
+  const parts::answer<v1::DocumentQuery>& to) {
+  actors::in_worker<v1::DocumentQuery::Reply>(
+    in.self, in.node->context, actors::work_kind::viewers,
+    [whole = std::move(whole), hide = what.without_secrets] {
+      auto result = whole;
+      for (auto& row : *result.mutable_versions()) {
+        row.set_text(hide(row.text()));
+        row.clear_stored();
+      }
+      return result;
+    },
+    [in, name = std::string{what.name}, to](expected<v1::DocumentQuery::Reply> x) {
+      if (!x)
+        return to.fail(x.error());
+      reply_with_used(in, name, std::move(*x), to);
+    });
+}
+
 void document_versions(
   const parts::asked& in, const v1::DocumentQuery& x,
   const parts::answer<v1::DocumentQuery>& to) {
@@ -94,20 +119,16 @@ void document_versions(
           row.set_stored(std::move(text));
         row.set_author(std::move(author));
       }
-      reply_with_used(in, name, std::move(reply), to);
+      if (!in.is_viewer || !what || what->without_secrets == nullptr)
+        return reply_with_used(in, name, std::move(reply), to);
+      reply_without_secrets(in, *what, std::move(reply), to);
     });
 }
 
 void write_document(
   const parts::asked& in, const parts::document& what, const v1::SetDocument& x,
-  const std::vector<std::string>& warnings, const parts::answer<v1::SetDocument>& to) {
-  auto text = x.text();
-  if (what.form != nullptr && !x.is_rollback()) {
-    auto stored = what.form->to_store(text);
-    if (!stored)
-      return to.fail(stored.error());
-    text = std::move(*stored);
-  }
+  std::string text, const std::vector<std::string>& warnings,
+  const parts::answer<v1::SetDocument>& to) {
   const auto author = in.who.empty() ? x.author() : in.who; // A name that is proven.
   if (!x.author().empty())
     text = join({author, text});
@@ -132,11 +153,16 @@ void write_document(
 template <class Query>
 void if_usable(
   const parts::asked& in, const Query& x, const parts::answer<Query>& to,
-  const std::function<void(const parts::document&)>& then) {
+  const std::function<void(const parts::document&)>& then, bool is_stored = false) {
   const auto what = find_document(in, x.name());
   if (!what)
     return to.fail(fail(ec::not_found, "there is no document '" + x.name() + "'"));
-  what->check(in, x.text(), [found = *what, to, then](const error& wrong) {
+  if (const auto why = check_document_size(x.text()))
+    return to.fail(why);
+  const auto check = is_stored && what->form != nullptr
+                       ? parts::checked_by(what->form->check_stored)
+                       : what->check;
+  check(in, x.text(), [found = *what, to, then](const error& wrong) {
     if (wrong)
       to.fail(wrong);
     else
@@ -156,17 +182,23 @@ void with_warnings(
 void set_document(
   const parts::asked& in, const v1::SetDocument& x,
   const parts::answer<v1::SetDocument>& to) {
-  if (const auto found = find_document(in, x.name());
-      x.is_rollback() && found && found->form != nullptr) {
-    if (const auto wrong = found->form->check_stored(x.text()))
-      return to.fail(wrong);
-    return write_document(in, *found, x, {}, to);
-  }
-  if_usable(in, x, to, [in, x, to](const parts::document& what) {
+  const auto write = [in, x, to](const parts::document& what) {
+    if (x.is_rollback() && what.form != nullptr)
+      return write_document(in, what, x, x.text(), {}, to);
     with_warnings(in, what, x.text(), [in, what, x, to](const auto& warnings) {
-      write_document(in, what, x, warnings, to);
+      if (what.form == nullptr)
+        return write_document(in, what, x, x.text(), warnings, to);
+      actors::in_worker<std::string>(
+        in.self, in.node->context, actors::work_kind::documents,
+        [form = what.form, text = x.text()] { return form->to_store(text); },
+        [in, what, x, warnings, to](const expected<std::string>& stored) {
+          if (!stored)
+            return to.fail(stored.error());
+          write_document(in, what, x, *stored, warnings, to);
+        });
     });
-  });
+  };
+  if_usable(in, x, to, write, x.is_rollback());
 }
 
 void check_document(

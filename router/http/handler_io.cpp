@@ -1,6 +1,7 @@
 #include "router/http/handler_io.hpp"
 
 #include "actors/base/letter_case.hpp"
+#include "actors/base/sure_reply.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "router/http/response.hpp"
 
@@ -83,7 +84,7 @@ private:
 
   // The handler may answer after the exchange has ended, because its client is gone.
   http_responder make_responder() {
-    return [self = std::weak_ptr{self_}, &loop = loop_](http_response x) {
+    const auto send = [self = std::weak_ptr{self_}, &loop = loop_](http_response x) {
       const auto respond = [self, x = std::move(x)] {
         if (const auto exchange = self.lock())
           (*exchange)->respond(x);
@@ -93,6 +94,14 @@ private:
       else
         loop.post(respond);
     };
+    return sure_reply(
+      send, [self = std::weak_ptr{self_}, &loop = loop_](const auto& reply) {
+        if (!self.expired())
+          loop.post([reply] {
+            reply(
+              {502, "text/plain; charset=utf-8", std::string{reply_is_lost} + '\n', {}});
+          });
+      });
   }
 
   http_client& client_;

@@ -96,7 +96,7 @@ error check_issuers_ca(const config_set& config) {
   const auto& path = config.of<cluster::token_config>().ca_file;
   if (path.empty())
     return {};
-  const auto text = apps::read_text("tokens.ca_file", path);
+  const auto text = apps::read_regular_file("tokens.ca_file", path);
   if (!text)
     return fail(ec::invalid_config, sentence_of(text.error()));
   if (const auto why = refuse_utf16(*text, path))

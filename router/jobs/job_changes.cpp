@@ -101,6 +101,8 @@ expected<changed_job> order_job(
       "there is a job with this name; --replace gives it a new order");
   if (what.cron.empty() && what.every != duration::zero() && what.every < 1s)
     return wrong("an interval must be at least 1 s");
+  if (what.every >= duration_max)
+    return wrong("an interval must be shorter than " + to_text(duration_max));
   if (present && repeats_as_before(present->order, what))
     return changed_job{std::move(*present)};
   const auto when = schedule_of(what, zones);

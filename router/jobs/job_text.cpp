@@ -73,6 +73,9 @@ error read_length(std::string_view text, duration& to) {
   auto length = milliseconds{};
   if (auto why = read_value(text, length))
     return why;
+  if (length >= duration_max)
+    return fail(
+      ec::invalid_argument, "a job's time must be shorter than " + to_text(duration_max));
   to = length;
   return {};
 }
@@ -130,6 +133,20 @@ std::string action_text(const job_order& x) {
   for (const auto& url : x.urls)
     result += " " + url;
   return result;
+}
+
+std::string without_url_tokens(std::string_view text) {
+  auto result = std::string{};
+  for (auto at = text.find("://"); at != std::string_view::npos; at = text.find("://")) {
+    result += text.substr(0, at + 3);
+    text.remove_prefix(at + 3);
+    const auto url = text.substr(0, text.find(' '));
+    const auto authority = url.substr(0, url.find_first_of("/?#"));
+    result += authority.substr(authority.rfind('@') + 1);
+    result += authority.size() < url.size() ? "/***" : "";
+    text.remove_prefix(url.size());
+  }
+  return result.append(text);
 }
 
 } // namespace troupe::jobs

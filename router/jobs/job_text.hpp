@@ -28,4 +28,7 @@ read_time(std::string_view text, wall_point now, time_zones& zones, job_order& t
 /// "call mall.Inventory Restock"
 [[nodiscard]] std::string action_text(const job_order& x);
 
+/// Leaves only scheme, host and port of each URL in `text`. People put tokens into all other parts.
+[[nodiscard]] std::string without_url_tokens(std::string_view text);
+
 } // namespace troupe::jobs

@@ -76,7 +76,7 @@ void to_wire(const job_order& x, v1::StoredJob& out) {
 bool from_wire(const v1::StoredJob& in, job_order& out) {
   out.cron = in.cron();
   out.zone = in.zone();
-  out.every = from_ms(in.every_ms());
+  out.every = std::min<duration>(from_ms(in.every_ms()), duration_max);
   out.at = wall_from_ms(in.at_ms());
   out.spread = from_ms(in.spread_ms());
   out.service = in.service();

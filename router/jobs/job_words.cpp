@@ -3,6 +3,7 @@
 #include "actors/base/any_case.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text_gate.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -112,6 +113,8 @@ error read_action(const std::vector<std::string>& words, job_order& to) {
     return misuse;
   if (next < words.size())
     to.content = without_byte_order_mark(words[next]);
+  if (auto why = check_json(to.content))
+    return why;
   if (!to.content.empty() && !parts::is_json(to.content))
     return fail(
       ec::invalid_argument,

@@ -103,6 +103,21 @@ v1::JobRow row_of(const std::string& name, const job& x) {
   return result;
 }
 
+void hide_tokens(v1::JobRow& x) {
+  x.set_what(without_url_tokens(x.what()));
+  x.set_last_text(without_url_tokens(x.last_text()));
+}
+
+job without_tokens(job x) {
+  for (auto& url : x.order.urls)
+    url = without_url_tokens(url);
+  if (!x.order.content.empty() && !x.order.is_protobuf)
+    x.order.content = "***";
+  for (auto& run : x.history)
+    run.text = without_url_tokens(run.text);
+  return x;
+}
+
 /// Sends `x` to the actor of this node, and passes the answer to `done`.
 template <class Query, class Request, class Done>
 void ask_actor(
@@ -118,11 +133,11 @@ void list_own(
   const parts::answer<v1::OwnJobsQuery>& to) {
   const auto question
     = list_jobs{x.part(), listed_max, x.may_wait() ? reading_patience : duration::zero()};
-  ask_actor(in, question, to, [to](const job_list& found) {
+  ask_actor(in, question, to, [to, hides = in.is_viewer](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
     for (const auto& [name, each] : found.jobs)
-      *reply.add_jobs() = row_of(name, each);
+      *reply.add_jobs() = row_of(name, hides ? without_tokens(each) : each);
     for (const auto shard : found.missing)
       reply.add_missing_shards(shard.value());
     to(std::move(reply));
@@ -138,7 +153,8 @@ void list(
   const auto all = std::make_shared<v1::JobsQuery::Reply>();
   cluster::ask_all<v1::OwnJobsQuery>(
     in, question, peer_deadline,
-    [all](const std::string& node, expected<v1::OwnJobsQuery::Reply> y) {
+    [all,
+     hides = in.is_viewer](const std::string& node, expected<v1::OwnJobsQuery::Reply> y) {
       if (!y) {
         all->add_silent_nodes(node);
         return;
@@ -149,6 +165,8 @@ void list(
           all->add_missing_shards(shard);
       for (auto& row : *y->mutable_jobs()) {
         row.set_node(node);
+        if (hides)
+          hide_tokens(row);
         all->add_jobs()->Swap(&row);
       }
     },
@@ -170,7 +188,7 @@ void list_failing(
     for (const auto& [name, why] : found.jobs) {
       auto& row = *reply.add_jobs();
       row.set_name(name);
-      row.set_why(why);
+      row.set_why(without_url_tokens(why));
     }
     to(std::move(reply));
   });
@@ -207,23 +225,25 @@ v1::JobWords words_of(const job_order& x) {
 void history(
   const parts::asked& in, const v1::JobHistoryQuery& x,
   const parts::answer<v1::JobHistoryQuery>& to) {
-  ask_actor(in, find_job{x.name()}, to, [to, name = x.name()](const found_job& found) {
-    if (!found.what) {
-      to.fail(fail(ec::not_found, "there is no job '" + name + "'; 'jobs' lists them"));
-      return;
-    }
-    const auto& job = *found.what;
-    auto reply = v1::JobHistoryQuery::Reply{};
-    *reply.mutable_job() = row_of(name, job);
-    for (const auto& run : job.running)
-      *reply.add_runs() = run_row(name, job, run, true);
-    for (auto run = job.history.rbegin(); run != job.history.rend(); ++run)
-      *reply.add_runs() = run_row(name, job, *run, false);
-    *reply.mutable_order() = words_of(job.order);
-    for (const auto start : found.next_starts)
-      reply.add_next_starts(iso_time(start));
-    to(std::move(reply));
-  });
+  ask_actor(
+    in, find_job{x.name()}, to,
+    [to, name = x.name(), hides = in.is_viewer](const found_job& found) {
+      if (!found.what) {
+        to.fail(fail(ec::not_found, "there is no job '" + name + "'; 'jobs' lists them"));
+        return;
+      }
+      const auto job = hides ? without_tokens(*found.what) : *found.what;
+      auto reply = v1::JobHistoryQuery::Reply{};
+      *reply.mutable_job() = row_of(name, job);
+      for (const auto& run : job.running)
+        *reply.add_runs() = run_row(name, job, run, true);
+      for (auto run = job.history.rbegin(); run != job.history.rend(); ++run)
+        *reply.add_runs() = run_row(name, job, *run, false);
+      *reply.mutable_order() = words_of(job.order);
+      for (const auto start : found.next_starts)
+        reply.add_next_starts(iso_time(start));
+      to(std::move(reply));
+    });
 }
 
 /// Answers with the changed job, and notes who has changed it.
@@ -338,6 +358,7 @@ parts::part jobs_part() {
     .name = "jobs",
     .stage = parts::part_stage::member,
     .needs = {"data", "router", "entities"},
+    .restarts_with = {"router", "entities"},
     .config = {schema_of<jobs_config>()},
     .children = children,
     .questions = job_questions(),

@@ -19,7 +19,7 @@ expected<std::vector<std::string>> read_seed_folder(const std::string& folder) {
       "join.seeds_dir is " + folder + ", which is no folder; create it");
   const auto path = folder + "/" + seed_file_name;
   auto result = std::vector<std::string>{};
-  const auto text = read_text("the seeds in", path);
+  const auto text = read_regular_file("the seeds in", path);
   if (!text && text.error() == ec::not_found)
     return result;
   if (!text)

@@ -1,8 +1,10 @@
 #include "router/sessions/stored_value_wire.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/remote/json_wire.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 
 #include <google/protobuf/struct.pb.h>
@@ -131,7 +133,7 @@ std::optional<std::string> php_value(std::string_view session, std::string_view 
 
 std::optional<std::string> json_value(std::string_view session, std::string_view path) {
   auto object = google::protobuf::Struct{};
-  if (!google::protobuf::util::JsonStringToMessage(std::string{session}, &object).ok())
+  if (actors::read_json(session, object))
     return std::nullopt;
   const auto* in = &object;
   for (;;) {
@@ -143,9 +145,10 @@ std::optional<std::string> json_value(std::string_view session, std::string_view
     if (name.size() == path.size()) {
       if (value.has_string_value())
         return value.string_value();
-      const auto number = static_cast<std::int64_t>(value.number_value());
-      return value.has_number_value() ? std::optional{std::to_string(number)}
-                                      : std::nullopt;
+      // A larger number may have been rounded to that of another user.
+      if (!value.has_number_value() || std::abs(value.number_value()) >= 0x1p53)
+        return std::nullopt;
+      return std::to_string(static_cast<std::int64_t>(value.number_value()));
     }
     in = &value.struct_value(); // Empty if the value is no object.
     path.remove_prefix(name.size() + 1);

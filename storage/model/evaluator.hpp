@@ -6,6 +6,7 @@
 /// day give the same changes.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "storage/model/record.hpp"
 
 #include <cstdint>
@@ -87,9 +88,13 @@ public:
     return {false, get(in, key)};
   }
 
-  /// Whether the view has shown a row as absent because it is not in memory. The result of
-  /// the evaluation is then discarded, so an evaluator may stop early.
+  /// Whether the view has shown a row as absent because it is not in memory, or has run out
+  /// of time. The result is then discarded, and the evaluation is repeated. So it may stop early.
   [[nodiscard]] virtual bool lacks_rows() const { return false; }
+
+  /// A long evaluation asks this about every millisecond, and before a step that takes `ahead`.
+  /// After false, it must end without changes. Unless the view `lacks_rows`, that end is final.
+  [[nodiscard]] virtual bool has_time(duration /*ahead*/) const { return true; }
 
   /// Visits the rows of `in` whose keys are not less than `from`, in the order of their
   /// bytes, as of the beginning of the scan. `visit` must not call the view.

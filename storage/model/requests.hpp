@@ -107,4 +107,9 @@ using client_request = std::variant<write_request, read_request>;
   return std::visit([](const auto& x) { return x.deadline; }, request);
 }
 
+/// Returns null for a conditional write or a fetch.
+[[nodiscard]] inline const command* command_of(const client_request& request) {
+  return std::visit([](const auto& x) { return std::get_if<command>(&x.what); }, request);
+}
+
 } // namespace troupe::storage

@@ -13,6 +13,7 @@ troupe_library(NAME storage_replica
     group_commit.cpp
     inbox.cpp
     log_tail.cpp
+    long_job.cpp
     membership.cpp
     pending_requests.cpp
     protocol.cpp
@@ -33,6 +34,7 @@ troupe_library(NAME storage_replica
     shipping.cpp
     slave_reads.cpp
     slot_exports.cpp
+    slot_locks.cpp
     slot_moves.cpp
     spare_slaves.cpp
     state.cpp

@@ -7,6 +7,7 @@
 #include "storage/replica/majority.hpp"
 #include "storage/replica/reads.hpp"
 #include "storage/replica/resync.hpp"
+#include "storage/replica/slot_locks.hpp"
 #include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
 
@@ -107,6 +108,9 @@ bool apply_is_due(const turn& t, lsn last) {
                  || !t.s.late.waiting.empty();
   const auto deletion = t.s.master ? t.s.master->search_waits_for : lsn{0};
   awaited = awaited || (t.s.applied < deletion && deletion <= last);
+  if (t.s.master)
+    for (const auto& [in, lock] : t.s.master->locks)
+      awaited = awaited || (t.s.applied < lock.needed && lock.needed <= last);
   return awaited || t.s.apply_until || t.now >= t.s.apply_at
          || waiting_bytes(t.s, last) >= t.s.self.apply_bytes_max;
 }
@@ -115,6 +119,7 @@ bool apply_is_due(const turn& t, lsn last) {
 
 void advance_commit(turn& t) {
   auto held = majority_value(t.s, t.s.durable, [](const peer& p) { return p.match; });
+  held = std::min(held, last_whole_record(t.s));
   if (held > t.s.commit && t.s.log.epoch_at(held) == t.s.at) {
     t.s.commit = held;
     announce(t);

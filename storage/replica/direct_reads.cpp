@@ -69,6 +69,11 @@ std::optional<position> direct_rows::finish() {
   return position{permit_->at, commit_};
 }
 
+bool direct_rows::has_time(duration ahead) const {
+  lacks_rows_ = lacks_rows_ || !batch_->budget_.allows(ahead, permit_->budget);
+  return !lacks_rows_;
+}
+
 void direct_rows::prefetch(
   slot_space in, std::string_view prefix,
   std::span<const std::string_view> suffixes) const {

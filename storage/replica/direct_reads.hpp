@@ -16,6 +16,7 @@
 #include "storage/model/row_prefetcher.hpp"
 #include "storage/replica/grace_periods.hpp"
 #include "storage/replica/reader.hpp"
+#include "storage/replica/time_budget.hpp"
 
 #include <array>
 #include <cstdint>
@@ -45,7 +46,8 @@ class read_batch {
 public:
   /// @pre `now` and `trust` were read from the clock after the reads had arrived, and after
   /// the answers that they have waited for.
-  read_batch(time_point now, actors::wall_trust trust) : now_{now}, trust_{trust} {}
+  read_batch(time_point now, actors::wall_trust trust, const stopwatch* watch = nullptr)
+      : now_{now}, trust_{trust}, budget_{watch} {}
   read_batch(const read_batch&) = delete;
   read_batch& operator=(const read_batch&) = delete;
   ~read_batch();
@@ -67,6 +69,7 @@ private:
   read_section section_;
   time_point now_;
   actors::wall_trust trust_;
+  time_budget budget_; // When it is spent, long reads go to the replica.
   std::array<tally, 16> tallies_{};
 };
 
@@ -89,6 +92,7 @@ public:
   [[nodiscard]] std::optional<row_ref>
   read(slot_space in, std::string_view key, row_copies& copies) const override;
   [[nodiscard]] bool lacks_rows() const override { return lacks_rows_; }
+  [[nodiscard]] bool has_time(duration ahead) const override;
   void prefetch(
     slot_space in, std::string_view prefix,
     std::span<const std::string_view> suffixes) const override;

@@ -107,15 +107,20 @@ disk_level level_of_majority(const turn& t) {
 
 answer_status
 room_for(const turn& t, const evaluation& done, slot in, const row_view& rows) {
-  const auto& changes = done.effects;
   const auto level = level_of_majority(t);
   if (
     (level == disk_level::ample && t.s.disk != disk_level::exhausted)
-    || only_deletes(changes) || only_cuts(t, done, in, rows))
+    || only_cuts(t, done, in, rows))
     return answer_status::ok;
-  if (
-    level == disk_level::exhausted
-    || (level == disk_level::low && adds_data(changes, in, rows)))
+  return room_for(
+    t, done.effects, level == disk_level::low && adds_data(done.effects, in, rows));
+}
+
+answer_status room_for(const turn& t, const std::vector<effect>& changes, bool adds) {
+  if (only_deletes(changes))
+    return answer_status::ok;
+  const auto level = level_of_majority(t);
+  if (level == disk_level::exhausted || (level == disk_level::low && adds))
     return answer_status::disk_full;
   if (t.s.disk != disk_level::exhausted)
     return answer_status::ok;

@@ -29,6 +29,10 @@ adds_data(const std::vector<effect>& changes, slot in, const row_view& rows);
 [[nodiscard]] answer_status
 room_for(const turn& t, const evaluation& done, slot in, const row_view& rows);
 
+/// The same for changes without patches. `adds` is the result of `adds_data`.
+[[nodiscard]] answer_status
+room_for(const turn& t, const std::vector<effect>& changes, bool adds);
+
 /// Whether a slave has room for the record.
 [[nodiscard]] bool has_room_for(const replica_state& s, const record& x);
 

@@ -15,6 +15,7 @@
 #include <limits>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -94,7 +95,22 @@ struct waiting_lane {
   std::map<row_place, asked_row> rows; ///< For the first request.
   std::vector<asked_row*> loading;     ///< Those of the load under way, in its order.
   std::size_t row_bytes = 0;           ///< Of `rows`.
+  std::size_t round_count = 0;         ///< Of loads for `rows`.
   std::deque<client_request> requests; ///< In the order of their arrival.
+};
+
+struct long_job;
+
+/// See `slot_locks.hpp`.
+struct slot_lock {
+  std::shared_ptr<const void> life = std::make_shared<char>();
+  std::shared_ptr<const long_job> job; ///< Null once its record is appended.
+  lsn needed;                          ///< The job begins when the store has this record.
+  bool has_begun = false;
+  std::optional<row_table::partial_record> adding;
+  time_point since;
+  time_point due; ///< The deadline of the job, or the time for the next part of `adding`.
+  std::deque<client_request> waiting;
 };
 
 /// What `evaluator::committed` gets when the record is committed.
@@ -214,6 +230,7 @@ struct mastership {
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
   watched_rows watched;
+  std::map<slot, slot_lock> locks;
   std::deque<pending_notes> notes; ///< In the order of their records.
   std::size_t note_bytes = 0;
   std::list<pending_read> reads; ///< In the order of their arrival.

@@ -40,6 +40,7 @@ struct finished_load {
 struct read_request;
 struct move_request;
 struct scan_job;
+struct long_job;
 
 /// A read that needs rows which are only on disk: that of a client at a slave, an export of
 /// rows, or a scan. `read_as_of` answers it.
@@ -114,6 +115,9 @@ struct replica_output {
   std::vector<row_load> loads; ///< Report each with `rows_loaded`.
   /// Read them from a snapshot of the store that is taken now, and answer them.
   std::vector<cold_read> cold_reads;
+  /// Run each with `run_long_job` on a worker, with a snapshot of the store that is taken now.
+  /// Report with `job_ended`.
+  std::vector<std::shared_ptr<const long_job>> jobs;
   std::optional<apply_batch> apply; ///< Report with `applied_to` when readers see it.
   bool reads_taken = false;         ///< Read the clock again and call `confirm_reads`.
   std::vector<std::string> notes;   ///< Pass each to `evaluator::committed`.

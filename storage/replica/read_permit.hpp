@@ -21,6 +21,7 @@ struct read_permit {
   std::optional<slot_range> moving{}; ///< Of a step that is appended and not applied.
   actors::wall_trust trust_min{};
   counter* reads = nullptr; ///< May be null.
+  duration budget{};        ///< For the reads of a batch.
 
   std::atomic<time_point> lease_end{time_point::min()};
   std::atomic<lsn> commit{};

@@ -44,6 +44,7 @@ void replica_reader::publish(
     own_permit_->moving = slots_of_step(*s.master);
     own_permit_->trust_min = trust_min;
     own_permit_->reads = reads;
+    own_permit_->budget = s.evaluation_budget();
   }
   // A write takes the cache line from all readers, even if it changes nothing.
   if (const auto end = lease_end(s); own_permit_->lease_end.load() != end)

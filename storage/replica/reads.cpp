@@ -111,6 +111,13 @@ void take_read(turn& t, const read_request& request, const rows_at_hand& rows) {
   hold_read(t, request, std::move(*reply), rows.newest());
 }
 
+void take_reply(turn& t, const read_request& request, std::string reply) {
+  if (const auto why = obstacle_to(t, request); why != answer_status::ok)
+    refuse(t, request.from, why);
+  else
+    hold_read(t, request, std::move(reply), t.s.commit);
+}
+
 void on_confirm_reads(turn& t) {
   if (!t.s.master)
     return; // The reads were answered when the mastership ended.

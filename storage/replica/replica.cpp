@@ -16,6 +16,7 @@
 #include "storage/replica/scans.hpp"
 #include "storage/replica/shipping.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/replica/slot_locks.hpp"
 #include "storage/replica/slot_moves.hpp"
 #include "storage/replica/spare_slaves.hpp"
 #include "storage/replica/writes.hpp"
@@ -88,7 +89,10 @@ replica_output replica::handle(time_point now, Event event) {
   auto t = turn{state_, result, now};
   event(t);
   late_reads_may_go(t);
+  auto locks_due = time_point::max();
   if (state_.master) {
+    if (!state_.master->locks.empty())
+      locks_due = advance_locks(t);
     release_group(t);
     spare_slaves(t);
     ship_all(t); // All records of the event go out together.
@@ -97,7 +101,7 @@ replica_output replica::handle(time_point now, Event event) {
   release_more(t);
   if (state_.master)
     state_.master->rows.settle();
-  result.wake_at = next_wake(t);
+  result.wake_at = std::min(next_wake(t), locks_due);
   return result;
 }
 
@@ -265,6 +269,11 @@ replica::rows_loaded(const std::vector<finished_load>& loads, time_point now) {
     for (const auto& x : loads)
       on_rows_loaded(t, x);
   });
+}
+
+replica_output replica::job_ended(
+  const long_job& job, std::optional<job_result> result, time_point now) {
+  return handle(now, [&](turn& t) { on_job_ended(t, job, std::move(result)); });
 }
 
 replica_output replica::page_read(answer page, time_point now) {

@@ -12,6 +12,7 @@
 /// leader epochs (KIP-101) for finding where two logs differ. The terms are MySQL's.
 #pragma once
 
+#include "storage/replica/long_job.hpp"
 #include "storage/replica/recovered.hpp"
 #include "storage/replica/state.hpp"
 
@@ -115,6 +116,10 @@ public:
 
   [[nodiscard]] replica_output
   rows_loaded(const std::vector<finished_load>& loads, time_point now);
+
+  /// Without a result, no worker could take the job.
+  [[nodiscard]] replica_output
+  job_ended(const long_job& job, std::optional<job_result> result, time_point now);
 
   /// `page` is what `read_as_of` has returned for a scan.
   [[nodiscard]] replica_output page_read(answer page, time_point now);

@@ -89,8 +89,14 @@ struct replica_config {
   /// reads that wait for confirmation.
   std::size_t waiting_count_max = 4'096;
 
-  /// A master begins no further request in an event that has taken this long (`rests.hpp`).
+  /// Bounds `replica_state::turn_budget`, so that a long election timeout delays no clients.
   duration turn_max = std::chrono::milliseconds{20};
+
+  /// Changes of a worker's record that enter the row table in one event.
+  std::size_t effects_at_once_max = 8'192;
+
+  /// The share of the commands that go to a worker although they are short. For simulations.
+  double long_ratio = 0;
 
   /// Maximum bytes of replies whose reads are not confirmed yet. Above it, reads are
   /// answered with Busy. A single reply may be larger.

@@ -19,8 +19,17 @@ constexpr auto rest_length = std::chrono::milliseconds{1};
 void rest_if_late(turn& t) {
   if (!t.s.time_since)
     return;
-  if (const auto taken = t.s.time_since(t.now); taken >= t.s.self.turn_max)
+  if (const auto taken = t.s.time_since(t.now); taken >= t.s.turn_budget())
     t.s.master->rests_until = t.now + taken + rest_length;
+}
+
+bool may_take_older(turn& t) {
+  auto& m = *t.s.master;
+  if (
+    !is_resting(m)
+    && (m.reads.size() >= t.s.self.waiting_count_max || m.read_bytes >= t.s.self.reading_bytes_max))
+    m.rests_until = t.now + rest_length;
+  return !is_resting(m);
 }
 
 void defer(mastership& m, client_request&& request) {
@@ -28,9 +37,10 @@ void defer(mastership& m, client_request&& request) {
   m.deferred.push_back(std::move(request));
 }
 
-void defer_older(mastership& m, std::deque<client_request>& requests) {
-  m.deferred.insert(
-    m.deferred.begin(), std::make_move_iterator(requests.begin()),
+void put_in_front(
+  std::deque<client_request>& queue, std::deque<client_request>& requests) {
+  queue.insert(
+    queue.begin(), std::make_move_iterator(requests.begin()),
     std::make_move_iterator(requests.end()));
   requests.clear();
 }
@@ -40,7 +50,7 @@ void end_rest(turn& t) {
   if (t.now < m.rests_until)
     return;
   m.rests_until = time_point::max();
-  while (!m.deferred.empty() && !is_resting(m)) {
+  while (!m.deferred.empty() && may_take_older(t)) {
     auto request = std::move(m.deferred.front());
     m.deferred.pop_front();
     on_request(t, std::move(request));

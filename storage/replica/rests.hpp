@@ -18,16 +18,21 @@ namespace troupe::storage {
   return m.rests_until != time_point::max();
 }
 
-/// Begins a rest if the event has taken `replica_config::turn_max`.
+/// Begins a rest if the event has taken `replica_state::turn_budget`.
 /// @pre this replica is the master.
 void rest_if_late(turn& t);
+
+/// For requests that have waited. Begins a rest if a read would be refused, because the writes
+/// behind it would overtake it.
+[[nodiscard]] bool may_take_older(turn& t);
 
 /// Lets a request wait for the end of the rest.
 void defer(mastership& m, client_request&& request);
 
-/// The same for requests that have waited elsewhere. They are older than the deferred ones of
-/// their lanes, so they go first. Leaves `requests` empty.
-void defer_older(mastership& m, std::deque<client_request>& requests);
+/// For requests that have waited elsewhere. They are older than those of their lanes in `queue`.
+/// Leaves `requests` empty.
+void put_in_front(
+  std::deque<client_request>& queue, std::deque<client_request>& requests);
 
 /// Handles the deferred requests if the rest is over, until the next one begins.
 /// @pre this replica is the master.

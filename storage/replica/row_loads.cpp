@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "storage/replica/rests.hpp"
 #include "storage/replica/row_index.hpp"
+#include "storage/replica/slot_locks.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -21,6 +22,12 @@ constexpr auto stored_rows_max = std::size_t{1'000};
 
 /// Bytes of rows that are loaded for one request. One that needs more is refused.
 constexpr auto loaded_bytes_max = std::size_t{256} << 20;
+
+// Each attempt takes time for all rows so far. So a command with more of one of these goes to a
+// worker.
+constexpr auto attempted_rows_max = std::size_t{4'096};
+constexpr auto attempted_bytes_max = std::size_t{32} << 20;
+constexpr auto load_rounds_max = std::size_t{16};
 
 /// More rows would displace each other from the processor's cache before they are used.
 constexpr auto prefetched_rows_max = std::size_t{256};
@@ -43,8 +50,7 @@ first_row_of(const client_request& request, const evaluator* commands) {
   return {in, commands->first_key(*what)};
 }
 
-/// Returns false if the load has the row already. Only this step searches the maps for it: one
-/// request may need 100,000 rows, and the master sends no heartbeat meanwhile.
+/// Returns false if the load has the row already.
 bool add_to_load(mastership& m, waiting_lane& waiting, const row_place& place) {
   const auto [found, is_new] = waiting.rows.try_emplace(place);
   auto& x = found->second;
@@ -62,6 +68,7 @@ bool add_to_load(mastership& m, waiting_lane& waiting, const row_place& place) {
 void ask_for_rows(turn& t, lane_id lane, waiting_lane& waiting, rows_at_hand& lacking) {
   auto& m = *t.s.master;
   waiting.load = ++t.s.load_count;
+  ++waiting.round_count;
   m.lane_of_load.emplace(waiting.load, lane);
   waiting.loading.clear();
   auto places = lacking.take_missing();
@@ -95,11 +102,25 @@ void drop_asked_rows(mastership& m, waiting_lane& waiting) {
   waiting.loading.clear();
   waiting.rows.clear();
   waiting.row_bytes = 0;
+  waiting.round_count = 0;
+}
+
+bool has_loaded_enough(const waiting_lane& x) {
+  return x.rows.size() > attempted_rows_max || x.row_bytes > attempted_bytes_max
+         || x.round_count >= load_rounds_max;
 }
 
 } // namespace
 
 rows_at_hand::~rows_at_hand() { table_->settle(); }
+
+bool rows_at_hand::has_time(duration ahead) const {
+  return of_ == nullptr || budget_.allows(ahead, of_->evaluation_budget());
+}
+
+bool rows_at_hand::is_overtaxed() const {
+  return budget_.is_spent() || missing_.size() > attempted_rows_max;
+}
 
 const row_block* rows_at_hand::block_of(slot_space in, std::string_view key) const {
   if (const auto* found = table_->find(in, key)) {
@@ -171,8 +192,7 @@ void prefetch_rows(const turn& t, std::span<const client_request> requests) {
 }
 
 lane_id lane_of(const replica_state& s, const client_request& request) {
-  const auto* what
-    = std::visit([](const auto& x) { return std::get_if<command>(&x.what); }, request);
+  const auto* what = command_of(request);
   if (ticket_of(request) == no_client)
     return {slot_of(request), std::numeric_limits<std::uint64_t>::max()};
   return {
@@ -185,6 +205,8 @@ bool is_loading(const replica_state& s, const client_request& request) {
 }
 
 void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking) {
+  if (lacking.is_overtaxed() && suits_worker(request))
+    return lock_slot(t, std::move(request));
   const auto lane = lane_of(t.s, request);
   auto& waiting = t.s.master->loads[lane];
   TROUPE_ASSERT(waiting.requests.empty());
@@ -216,19 +238,21 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   auto& waiting = m.loads.at(lane.mapped());
   remember_rows(waiting, x);
   fill_table(m, waiting);
-  while (!waiting.requests.empty() && !is_resting(m)) {
-    const auto& request = waiting.requests.front();
-    if (auto rows = rows_at_hand{m.rows}; !attempt(t, request, rows)) {
-      if (waiting.row_bytes < loaded_bytes_max) {
-        ask_for_rows(t, lane.mapped(), waiting, rows);
-        return;
-      }
-      refuse(t, ticket_of(request), answer_status::busy);
+  const auto in = lane.mapped().first;
+  while (!waiting.requests.empty() && !is_resting(m) && !is_locked(m, in)) {
+    auto& request = waiting.requests.front();
+    if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows)) {
+      if ((rows.is_overtaxed() || has_loaded_enough(waiting)) && suits_worker(request))
+        lock_slot(t, std::move(request));
+      else if (waiting.row_bytes < loaded_bytes_max)
+        return ask_for_rows(t, lane.mapped(), waiting, rows);
+      else
+        refuse(t, ticket_of(request), answer_status::busy);
     }
     waiting.requests.pop_front();
     drop_asked_rows(m, waiting);
   }
-  defer_older(m, waiting.requests);
+  put_in_front(is_locked(m, in) ? m.locks.at(in).waiting : m.deferred, waiting.requests);
   drop_asked_rows(m, waiting); // All requests may have expired.
   m.loads.erase(lane.mapped());
 }

@@ -3,7 +3,8 @@
 /// The thread of the replica must not wait for the disk. So the host loads the rows, and
 /// then the request is tried again. Later requests of the same lane wait behind it, so a
 /// client's requests keep their order. Other lanes go on, and may write the same rows. So a
-/// loaded row is used only if it was not written since its load began.
+/// loaded row is used only if it was not written since its load began. A command that needs many
+/// rows, or many attempts, goes to a worker instead (`slot_locks.hpp`).
 ///
 /// This file owns `loads`, `lane_of_load` and `watched` of `mastership`, and `load_count` of
 /// `replica_state`.
@@ -25,7 +26,10 @@ namespace troupe::storage {
 /// many rows from the store, because that would delay others even if all are in its cache.
 class rows_at_hand final : public row_view, public row_prefetcher {
 public:
-  explicit rows_at_hand(row_table& table) : table_{&table} {}
+  /// Has all the time that a request takes.
+  explicit rows_at_hand(row_table& table) : table_{&table}, budget_{nullptr} {}
+  explicit rows_at_hand(replica_state& master)
+      : table_{&master.master->rows}, of_{&master}, budget_{&master.time_since} {}
   rows_at_hand(const rows_at_hand&) = delete;
   rows_at_hand& operator=(const rows_at_hand&) = delete;
 
@@ -37,7 +41,10 @@ public:
   [[nodiscard]] std::optional<row_ref>
   read(slot_space in, std::string_view key, row_copies& copies) const override;
   [[nodiscard]] memory_read try_get(slot_space in, std::string_view key) const override;
-  [[nodiscard]] bool lacks_rows() const override { return !missing_.empty(); }
+  [[nodiscard]] bool lacks_rows() const override {
+    return !missing_.empty() || budget_.is_spent();
+  }
+  [[nodiscard]] bool has_time(duration ahead) const override;
   void prefetch(
     slot_space in, std::string_view prefix,
     std::span<const std::string_view> suffixes) const override;
@@ -50,6 +57,9 @@ public:
   /// scan counts as reading all of them.
   [[nodiscard]] lsn newest() const { return newest_; }
 
+  /// Whether the request has run out of time, or lacks too many rows for a load.
+  [[nodiscard]] bool is_overtaxed() const;
+
   /// Returns the rows that it lacks, in the order of their use. A row may occur repeatedly.
   [[nodiscard]] std::vector<row_place> take_missing();
 
@@ -58,6 +68,8 @@ private:
   [[nodiscard]] std::optional<row_ref> look_up(slot_space in, std::string_view key) const;
 
   row_table* table_;
+  const replica_state* of_ = nullptr;
+  mutable time_budget budget_;
   mutable std::size_t fetch_count_ = 0;
   mutable lsn newest_;
   mutable std::vector<row_place> missing_;
@@ -71,7 +83,8 @@ void prefetch_rows(const turn& t, std::span<const client_request> requests);
 /// Whether `request` must wait behind others.
 [[nodiscard]] bool is_loading(const replica_state& s, const client_request& request);
 
-/// Lets `request` wait until the rows are loaded that its attempt has lacked.
+/// Lets `request` wait until the rows are loaded that its attempt has lacked, or gives it to a
+/// worker.
 /// @pre its lane is not loading.
 void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking);
 

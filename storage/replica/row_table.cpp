@@ -43,19 +43,28 @@ void row_table::add(const record& x) {
   if (!write)
     return;
   auto has_members = false;
-  for (const auto& e : write->effects) {
-    const auto in = slot_space{write->in, e.space};
-    if (ends_family(e)) {
-      const auto marks = slot_space{in.slot, family_marks};
-      index_->put(
-        index_->hash_of(marks, e.key),
-        row_block::make(marks, e.key, x.at.seq, std::nullopt));
-      if (has_members)
-        end_family(*write, e, x.at.seq);
-    }
-    has_members = has_members || !family_with(in, e.key).empty();
-    add(in, e, x.at.seq);
+  for (const auto& e : write->effects)
+    add(*write, e, x.at.seq, has_members);
+}
+
+bool row_table::add_part(partial_record& x, std::size_t count) {
+  for (; count > 0 && x.next != effect_views::end(); --count, ++x.next)
+    add(x.write, *x.next, x.of->at.seq, x.has_members);
+  return x.next == effect_views::end();
+}
+
+void row_table::add(
+  const write_view& write, const effect_view& e, lsn at, bool& has_members) {
+  const auto in = slot_space{write.in, e.space};
+  if (ends_family(e)) {
+    const auto marks = slot_space{in.slot, family_marks};
+    index_->put(
+      index_->hash_of(marks, e.key), row_block::make(marks, e.key, at, std::nullopt));
+    if (has_members)
+      end_family(write, e, at);
   }
+  has_members = has_members || !family_with(in, e.key).empty();
+  add(in, e, at);
 }
 
 void row_table::add(slot_space in, const effect_view& x, lsn at) {
@@ -174,6 +183,11 @@ row_table::keep(slot_space in, std::string_view key, const std::optional<row>& v
 lsn row_table::pending(slot_space in, std::string_view key) const {
   const auto* found = find(in, key);
   return found == nullptr ? lsn{0} : pending(*found);
+}
+
+lsn row_table::newest_unstored(slot in) const {
+  const auto number = last_change_[in.value()];
+  return number >= first_change_ ? changes_[number - first_change_].at : lsn{0};
 }
 
 // -- scans

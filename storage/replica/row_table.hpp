@@ -23,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace troupe::storage {
@@ -44,6 +45,21 @@ public:
   /// Adds the changes of a record that was appended to the log.
   /// @pre the rows that it patches were read since the last `settle`.
   void add(const record& x);
+
+  /// A write whose changes are added a part at a time.
+  struct partial_record {
+    explicit partial_record(record_ptr x)
+        : of{std::move(x)}, write{*write_in(*of)}, next{write.effects.begin()} {}
+
+    record_ptr of;
+    write_view write;
+    effect_views::iterator next;
+    bool has_members = false;
+  };
+
+  /// Adds `count` changes at most. Returns whether they were the last.
+  /// @pre the record has no patches, and no later record changes its slot meanwhile.
+  [[nodiscard]] bool add_part(partial_record& x, std::size_t count);
 
   /// The store has the changes of the records up to `last`. Touches no row.
   void stored(lsn last);
@@ -83,6 +99,9 @@ public:
   /// none.
   [[nodiscard]] lsn pending(slot_space in, std::string_view key) const;
 
+  /// Returns a record behind which the store lacks no change of the slot.
+  [[nodiscard]] lsn newest_unstored(slot in) const;
+
   // -- scans. They do not see the end of a family.
 
   /// Counts the changes of a slot that the store lacks. O(result).
@@ -106,6 +125,7 @@ private:
     std::uint32_t hash = 0;     ///< Of its row.
   };
 
+  void add(const write_view& write, const effect_view& e, lsn at, bool& has_members);
   void add(slot_space in, const effect_view& x, lsn at);
   void end_family(const write_view& write, const effect_view& end, lsn at);
   void mark_family(slot_space in, std::string_view key);

@@ -2,6 +2,7 @@
 
 #include "storage/model/row_scan.hpp"
 #include "storage/replica/reads.hpp"
+#include "storage/replica/slot_locks.hpp"
 #include "storage/replica/slot_moves.hpp"
 #include "storage/replica/writes.hpp"
 
@@ -72,7 +73,7 @@ std::optional<lsn> begin_scan(turn& t, const read_request& request) {
     return std::nullopt;
   }
   if (
-    t.s.scan_count >= scans_at_once_max
+    t.s.scan_count >= scans_at_once_max || last_whole_record(t.s) < t.s.log.end().seq
     || t.s.master->rows.unstored_count(request.in) > scanned_changes_max) {
     refuse(t, request.from, answer_status::busy);
     return std::nullopt;

@@ -25,7 +25,9 @@ constexpr auto rows_at_once_max = std::size_t{1'000};
 /// that are not in memory.
 class applied_rows final : public row_view {
 public:
-  explicit applied_rows(const row_view& stored) : stored_{&stored} {}
+  /// All reads of an event share `budget`.
+  applied_rows(const replica_state& s, time_budget& budget)
+      : stored_{s.stored}, of_{&s}, budget_{&budget} {}
 
   [[nodiscard]] std::optional<row>
   get(slot_space in, std::string_view key) const override {
@@ -38,6 +40,12 @@ public:
     return std::move(found.value);
   }
   [[nodiscard]] bool lacks_rows() const override { return lacks_rows_; }
+  [[nodiscard]] bool has_time(duration ahead) const override {
+    if (budget_->allows(ahead, of_->evaluation_budget()))
+      return true;
+    lacks_rows_ = true;
+    return false;
+  }
   void
   scan(slot_space in, std::string_view from, const row_visitor& visit) const override {
     stored_->scan(in, from, visit);
@@ -45,6 +53,8 @@ public:
 
 private:
   const row_view* stored_;
+  const replica_state* of_;
+  time_budget* budget_;
   mutable std::size_t count_ = 0;
   mutable bool lacks_rows_ = false;
 };
@@ -102,7 +112,7 @@ std::optional<replica_id> present_master(const turn& t) {
 
 void answer_from_store(turn& t, read_request&& x) {
   auto cold = cold_read{nullptr, t.s.log.position_of(t.s.applied), present_master(t)};
-  const auto rows = applied_rows{*t.s.stored};
+  const auto rows = applied_rows{t.s, t.of_slave_reads};
   auto reply = read_old_rows(x, t.s.commands, rows, cold.master.has_value());
   if (rows.lacks_rows()) {
     cold.what = std::make_shared<const read_request>(std::move(x));
@@ -152,10 +162,10 @@ void take_slave_read(turn& t, read_request&& request) {
     late.asked_for = request.seen.seq;
     acknowledge(t, true); // Else it would wait for the next Beat.
   }
-  request.deadline
+  const auto until
     = std::min(request.deadline, t.now + patience_beats * t.s.timing().beat);
-  late.wake_at = std::min(late.wake_at, request.deadline);
-  late.waiting.push_back(std::move(request));
+  late.wake_at = std::min(late.wake_at, until);
+  late.waiting.emplace_back(std::move(request), until);
 }
 
 void late_reads_may_go(turn& t) {
@@ -167,15 +177,15 @@ void late_reads_may_go(turn& t) {
     return;
   late.looked_at = t.s.applied;
   late.wake_at = time_point::max();
-  for (auto& x : std::exchange(late.waiting, {})) {
+  for (auto& [x, until] : std::exchange(late.waiting, {})) {
     if (t.s.master) {
       on_request(t, std::move(x));
       continue;
     }
     auto how = readiness_of(t.s, x.in, x.terms(), t.now);
-    if (how == readiness::early && t.now < x.deadline) {
-      late.wake_at = std::min(late.wake_at, x.deadline);
-      late.waiting.push_back(std::move(x));
+    if (how == readiness::early && t.now < until) {
+      late.wake_at = std::min(late.wake_at, until);
+      late.waiting.emplace_back(std::move(x), until);
       continue;
     }
     finish(t, std::move(x), how);
@@ -195,7 +205,8 @@ std::optional<direct_reply> read_here(
     s.master || !is_for_slaves(terms.level)
     || readiness_of(s, in, terms, now) != readiness::ready)
     return std::nullopt;
-  const auto rows = applied_rows{*s.stored};
+  auto budget = time_budget{&s.time_since};
+  const auto rows = applied_rows{s, budget};
   auto reply = query(rows);
   if (!reply || rows.lacks_rows())
     return std::nullopt;

@@ -5,6 +5,7 @@
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slot_exports.hpp"
+#include "storage/replica/slot_locks.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -71,6 +72,9 @@ void take_step(turn& t, ticket from, slot_move_record&& x) {
         x.step == move_step::receive
         && std::max(t.s.disk, level_of_majority(t)) != disk_level::ample)
         return refuse(t, from, answer_status::disk_full);
+      if (last_whole_record(t.s) < t.s.log.end().seq)
+        return refuse(t, from, answer_status::busy);
+      forget_locks(*t.s.master, x.slots);
       forget_loads(*t.s.master, x.slots);
       t.s.master->moving = pending_step{from, append_own(t, std::move(x))};
   }

@@ -12,7 +12,9 @@
 #include "storage/replica/mastership.hpp"
 #include "storage/replica/output.hpp"
 #include "storage/replica/replica_config.hpp"
+#include "storage/replica/time_budget.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <map>
@@ -58,14 +60,12 @@ struct copying_state {
 
 /// Reads at a slave that wait until its store shows enough.
 struct late_reads {
-  std::deque<read_request> waiting; ///< In the order of their arrival.
-  lsn looked_at;                    ///< What was applied when they were checked last.
-  lsn asked_for;                    ///< The master was asked whether it is committed.
+  /// In the order of their arrival, each with the end of its wait.
+  std::deque<std::pair<read_request, time_point>> waiting;
+  lsn looked_at; ///< What was applied when they were checked last.
+  lsn asked_for; ///< The master was asked whether it is committed.
   time_point wake_at = time_point::max(); ///< When one of them has waited for too long.
 };
-
-/// Returns the time that has passed since the given one.
-using stopwatch = std::function<duration(time_point)>;
 
 struct replica_state {
   replica_config self;
@@ -129,6 +129,12 @@ struct replica_state {
   [[nodiscard]] replica_id id() const { return self.who.replica; }
   [[nodiscard]] const shard_config& config() const { return log.config(); }
   [[nodiscard]] const shard_timing& timing() const { return log.config().timing; }
+  /// A master begins no request in an event that has taken this long (`rests.hpp`).
+  [[nodiscard]] duration turn_budget() const {
+    return std::min<duration>(self.turn_max, duration{timing().election_timeout} / 50);
+  }
+  /// An evaluation that takes longer goes to a worker (`slot_locks.hpp`).
+  [[nodiscard]] duration evaluation_budget() const { return turn_budget() / 2; }
   /// Does not depend on the own CONFIG, which may be old: a candidate asks only those who
   /// are voters in its CONFIG.
   [[nodiscard]] bool may_vote() const { return !quarantined; }
@@ -148,6 +154,7 @@ struct turn {
   replica_output& out;
   time_point now;
   bool is_fresh = false; ///< An earlier write of this event has found that the master is.
+  time_budget of_slave_reads{&s.time_since};
 };
 
 /// Sends a message of the current epoch.

@@ -10,6 +10,7 @@
 #include "storage/replica/rests.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
+#include "storage/replica/slot_locks.hpp"
 #include "storage/replica/slot_moves.hpp"
 
 #include <algorithm>
@@ -92,16 +93,27 @@ std::uint64_t next_version(const replica_state& s, slot in) {
   return s.slots.find(in)->version_base + s.log.end().seq.next().value();
 }
 
-void execute(turn& t, const write_request& request, const row_view& rows) {
-  auto done = evaluate_now(t, request, rows);
-  if (rows.lacks_rows() || (request.from == no_client && done.effects.empty()))
-    return;
-  if (auto why = room_for(t, done, request.in, rows); why != answer_status::ok) {
-    refuse(t, request.from, why);
-    return;
+/// Leaves the row table to the caller.
+record_ptr append_to_log(turn& t, record_payload&& payload) {
+  auto& m = *t.s.master;
+  const auto at = position{t.s.at, t.s.log.end().seq.next()};
+  auto made = record_ptr{};
+  if (const auto* write = std::get_if<write_record>(&payload)) {
+    made = m.records.add(at, *write);
+    m.requests.add(write->request, at.seq);
+    outdate_loads(t.s, *write);
+  } else {
+    made = std::make_shared<const record>(at, std::move(payload));
+    release_soon(t);
   }
-  if (t.s.config().format >= patches_format)
-    make_patches(done, request.in, rows);
+  t.s.log.append(made);
+  t.out.append.push_back(made);
+  if (!m.unsynced_since)
+    m.unsynced_since = t.now;
+  return made;
+}
+
+record_ptr append_write(turn& t, const write_request& request, evaluation& done) {
   const auto version = next_version(t.s, request.in);
   for (auto& e : done.effects) {
     if (e.value)
@@ -109,7 +121,7 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
     if (e.space == space::outbox)
       t.s.master->last_urgent = t.s.log.end().seq.next();
   }
-  auto appended = append_own(
+  auto appended = append_to_log(
     t, write_record{
          request.request, request.answered_below, request.in, std::move(done.effects),
          std::move(done.reply)});
@@ -122,26 +134,49 @@ void execute(turn& t, const write_request& request, const row_view& rows) {
     m.last_urgent = m.search_waits_for = appended->at.seq;
   else
     wait_for(t, request, appended->at.seq);
+  return appended;
 }
 
-/// Executes a write of the master itself. It is numbered only now, because it may have waited.
-void execute_own(turn& t, write_request write, const row_view& rows) {
+void execute(turn& t, const write_request& request, const row_view& rows) {
+  auto done = evaluate_now(t, request, rows);
+  if (rows.lacks_rows() || (request.from == no_client && done.effects.empty()))
+    return;
+  if (auto why = room_for(t, done, request.in, rows); why != answer_status::ok) {
+    refuse(t, request.from, why);
+    return;
+  }
+  if (t.s.config().format >= patches_format)
+    make_patches(done, request.in, rows);
+  t.s.master->rows.add(*append_write(t, request, done));
+}
+
+/// Answers the request if the master cannot take it now.
+bool is_admitted(turn& t, const write_request& request) {
+  const auto why = obstacle(t, request.in);
+  if (why != answer_status::ok)
+    refuse(t, request.from, why);
+  return why == answer_status::ok;
+}
+
+/// A write of the master itself is numbered only now, because it may have waited.
+void number_own(turn& t, write_request& write) {
   write.request = next_own_request(t.s);
   write.answered_below = write.request.number;
-  if (auto why = obstacle(t, write.in); why != answer_status::ok)
-    refuse(t, write.from, why);
-  else
+}
+
+void execute_own(turn& t, write_request write, const row_view& rows) {
+  number_own(t, write);
+  if (is_admitted(t, write))
     execute(t, write, rows);
 }
 
-/// Executes a request, unless it was executed before: then answers it with the first
-/// reply.
-void execute_once(turn& t, const write_request& request, const row_view& rows) {
+/// If the request was executed before, answers it with the first reply.
+bool is_new_request(turn& t, const write_request& request) {
   using verdict = dedup_table::verdict;
   if (auto seq = t.s.master->requests.find(request.request); seq > lsn{0}) {
     wait_for(t, request, seq);
     advance_commit(t); // The record may already be as durable as this request demands.
-    return;
+    return false;
   }
   auto found = t.s.dedup.look_up(request.request, t.s.self.dedup);
   switch (found.what) {
@@ -155,24 +190,21 @@ void execute_once(turn& t, const write_request& request, const row_view& rows) {
          {},
          {},
          t.s.log.position_of(t.s.applying)});
-      return;
+      return false;
     case verdict::dropped:
       refuse(t, request.from, answer_status::too_large);
-      return;
+      return false;
     case verdict::answered:
       refuse(t, request.from, answer_status::answered);
-      return;
+      return false;
     case verdict::expired:
       refuse(t, request.from, answer_status::session_expired);
-      return;
+      return false;
     case verdict::full:
       refuse(t, request.from, answer_status::busy);
-      return;
+      return false;
   }
-  if (auto why = obstacle(t, request.in); why != answer_status::ok)
-    refuse(t, request.from, why);
-  else
-    execute(t, request, rows);
+  return true;
 }
 
 void postpone(turn& t, client_request&& request) {
@@ -185,12 +217,32 @@ void postpone(turn& t, client_request&& request) {
   m.early.push_back(std::move(request));
 }
 
+bool counts_as_long(replica_state& s, const client_request& request) {
+  return s.self.long_ratio > 0 && suits_worker(request) && owns(s, slot_of(request))
+         && s.random.chance(s.self.long_ratio);
+}
+
+/// Visits the queues of the requests that have not been evaluated.
+template <class Visit>
+void for_each_queue(mastership& m, const Visit& visit) {
+  visit(m.early);
+  visit(m.deferred);
+  for (auto& [lane, x] : m.loads)
+    visit(x.requests);
+  for (auto& [in, x] : m.locks)
+    visit(x.waiting);
+}
+
 void handle(turn& t, client_request&& request) {
   if (is_moving(t.s, slot_of(request)))
     postpone(t, std::move(request));
   else if (is_loading(t.s, request))
     wait_for_load(t, std::move(request));
-  else if (auto rows = rows_at_hand{t.s.master->rows}; !attempt(t, request, rows))
+  else if (is_locked(*t.s.master, slot_of(request)))
+    wait_for_lock(t, std::move(request));
+  else if (counts_as_long(t.s, request))
+    lock_slot(t, std::move(request));
+  else if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows))
     load_rows_for(t, std::move(request), rows);
 }
 
@@ -247,24 +299,17 @@ void expire_writes(turn& t) {
       {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), t.s.known_master});
     return true;
   });
-  expire(t, m.early);
-  expire(t, m.deferred);
-  for (auto& [lane, x] : m.loads)
-    expire(t, x.requests);
+  for_each_queue(m, [&t](auto& waiting) { expire(t, waiting); });
 }
 
-time_point earliest_deadline(const mastership& m) {
+time_point earliest_deadline(mastership& m) {
   auto result = time_point::max();
   for (const auto& x : m.waiters)
     result = std::min(result, x.deadline);
-  for (const auto* waiting : {&m.early, &m.deferred}) {
-    for (const auto& x : *waiting)
+  for_each_queue(m, [&result](const auto& waiting) {
+    for (const auto& x : waiting)
       result = std::min(result, deadline_of(x));
-  }
-  for (const auto& [lane, waiting] : m.loads) {
-    for (const auto& x : waiting.requests)
-      result = std::min(result, deadline_of(x));
-  }
+  });
   for (const auto& x : m.reads)
     result = std::min(result, x.deadline);
   return result;
@@ -283,10 +328,36 @@ bool attempt(turn& t, const client_request& request, const rows_at_hand& rows) {
     take_read(t, std::get<read_request>(request), rows);
   else if (write->from == no_client)
     execute_own(t, *write, rows);
-  else
-    execute_once(t, *write, rows);
+  else if (is_new_request(t, *write) && is_admitted(t, *write))
+    execute(t, *write, rows);
   rest_if_late(t);
   return !rows.lacks_rows();
+}
+
+record_ptr append_result(turn& t, const client_request& request, job_result&& result) {
+  auto write = write_request{};
+  write.from = ticket_of(request);
+  write.in = slot_of(request);
+  write.mode
+    = ack_mode::quorum; // Until the commit, direct reads may find the former rows.
+  write.deadline = deadline_of(request);
+  const auto* asked = std::get_if<write_request>(&request);
+  if (asked != nullptr && write.from != no_client) {
+    write.request = asked->request;
+    write.answered_below = asked->answered_below;
+    if (!is_new_request(t, write))
+      return nullptr;
+  } else {
+    number_own(t, write);
+  }
+  auto& done = result.done;
+  if (!is_admitted(t, write) || (write.from == no_client && done.effects.empty()))
+    return nullptr;
+  const auto why = room_for(t, done.effects, result.adds_data);
+  if (why == answer_status::ok)
+    return append_write(t, write, done);
+  refuse(t, write.from, why);
+  return nullptr;
 }
 
 void on_request(turn& t, client_request&& request) {
@@ -330,7 +401,7 @@ void delete_expired(turn& t, const expired_rows& found) {
     by_slot[x.in.slot].push_back(&x);
   }
   for (const auto& [in, rows] : by_slot)
-    if (obstacle(t, in) == answer_status::ok)
+    if (obstacle(t, in) == answer_status::ok && !is_locked(*t.s.master, in))
       delete_in_slot(t, in, rows, found);
 }
 
@@ -347,22 +418,8 @@ void on_cut(turn& t) {
 }
 
 record_ptr append_own(turn& t, record_payload payload) {
-  auto& m = *t.s.master;
-  const auto at = position{t.s.at, t.s.log.end().seq.next()};
-  auto made = record_ptr{};
-  if (const auto* write = std::get_if<write_record>(&payload)) {
-    made = m.records.add(at, *write);
-    m.requests.add(write->request, at.seq);
-    outdate_loads(t.s, *write);
-  } else {
-    made = std::make_shared<const record>(at, std::move(payload));
-    release_soon(t);
-  }
-  t.s.log.append(made);
-  t.out.append.push_back(made);
-  m.rows.add(*made);
-  if (!m.unsynced_since)
-    m.unsynced_since = t.now;
+  auto made = append_to_log(t, std::move(payload));
+  t.s.master->rows.add(*made);
   return made;
 }
 
@@ -371,9 +428,14 @@ void early_requests_may_go(turn& t) {
   if (t.s.applied < m.start)
     return;
   auto waiting = std::exchange(m.early, {});
-  for (; !waiting.empty() && !is_resting(m); waiting.pop_front())
+  handle_older(t, waiting);
+}
+
+void handle_older(turn& t, std::deque<client_request>& waiting) {
+  auto& m = *t.s.master;
+  for (; !waiting.empty() && may_take_older(t); waiting.pop_front())
     handle(t, std::move(waiting.front()));
-  defer_older(m, waiting);
+  put_in_front(m.deferred, waiting);
 }
 
 void answer_with_record(turn& t, ticket to, lsn seq) {
@@ -400,15 +462,15 @@ void fail_waiting_clients(turn& t) {
   for (const auto& x : m.waiters)
     t.out.answers.push_back(
       {x.from, answer_status::unknown, {}, t.s.log.position_of(x.seq), hint});
-  auto turn_away = [&](const std::deque<client_request>& requests) {
-    for (const auto& x : requests)
-      if (ticket_of(x) != no_client)
-        t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
+  const auto turn_away = [&](const client_request& x) {
+    if (ticket_of(x) != no_client)
+      t.out.answers.push_back({ticket_of(x), answer_status::not_master, {}, {}, hint});
   };
-  turn_away(m.early);
-  turn_away(m.deferred);
-  for (const auto& [lane, waiting] : m.loads)
-    turn_away(waiting.requests);
+  for (const auto& [in, lock] : m.locks)
+    if (lock.job)
+      turn_away(lock.job->what);
+  for_each_queue(
+    m, [&](const auto& waiting) { std::ranges::for_each(waiting, turn_away); });
   for (const auto& x : m.reads)
     t.out.answers.push_back({x.from, answer_status::not_master, {}, {}, hint});
   if (m.moving)

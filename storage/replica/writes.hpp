@@ -12,6 +12,7 @@
 namespace troupe::storage {
 
 class rows_at_hand;
+struct job_result;
 
 /// Handles a write or a read.
 void on_request(turn& t, client_request&& request);
@@ -20,6 +21,14 @@ void on_request(turn& t, client_request&& request);
 /// @pre this replica is the master, and the first record of its epoch is applied.
 [[nodiscard]] bool
 attempt(turn& t, const client_request& request, const rows_at_hand& rows);
+
+/// Appends what a worker has evaluated, or answers why not and returns null. The caller must add
+/// the record to the row table.
+[[nodiscard]] record_ptr
+append_result(turn& t, const client_request& request, job_result&& result);
+
+/// Handles requests that have waited, before those that a rest has deferred.
+void handle_older(turn& t, std::deque<client_request>& waiting);
 
 /// Answers a request that does nothing.
 void refuse(turn& t, ticket to, answer_status why);

@@ -1,5 +1,6 @@
 // The JSON of lists and indexes.
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text_gate.hpp"
 #include "storage/objects/sha256.hpp"
 #include "storage/repository/backup_list.hpp"
 #include "storage/repository/shard_index.hpp"
@@ -25,7 +26,7 @@ std::string dumped(const json& x) {
 template <class T>
 expected<T> parsed_with(T (*read)(const json&), std::string_view text) {
   try {
-    const auto x = json::parse(text);
+    const auto x = json::parse(gated_json(text));
     if (const auto format = x.value("format", list_format); format > list_format)
       return fail(
         ec::version_mismatch,

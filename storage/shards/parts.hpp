@@ -14,6 +14,7 @@ struct shards_tools {
   copy_checker check_copy{};
   replica_observer* observer = nullptr; ///< Of all replicas; may be null.
   memory_plan memory{};
+  double long_ratio = 0; ///< See `replica_config`.
 };
 
 /// The node's replicas of shards. Needs `shards_tools` and `cluster::charter` on the board;

@@ -28,7 +28,9 @@ void replica_shell::start(
   rows_ = std::move(opened.rows);
   rows_in_memory_.emplace(*rows_);
   core_.emplace(config, *rows_in_memory_, environment_.commands);
-  core_->watch_time([this](time_point since) { return now() - since; });
+  core_->watch_time([clock = environment_.context->clock](time_point since) {
+    return clock->now() - since;
+  });
   if (environment_.observer != nullptr)
     environment_.observer->started(*core_, opened);
   auto self = caf::actor_cast<replica_actor>(self_);
@@ -219,11 +221,9 @@ void replica_shell::perform(replica_output& out) {
       environment_.loads ? environment_.loads : load_taker{environment_.loader},
       load_job{rows_, std::move(out.loads), caf::actor_cast<replica_actor>(self_)});
   for (auto& x : out.cold_reads)
-    self_->send(
-      environment_.loader,
-      read_job{
-        rows_, rows_->snapshot(), std::move(x), environment_.commands,
-        caf::actor_cast<replica_actor>(self_)});
+    read_from_disk(std::move(x));
+  for (const auto& x : out.jobs)
+    run_job(x);
   if (out.apply)
     self_->send(environment_.applier, apply_job{who_.shard, std::move(*out.apply)});
   if (out.reads_taken)

@@ -162,6 +162,8 @@ private:
   [[nodiscard]] std::optional<direct_reply>
   read_directly(slot in, const read_terms& terms, const row_query& query);
   void tell_reader();
+  void read_from_disk(cold_read x);
+  void run_job(const std::shared_ptr<const long_job>& x);
 
   // Backups and restores.
   [[nodiscard]] error obstacle_to_cut() const;

@@ -62,7 +62,7 @@ error replica_shell::obstacle_to_cut() const {
   const auto& m = *s.master;
   if (
     gate_.is_closed(s.applied)
-    && !(m.loads.empty() && m.early.empty() && m.deferred.empty()))
+    && !(m.loads.empty() && m.locks.empty() && m.early.empty() && m.deferred.empty()))
     return fail(ec::busy, fmt::format("shard {} finishes earlier requests", shard));
   return {};
 }
@@ -108,7 +108,11 @@ void replica_shell::follow_cut() {
   if (!s.master || s.at != cut_->of_master)
     return end_cut(
       fail(ec::unreachable, fmt::format("shard {} has changed its master", shard)));
-  if (cut_->is_copying && unapplied_bytes(s) > s.self.unapplied_bytes_max)
+  const auto holds_up_lock = std::ranges::any_of(
+    s.master->locks, [](const auto& x) { return !x.second.has_begun; });
+  if (
+    cut_->is_copying
+    && (holds_up_lock || unapplied_bytes(s) > s.self.unapplied_bytes_max))
     cut_->until = std::min(cut_->until, now() + cut_refusal_max);
   if (now() >= cut_->until)
     return end_cut(fail(

@@ -1,5 +1,6 @@
 // The requests of clients, and the answers. Part of `replica_shell`.
 #include "actors/base/assert.hpp"
+#include "actors/engine/in_worker.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/replica_actor.hpp"
 
@@ -39,6 +40,18 @@ private:
   duration latency_{};
   std::uint64_t count_ = 0;
 };
+
+/// What a worker needs of a replica, which may end before it.
+struct worker_tools {
+  std::shared_ptr<const store> from;
+  std::shared_ptr<const row_view> rows; ///< A snapshot, which must end before its store.
+  const evaluator* commands = nullptr;
+  stopwatch watch;
+};
+
+worker_tools tools_of(const std::shared_ptr<store>& from, const replica_state& s) {
+  return {from, from->snapshot(), s.commands, s.time_since};
+}
 
 } // namespace
 
@@ -157,6 +170,47 @@ void replica_shell::tell_reader() {
 
 time_point replica_shell::deadline_of(const data_request& x, time_point since) const {
   return since + std::clamp(x.time_left, duration{0}, limits_.deadline_max);
+}
+
+// -- work on other threads
+
+// A command may compute for long, which would delay the loads of all replicas.
+void replica_shell::read_from_disk(cold_read x) {
+  if (!x.what || !std::holds_alternative<command>(x.what->what))
+    return self_->send(
+      environment_.loader,
+      read_job{
+        rows_, rows_->snapshot(), std::move(x), environment_.commands,
+        caf::actor_cast<replica_actor>(self_)});
+  actors::in_worker<answer>(
+    self_, *environment_.context, actors::work_kind::cold_reads,
+    [x, with = tools_of(rows_, core_->state())] {
+      return read_as_of(
+        x, with.commands, waiting_rows{*with.rows, with.watch, x.what->deadline});
+    },
+    [this, to = x.what->from](expected<answer> y) {
+      auto done
+        = read_answered{y ? std::move(*y) : answer{to, answer_status::busy, {}, {}, {}}};
+      on(done);
+    });
+}
+
+void replica_shell::run_job(const std::shared_ptr<const long_job>& x) {
+  environment_.context->metrics
+    ->make_counter(
+      "troupe_storage_long_commands_total",
+      "Commands that have locked their slot and run on a worker.")
+    .add();
+  actors::in_worker<job_result>(
+    self_, *environment_.context, actors::work_kind::rows,
+    [x, with = tools_of(rows_, core_->state())] {
+      return run_long_job(*x, *with.commands, *with.rows, with.watch);
+    },
+    [this, x](expected<job_result> y) {
+      enqueue(
+        core_->job_ended(*x, y ? std::optional{std::move(*y)} : std::nullopt, now()));
+      finish();
+    });
 }
 
 // -- answers

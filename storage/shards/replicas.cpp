@@ -23,8 +23,8 @@ constexpr auto sweep_interval = 200ms;
 
 // One replica that ends by a bug must not end the others, but several in a row must. The
 // limits are the defaults of a supervisor.
-constexpr auto replica_ends_max = actors::supervisor_config{}.restart_count_max;
-constexpr auto replica_ends_window = actors::supervisor_config{}.restart_window;
+const auto replica_ends_max = actors::supervisor_config{}.restart_count_max;
+const auto replica_ends_window = actors::supervisor_config{}.restart_window;
 
 const catalog_evaluator catalog_commands;
 
@@ -93,6 +93,7 @@ replica_config shards_state::config_of(const identity& who) {
   result.who = who;
   result.incarnation = in_.incarnation;
   result.seed = (*random_)();
+  result.long_ratio = in_.long_ratio;
   result.disk_stall = config_.disk_stall;
   result.batch_bytes = config_.batch_bytes;
   result.group_delay_max = config_.group_commit_delay;

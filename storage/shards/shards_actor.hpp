@@ -72,6 +72,7 @@ struct shards_environment {
   const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
   bool threads = true; ///< Whether to spawn actors that block as detached.
   replica_observer* observer = nullptr;          ///< Of all replicas; may be null.
+  double long_ratio = 0;                         ///< See `replica_config`.
   std::shared_ptr<damage_alarm> alarm;           ///< May be null.
   std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
 };

@@ -44,6 +44,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     environment.loops = in.loops;
     environment.threads = in.loops != nullptr;
     environment.observer = tools.observer;
+    environment.long_ratio = tools.long_ratio;
     environment.alarm = std::make_shared<damage_alarm>(
       parts::troubles_of(*in.board), self.name.value(), *environment.files,
       shards_directory);

@@ -74,6 +74,7 @@ class Access(LocalClusterTest):
             client.command("SET", "cart:1", "y")
         self.assertEqual(self.redis("shop", "get", "cart:1"), "y")
         self.assertRegex(self.redis("shop", "set", "log:1", "y"), "^NOPERM")
+        self.assertRegex(self.redis("shop", "config", "resetstat"), "^NOPERM")
         self.assertRegex(self.redis("shop", "CALL", "test.Access", "Authorize"), "^UNAUTHORIZED")
         self.assertEqual(self.redis("other", "get", "order:1"), "x")
         self.fails(self.shell("get order:1", shop), 1, "unauthorized")

@@ -7,7 +7,7 @@ import socket
 import subprocess
 from pathlib import Path
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe
+from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 from page_session import steps_of
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "api.md"
@@ -142,7 +142,7 @@ class Api(LocalClusterTest):
             connection.close()
 
     def check_killed_node(self):
-        stream = self.events("/api/events?watch=members&watch=nonsense")
+        stream = self.events("/api/events?watch=members&watch=nonsense", "-H", "Content-Length: 0")
         first = [stream.next(), stream.next()]
         self.assertEqual({kind for kind, _ in first}, {"snapshot", "failure"})
         [members] = [data["value"] for kind, data in first if kind == "snapshot"]
@@ -158,7 +158,8 @@ class Api(LocalClusterTest):
     def test_keys(self):
         cluster = self.folder / "key"
         self.succeeds(troupe("key", "init", "--out", cluster))
-        self.first_up(1, "--key-file", cluster)
+        self.first_up(1, "--key-file", cluster,
+                      env=environment(TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.base + 50}"))
 
         def key_of(name, role):
             made = troupe("key", "make", "--key-file", cluster, "--name", name, "--role", role)
@@ -181,6 +182,7 @@ class Api(LocalClusterTest):
             self.assertEqual([curl(*post, *key)[0] for key in (viewer, app, operator)],
                              [403, 403, 200], order)
         self.check_early_refusal()
+        self.check_tokens(viewer, operator)
 
         cookies = self.folder / "cookies"
         login = self.url("/login"), "-X", "POST", "-c", cookies
@@ -203,6 +205,40 @@ class Api(LocalClusterTest):
         self.assertEqual(curl(members, "-b", cookies)[0], 401)
         log = (self.directory / "n1" / "log").read_text(encoding="utf-8")
         self.assertRegex(log, r"msg=change who=olga from=127.0.0.1 method=\S*Revoke")
+
+    def check_tokens(self, viewer, operator):
+        """Viewers see no tokens in jobs and routes, and learn nothing about the node's files."""
+        def post(key, command, *arguments):
+            return self.get(f"/api/{command}", *JSON, *DELIBERATE, *key, "-d",
+                            json.dumps({"args": arguments}))
+
+        routes = ("[[routes]] # \u00e4\nresponse_fields = {X-Key = 'sesame', X-B = \"sesame\"}\n"
+                  f"prefix = '/'\ntext = 'a'\npasswords = '{self.folder / 'absent'}'\n")
+        self.assertIn("has no", str(post(operator, "front", "set", routes)))
+        self.assertEqual(post(viewer, "front", "diff", routes), [])
+        for why, words in [("s copy does", ["set", post(viewer, "front", "show")]),
+                           ("CR alone", ["set", "# a\r" + routes.replace("\n", "\r")]),
+                           ("at most 49152", ["diff", "a" * 50_000])]:
+            self.assertRaisesRegex(AssertionError, why, post, operator, "front", *words)
+        secure = f"[groups.a]\nservers = ['127.0.0.1:{self.base}']\ntls = true\n" \
+                 f"tls_ca = '{self.folder / 'absent'}'"
+        self.assertEqual(post(viewer, "front", "check", secure), "OK")
+        self.assertRaisesRegex(AssertionError, "absent", post, operator, "front", "check", secure)
+        post(operator, "jobs", "add", "j", "every 1 s", "post", self.url("/sesame?sesame"),
+             '{"key": "sesame"}')
+        wait_until(lambda: "failed" in str(self.get("/api/jobs/history/j", *viewer)), "a run")
+        for path in "front/show", "front/show?parsed", "front/diff", "jobs", "jobs/show/j":
+            self.assertIn("sesame", str(self.get(f"/api/{path}", *operator)), path)
+            self.assertNotIn("sesame", str(self.get(f"/api/{path}", *viewer)), path)
+        for path in "journal", "alerts", "jobs/history/j":
+            self.assertNotIn("sesame", str(self.get(f"/api/{path}", *viewer)), path)
+        post(operator, "front", "set",
+             f"[groups.a]\nservers = ['127.0.0.1:{self.base}']\n[[routes]]\nprefix = '/'\n"
+             "group = 'a'\nrequest_fields = {X-Key = 'sesame'}\n"
+             "[[routes]]\nprefix = '/r'\nredirect = '/?key=sesame'\n")
+        for words in ["explain", "http://a/"], ["explain", "http://a/r"], ["show"]:
+            self.assertIn("sesame", str(post(operator, "front", *words)))
+            self.assertNotIn("sesame", str(post(viewer, "front", *words)))
 
     def check_early_refusal(self):
         """Who has no key is refused before the body has arrived."""

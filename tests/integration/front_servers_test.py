@@ -65,7 +65,8 @@ def wakeups(pid):
 
 
 def sleeping_threads(pid):
-    """How many of them do not wake for longer than any of their timers."""
+    """How many of them do not wake for longer than any of their timers. The probe for hangs
+    wakes each of them every 2 s."""
     before = wakeups(pid)
     time.sleep(1.2)
     return len(before.items() & wakeups(pid).items())

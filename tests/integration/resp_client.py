@@ -9,6 +9,11 @@ class RespError(Exception):
     """The server answered with an error."""
 
 
+def request_of(*words):
+    encoded = [word if isinstance(word, bytes) else str(word).encode() for word in words]
+    return b"*%d\r\n" % len(encoded) + b"".join(b"$%d\r\n%s\r\n" % (len(x), x) for x in encoded)
+
+
 class Connection:
     """One connection; every command ends by `timeout`, with OSError when it broke."""
 
@@ -29,9 +34,7 @@ class Connection:
         self.close()
 
     def command(self, *words):
-        encoded = [word if isinstance(word, bytes) else str(word).encode() for word in words]
-        self.socket.sendall(b"*%d\r\n" % len(encoded)
-                            + b"".join(b"$%d\r\n%s\r\n" % (len(x), x) for x in encoded))
+        self.socket.sendall(request_of(*words))
         return self.read()
 
     def read(self):

@@ -5,7 +5,9 @@ import importlib.util
 import os
 import sys
 import threading
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from local_cluster import main, wait_until
 from sharded_groups import PASSWORDS, ShardedGroups
@@ -64,6 +66,24 @@ class SqlDispatcher(unittest.TestCase):
         text = f"insert into orders (user_id, note) values (7, '{'x' * (17 << 20)}')"
         self.assertEqual(self.refusal(cursor, text), 1235)
         self.assertEqual(self.value(cursor, "select count(*) from orders"), 0)
+
+    def test_long_plans_and_merges_hold_up_nobody(self):
+        cursor, other = self.connect(), self.connect()
+        cursor.execute(f"insert into orders (user_id) values {USERS}")
+        names = [f"a{i}" for i in range(100_000)]
+        aliases = (f"select {', '.join('id ' + x for x in names)} from orders "
+                   f"order by {', '.join(names)}")
+        wide = "select 1 from notes where id in (" + "1," * 7_000_000 + "1)"
+        with ThreadPoolExecutor(1) as pool:
+            codes = pool.submit(lambda: [self.refusal(cursor, x) for x in (aliases, wide)])
+            waits = []
+            while not codes.done():
+                begin = time.monotonic()
+                other.connection.ping(reconnect=False)
+                waits.append(time.monotonic() - begin)
+        self.assertEqual(codes.result(), [1235, 1235])
+        print(f"a ping waited {max(waits):.3f} s of {sum(waits):.1f} s")
+        self.assertLess(max(waits), sum(waits) / 3)
 
     def test_an_id_that_no_server_accepts_does_not_use_up_the_counter(self):
         self.cluster.sql("create user guest@'127.0.0.1' identified by 'g';"

@@ -45,8 +45,9 @@ class board final : public switchboard::Board {
     return number_of(std::chrono::system_clock::to_time_t(service::now()));
   }
 
-  /// A thread replies after so many milliseconds.
+  /// A thread replies after so many milliseconds. A negative number holds up the loop instead.
   troupe::result<Number> sleep(const Number& x) override {
+    std::this_thread::sleep_for(std::chrono::milliseconds{-x.value()});
     auto reply = troupe::future<Number>{*this};
     std::thread{[x, done = reply.promise()] {
       std::this_thread::sleep_for(std::chrono::milliseconds{x.value()});

@@ -78,7 +78,8 @@ LIBRARIES = [
     Rule("toml++", r"toml\+\+/", (), ("actors/toml/reader.cpp",)),
     Rule("yaml-cpp", r"yaml-cpp/", (), ("router/dubbo/import/yaml_tree.cpp",)),
     Rule("Abseil", r"absl/", (),
-         ("router/jobs/time_zone_rules.hpp", "storage/store/change_buffer.cpp")),
+         ("router/jobs/time_zone_rules.hpp", "storage/store/change_buffer.cpp",
+          "apps/node/posix_stacks.cpp")),
     Rule("CLI11", r"CLI/", (), ("apps/entry/command_line.cpp",)),
     Rule("libedit", r"histedit\.h|editline/", (), ("apps/shell/line_editor.cpp",)),
     Rule("a JSON library", r"nlohmann/", ("apps/*",),
@@ -90,7 +91,8 @@ LIBRARIES = [
          r"(sys|netinet|arpa|net|linux)/|csignal$"
          r"|(unistd|fcntl|poll|pthread|netdb|signal|spawn|pwd|grp)\.h$",
          ("*/posix_*", "*/asio_*", "*_io.cpp", "apps/*"),
-         ("actors/os/file_lock.?pp", "actors/os/process.?pp", "cluster/keys/own_keys.cpp")),
+         ("actors/os/file_lock.?pp", "actors/os/process.?pp", "actors/os/read_text.cpp",
+          "cluster/keys/own_keys.cpp")),
     Rule("threads", r"(thread|future|stop_token|condition_variable)$", EDGES,
          ("actors/base/log_queue.cpp", "actors/os/file_lock.cpp", "actors/os/process.cpp")),
 ]
@@ -109,6 +111,15 @@ WORDS = [
     Rule("a thread", r"\bstd::(?:jthread|thread|async)\b", EDGES),
     Rule("the engine's clock; use the node_clock",
          r"\bdelayed_send\b|\bself\s*->\s*clock\s*\(", EDGES),
+    # What lets foreign text pass actors/base/text_gate.hpp by. One file each may use toml++ and
+    # yaml-cpp.
+    Rule("Protobuf's parser of JSON; use read_json (actors/remote/json_wire.hpp)",
+         r"\bJson(?:StringToMessage|ToBinaryStr\w+)\b", (),
+         ("actors/remote/json_wire.cpp", "router/calls/description_wire.cpp")),
+    Rule("a parser of JSON without gated_json (actors/base/text_gate.hpp)",
+         r"(?:json|\bdocument)::(?:parse|accept|sax_parse)\((?!\s*gated_json\()"),
+    Rule("a read that may wait for a pipe; use read_regular_file", r"\bread_text\(\s*\"",
+         ("apps/*", "cluster/keys/*")),
     # What exists once.
     Rule("a resolver that cannot be cancelled; use name_query (actors/net/asio_name_lookup.hpp)",
          r"\b(?:tcp|udp)::resolver\b|\bbasic_resolver\b"),

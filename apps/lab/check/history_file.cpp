@@ -1,5 +1,6 @@
 #include "apps/lab/check/history_file.hpp"
 
+#include "actors/base/text_gate.hpp"
 #include "actors/os/system_error.hpp"
 
 #include <algorithm>
@@ -52,7 +53,7 @@ void read_return(const json& line, recorded_operation& result) {
 class reader {
 public:
   void take(const std::string& text) {
-    const auto line = json::parse(text);
+    const auto line = json::parse(gated_json(text));
     const auto who = operation_key{
       line.at("client").get<std::size_t>(), line.at("request").get<std::uint64_t>()};
     if (line.contains("invoked")) {

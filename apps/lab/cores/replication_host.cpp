@@ -218,6 +218,8 @@ void replication_host::start() {
     self_.format_max
       = founding_ && starts < 3 ? static_cast<std::uint32_t>(starts) : newest_format;
   self_.seed = (*in_.random)();
+  self_.long_ratio = self_.seed % 3 == 0 ? 0.05 : 0;
+  self_.effects_at_once_max = 1;
   note("start", to_string(self_.incarnation));
   auto found = recover();
   if (found.damage && !damaged_)
@@ -226,10 +228,11 @@ void replication_host::start() {
   if (
     self_.seed % 4
     == 0) // In these lives, some requests take so long that a master rests.
-    core_->watch_time(
-      [random = random_source{self_.seed}, limit = self_.turn_max](time_point) mutable {
-        return random.chance(0.05) ? limit : duration{0};
-      });
+    core_->watch_time([random = random_source{self_.seed},
+                       limit = self_.turn_max](time_point since) mutable {
+      // How often a script asks its `time_budget` depends on the real clock.
+      return since != time_point{} && random.chance(0.05) ? limit : duration{0};
+    });
   handle({"recovered"}, [found = std::move(found)](replica& core, time_point now) {
     return core.start(found, now);
   });

@@ -158,6 +158,7 @@ private:
   void finish_sync(std::uint64_t cut, lsn end);
   void perform_loads(std::vector<storage::row_load> asked);
   void perform_read(storage::cold_read asked);
+  void perform_job(const std::shared_ptr<const storage::long_job>& job);
   void perform_apply(storage::apply_batch batch);
   void fetch_copy(replica_id from);
   [[nodiscard]] bool install_copy(const storage::checkpoint_install& what);

@@ -137,6 +137,8 @@ void replication_host::perform(replica_output out) {
     perform_loads(std::move(out.loads));
   for (auto& asked : out.cold_reads)
     perform_read(std::move(asked));
+  for (const auto& job : out.jobs)
+    perform_job(job);
   if (out.apply)
     perform_apply(std::move(*out.apply));
   if (out.reads_taken) // A pause may lie between the read and its confirmation.
@@ -231,6 +233,17 @@ void replication_host::perform_read(cold_read asked) {
   const auto rows = std::shared_ptr<const row_view>{store().snapshot()};
   later(sync_latency(), [this, rows, asked = std::move(asked)] {
     in_.answer(read_as_of(asked, core_->state().commands, *rows));
+  });
+}
+
+// Some jobs outlast their mastership, or a move of their slot.
+void replication_host::perform_job(const std::shared_ptr<const long_job>& job) {
+  auto result = run_long_job(*job, *core_->state().commands, *store().snapshot(), {});
+  const auto longest = duration{in_.random->chance(0.05) ? 1'500ms : 30ms};
+  later(in_.random->between(duration{0}, longest), [this, job, result] {
+    handle({"job_ended"}, [job, result](replica& core, time_point now) {
+      return core.job_ended(*job, result, now);
+    });
   });
 }
 

@@ -1,5 +1,7 @@
 #include "apps/lab/run/sim_result_json.hpp"
 
+#include "actors/base/text_gate.hpp"
+
 #include <nlohmann/json.hpp>
 
 namespace troupe::lab {
@@ -74,7 +76,7 @@ std::string print_result(const sim_result& x) {
 
 expected<sim_result> parse_result(std::string_view text) {
   try {
-    const auto from = json::parse(text);
+    const auto from = json::parse(gated_json(text));
     auto result = sim_result{};
     from.at("seed").get_to(result.seed);
     from.at("hash").get_to(result.hash);

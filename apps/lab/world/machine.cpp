@@ -66,6 +66,12 @@ void machine::boot() {
   life_->node->start();
 }
 
+void machine::end_actor(const std::string& name) {
+  life_->clock->schedule(
+    caf::actor_cast<caf::strong_actor_ptr>(find<actors::supervisor_actor>()), duration{0},
+    caf::make_message(actors::atom::crash_v, name));
+}
+
 apps::node_environment machine::node_environment(life& of) {
   auto shards = storage::shards_tools{
     [this, &of](const std::string& directory, storage::store_number number) {
@@ -77,6 +83,7 @@ apps::node_environment machine::node_environment(life& of) {
                    : found.error();
     },
     &*of.watch};
+  shards.long_ratio = life_count_ % 2 == 0 ? 0.03 : 0;
   return {
     .engine = &in_.engine->system(),
     .clock = &*of.clock,

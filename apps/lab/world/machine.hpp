@@ -136,6 +136,9 @@ public:
   /// The charter on the disk.
   [[nodiscard]] std::optional<cluster::charter> charter();
 
+  /// Ends an actor of its node, as an exception would. @pre `up()`.
+  void end_actor(const std::string& name);
+
   /// An actor of its node, by its type; null when it does not run.
   /// @pre `up()`.
   template <class Actor>

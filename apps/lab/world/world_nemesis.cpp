@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace troupe::lab {
@@ -60,6 +61,7 @@ const std::vector<world_nemesis::known_kind>& world_nemesis::table() {
     {lost_end, &self::lost_end},
     {rollback, &self::rollback},
     {disk_fills, &self::disk_fills},
+    {end_actor, &self::end_actor},
   };
   return result;
 }
@@ -118,6 +120,24 @@ bool world_nemesis::explain_end(machine& of, const error& why) {
     return false;
   ++crash_count_;
   boot_later(of, 300ms);
+  return true;
+}
+
+// Each machine rests between two strikes, so that no part stays off.
+bool world_nemesis::end_actor(blow& x) {
+  constexpr auto names = std::to_array<std::string_view>(
+    {"placer", "slot-mover", "courier", "jobs", "pubsub", "call-policy", "documents",
+     "external-calls", "redis-databases", "redis-scripts", "journal", "alerts", "series",
+     "zookeeper", "backups", "seed-keeper", "disk-space"});
+  auto& one = pick(x);
+  const auto now = in_.engine->now();
+  auto& next = next_actor_end_[index_of(one)];
+  if (!one.up() || !one.ready() || now < next)
+    return false;
+  next = now + 8s;
+  for (const auto name : names)
+    if (x.random.chance(0.3))
+      one.end_actor(std::string{name});
   return true;
 }
 

@@ -121,6 +121,7 @@ private:
   bool lost_end(blow& x);
   bool rollback(blow& x);
   bool disk_fills(blow& x);
+  bool end_actor(blow& x);
 
   [[nodiscard]] machine& pick(blow& x);
   [[nodiscard]] machine& other_than(const machine& x, random_source& random);
@@ -148,6 +149,7 @@ private:
   machine* damaged_ = nullptr;          // One at most: a majority must keep its disks.
   std::function<void()> hidden_damage_; // Of `damaged_`.
   duration hidden_pause_{};
+  std::map<std::size_t, duration> next_actor_end_; // By machine.
   bool is_a_disk_full_ = false;
   machine* wrong_clock_ = nullptr;          // One at most: a majority must know the time.
   std::uint64_t life_with_right_clock_ = 0; // Of that machine; 0: its node was not ready.

@@ -1,3 +1,5 @@
+#include "actors/base/sure_reply.hpp"
+#include "actors/parts/on_demand.hpp"
 #include "registry/outside_rows_wire.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/dubbo/registry/bridge_actor.hpp"
@@ -38,11 +40,12 @@ void add_registered(
     .then(
       [in, add, do_without](const std::vector<registry::view_entry>& ports) {
         if (ports.empty())
-          add({});
+          return add({});
+        parts::demand(*in.node->board, "dubbo");
+        if (const auto bridge = in.node->board->get<bridge_actor>())
+          in.self->request(bridge, in.deadline, caf::get_atom_v).then(add, do_without);
         else
-          in.self
-            ->request(in.node->board->get<bridge_actor>(), in.deadline, caf::get_atom_v)
-            .then(add, do_without);
+          do_without(fail(ec::wrong_state, "this node is not ready"));
       },
       to.failed());
 }
@@ -50,11 +53,15 @@ void add_registered(
 std::vector<actors::child_spec> dubbo_children(parts::environment& in) {
   if (in.loops == nullptr) // A simulated node has no ports.
     return {};
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto has_port = in.config_of<zookeeper::zookeeper_config>().is_on();
+  const auto& config = in.config_of<dubbo_config>();
+  const auto has_port = in.config_of<zookeeper::zookeeper_config>().is_on();
+  if (!has_port && config.adopt.empty() && config.announce.empty())
+    parts::start_on_demand(*in.board, "dubbo");
+  in.board->put(registry::outside_rows{add_registered});
+  const auto start
+    = [&in, has_port](caf::actor_system&) -> expected<actors::child_handle> {
     const auto actor = spawn_bridge(in, !in.config_of<dubbo_config>().adopt.empty());
     in.board->put(actor);
-    in.board->put(registry::outside_rows{add_registered});
     if (has_port)
       caf::anon_send(
         in.board->get<registry::registry_actor>(),
@@ -71,7 +78,9 @@ public:
 
   void drain(duration, std::function<void()> done) override {
     if (const auto bridge = board_->get<bridge_actor>())
-      caf::anon_send(bridge, withdraw_announcements{std::move(done)});
+      caf::anon_send(
+        bridge,
+        withdraw_announcements{sure_reply(std::move(done), [](const auto& x) { x(); })});
     else
       done();
   }
@@ -94,6 +103,7 @@ parts::part dubbo_part() {
     .name = "dubbo",
     .stage = parts::part_stage::member,
     .needs = {"zookeeper", "providers"},
+    .restarts_with = {"zookeeper", "providers"},
     .config = {schema_of<dubbo_config>()},
     .children = dubbo_children,
     .open_port = open_announced_port};

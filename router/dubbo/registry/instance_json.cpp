@@ -1,6 +1,7 @@
 #include "router/dubbo/registry/instance_json.hpp"
 
 #include "actors/base/address.hpp"
+#include "actors/base/text_gate.hpp"
 #include "router/dubbo/import/printable.hpp"
 
 #include <nlohmann/json.hpp>
@@ -28,7 +29,7 @@ std::string string_of(const nlohmann::json& x, const char* name) {
 std::vector<url> endpoints_of_instance(std::string_view json) {
   if (json.size() > instance_bytes_max)
     return {};
-  const auto instance = nlohmann::json::parse(json, nullptr, false);
+  const auto instance = nlohmann::json::parse(gated_json(json), nullptr, false);
   const auto host = printable(string_of(instance, "address").substr(0, word_bytes_max));
   auto result = std::vector<url>{};
   const auto add = [&](const nlohmann::json& x) {
@@ -43,8 +44,8 @@ std::vector<url> endpoints_of_instance(std::string_view json) {
        to_string(actors::address{host, port.get<std::uint16_t>()})});
   };
   const auto& metadata = member_of(member_of(instance, "payload"), "metadata");
-  for (const auto& x :
-       nlohmann::json::parse(string_of(metadata, "dubbo.endpoints"), nullptr, false))
+  for (const auto& x : nlohmann::json::parse(
+         gated_json(string_of(metadata, "dubbo.endpoints")), nullptr, false))
     add(x);
   if (result.empty())
     add(instance);

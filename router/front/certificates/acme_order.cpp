@@ -1,5 +1,6 @@
 #include "router/front/certificates/acme_order.hpp"
 
+#include "actors/base/text_gate.hpp"
 #include "cluster/keys/published_keys.hpp"
 
 #include <algorithm>
@@ -48,8 +49,8 @@ std::string compact_json(const json& x) {
 json parse_shallow(const std::string& text) {
   constexpr auto depth_max = 16;
   return json::parse(
-    text, [](int depth, json::parse_event_t, json&) { return depth <= depth_max; },
-    false);
+    gated_json(text),
+    [](int depth, json::parse_event_t, json&) { return depth <= depth_max; }, false);
 }
 
 std::string problem_type(const json& x) {
@@ -163,7 +164,7 @@ acme_order::output acme_order::send() {
     return {.request = acme_request{new_nonce_url_}};
   auto head = json{{"alg", "ES256"}, {"nonce", std::exchange(nonce_, {})}, {"url", url_}};
   if (stage_ == stage::account)
-    head["jwk"] = json::parse(terms_.account.jwk());
+    head["jwk"] = json::parse(gated_json(terms_.account.jwk()));
   else
     head["kid"] = account_url_;
   const auto signed_head = to_base64url(compact_json(head));

@@ -86,7 +86,7 @@ error check_acme_ca(const config_set& config) {
   const auto& path = config.of<acme_config>().ca_file;
   if (path.empty())
     return {};
-  const auto text = apps::read_text("acme.ca_file", path);
+  const auto text = apps::read_regular_file("acme.ca_file", path);
   if (!text)
     return fail(ec::invalid_config, sentence_of(text.error()));
   if (text->find("CERTIFICATE-----") == std::string::npos)

@@ -1,6 +1,7 @@
 #include "router/front/proxy/front_actor.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/engine/in_worker.hpp"
 #include "router/front/routes/down_servers.hpp"
 #include "router/front/routes/front_file.hpp"
 
@@ -43,7 +44,7 @@ void front_actor_state::start(const front_actor_environment& environment) {
     announce();
   if (!environment.has_port)
     return;
-  used_.rules = environment.front->file_rules;
+  used_ = {environment.front->used_rules, environment.front->used_version};
   show_doubts();
   const auto has_file = [](const auto& x) { return !x.second.tls_ca.empty(); };
   if (std::ranges::any_of(used_.rules.groups, has_file))
@@ -91,18 +92,13 @@ void front_actor_state::on(const front_rules_checked& x) {
 }
 
 caf::result<caf::ok_atom> front_actor_state::on(const check_front_rules& x) {
-  auto rules = parse_front_rules(x.text, "front");
-  if (!rules)
-    return rules.error();
   auto promise = self_->make_response_promise<caf::ok_atom>();
-  check(
-    std::move(*rules), router::rules_origin::proposed,
-    [promise](const auto& checked) mutable {
-      if (checked)
-        promise.deliver(caf::ok_atom_v);
-      else
-        promise.deliver(checked.error());
-    });
+  check(x.rules, router::rules_origin::proposed, [promise](const auto& checked) mutable {
+    if (checked)
+      promise.deliver(caf::ok_atom_v);
+    else
+      promise.deliver(checked.error());
+  });
   return promise;
 }
 
@@ -140,11 +136,12 @@ void front_actor_state::suspect(const registry::view_change& x) const {
 }
 
 void front_actor_state::take_servers(const registry::push& x) {
-  const auto before = registered_;
+  auto& registered = environment_.front->registered;
+  const auto before = registered;
   if (x.snapshot)
-    registered_.clear();
+    registered.clear();
   for (const auto& [entry, removed] : *x.changes) {
-    registered_.erase(entry.owner);
+    registered.erase(entry.owner);
     auto servers = std::vector<router::registration>{};
     if (removed)
       continue;
@@ -152,20 +149,24 @@ void front_actor_state::take_servers(const registry::push& x) {
       environment_.context->log.error(
         "registered servers of the load balancer cannot be read", "owner",
         to_string(entry.owner), "why", sentence_of(wrong));
-    registered_.emplace(entry.owner, std::move(servers));
+    registered.emplace(entry.owner, std::move(servers));
   }
-  if (registered_ != before)
+  if (registered != before)
     apply();
 }
 
 void front_actor_state::on(const parts::document_text& x) {
   if (!environment_.has_port)
     return;
-  auto rules = parse_front_rules(x.text, "front");
-  if (!rules)
-    return cannot_use(x.version, rules.error());
-  next_ = written_rules{std::move(*rules), x.version, x.done};
-  apply();
+  actors::in_worker<router::front_rules>(
+    self_, *environment_.context, actors::work_kind::documents,
+    [text = x.text] { return parse_front_rules(text, "front"); },
+    [this, x](expected<router::front_rules> rules) {
+      if (!rules)
+        return cannot_use(x.version, rules.error());
+      next_ = written_rules{std::move(*rules), x.version, x.done};
+      apply();
+    });
 }
 
 // One look-up at a time. What changes meanwhile is applied after it.
@@ -176,7 +177,7 @@ void front_actor_state::apply() {
   has_news_ = false;
   checked_ = next_ ? std::exchange(next_, std::nullopt) : used_;
   auto servers = std::set<router::registration>{}; // In the same order on all nodes.
-  for (const auto& [_, registered] : registered_)
+  for (const auto& [_, registered] : environment_.front->registered)
     servers.insert(registered.begin(), registered.end());
   auto rules = checked_->rules;
   for (const auto& x : router::add_registered(servers, rules))
@@ -194,6 +195,8 @@ void front_actor_state::applied(const expected<router::checked_rules_ptr>& check
   if (checked) {
     environment_.front->change(*checked);
     used_ = {rules.rules, rules.version};
+    environment_.front->used_rules = rules.rules;
+    environment_.front->used_version = rules.version;
     show_doubts();
     show_unreadable((*checked)->unreadable);
     if (rules.version > unusable_version_)

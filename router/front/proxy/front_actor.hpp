@@ -38,8 +38,12 @@ inline constexpr auto registered_servers_name = std::string_view{"front.servers"
 /// The front of the node, as long as its port is open. Thread-safe.
 class open_front {
 public:
-  /// Of the node's own file. Written before any actor starts.
-  router::front_rules file_rules;
+  router::front_rules file_rules; ///< Set before the port opens.
+
+  /// At first those of the file. They outlive the actor, which alone uses them once the port is open.
+  router::front_rules used_rules;
+  std::uint64_t used_version = 0;
+  std::map<registry::owner_id, std::vector<router::registration>> registered;
 
   void is(router::front_port* port) {
     const auto lock = std::lock_guard{mutex_};
@@ -87,7 +91,7 @@ private:
 };
 
 struct check_front_rules {
-  std::string text;
+  router::front_rules rules;
 };
 
 struct front_rules_checked {
@@ -114,7 +118,7 @@ struct front_actor_environment {
   registry::registry_actor registry;
   std::shared_ptr<parts::troubles> troubles;
   std::string node; ///< Its name.
-  const open_front* front = nullptr;
+  open_front* front = nullptr;
   node_id self;
   bool has_port = false; ///< Otherwise the node only announces `servers`.
   std::vector<router::registration> servers{}; ///< They belong to this node.
@@ -164,7 +168,6 @@ private:
   std::optional<written_rules> next_;
   std::optional<written_rules> checked_; // Their names are being looked up.
   bool has_news_ = false;                // Since then.
-  std::map<registry::owner_id, std::vector<router::registration>> registered_;
   bool will_read_again_ = false;
   std::uint64_t unusable_version_ = 0; // The latest.
   std::uint64_t check_count_ = 0;

@@ -1,5 +1,6 @@
 #include "router/front/proxy/front_commands.hpp"
 
+#include "actors/engine/in_worker.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/readable.hpp"
@@ -134,6 +135,20 @@ parts::shown view_steps(const std::vector<router::explained_step>& steps) {
   return {json + "]", std::move(table)};
 }
 
+parts::asked as_node(parts::asked in) {
+  in.others = [self = in.self, deadline = in.deadline](
+                const std::string& method, const std::string& body,
+                const parts::receiver<std::string>& done) {
+    self
+      ->request(
+        parts::admin_actor{self}, deadline, parts::admin_request{method, body, deadline})
+      .then(
+        [done](const parts::admin_reply& x) { done(x.body); },
+        [done](const error& why) { done(why); });
+  };
+  return in;
+}
+
 error run_explain(
   const parts::asked& in, const parts::invocation& x, const receiver& to) {
   if (x.arguments.size() < 2)
@@ -147,18 +162,24 @@ error run_explain(
   auto query = v1::DocumentQuery{};
   query.set_name(std::string{front_rules_key});
   const auto* front = in.node->board->get<open_front*>();
-  in.ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
+  request.is_for_viewer = in.is_viewer;
+  // The way of a request depends on the values that a viewer's copy of the routes lacks.
+  as_node(in).ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
     if (!found)
       return to(found.error());
-    const auto rules = found->versions_size() > 0
-                         ? parse_front_rules(found->versions(0).text(), "front")
-                         : expected<router::front_rules>{front->file_rules};
-    if (!rules)
-      return to(rules.error());
-    const auto steps = router::explain_request(*rules, request);
-    if (!steps)
-      return to(steps.error());
-    to(view_steps(*steps));
+    const auto explain = [=]() -> expected<parts::shown> {
+      const auto rules = found->versions_size() > 0
+                           ? parse_front_rules(found->versions(0).text(), "front")
+                           : expected<router::front_rules>{front->file_rules};
+      if (!rules)
+        return rules.error();
+      const auto steps = router::explain_request(*rules, request);
+      if (!steps)
+        return steps.error();
+      return view_steps(*steps);
+    };
+    actors::in_worker<parts::shown>(
+      in.self, in.node->context, actors::kind_of_check(in.is_viewer), explain, to);
   });
   return {};
 }

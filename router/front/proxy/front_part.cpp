@@ -1,6 +1,8 @@
 #include "actors/base/posix_log_file.hpp"
 #include "actors/base/posix_thread.hpp"
+#include "actors/base/sure_reply.hpp"
 #include "actors/engine/asio_loop.hpp"
+#include "actors/engine/in_worker.hpp"
 #include "actors/engine/posix_cores.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/net/tls_io.hpp"
@@ -66,7 +68,9 @@ public:
       front.drain(deadline, done);
     };
     if (const auto holder = board_.get<address_actor>())
-      caf::anon_send(holder, release_address{std::move(close)});
+      caf::anon_send(
+        holder,
+        release_address{sure_reply(std::move(close), [](const auto& x) { x(); })});
     else
       close();
   }
@@ -182,7 +186,8 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
                  : read_front_file(config.routes);
   if (!rules)
     return rules.error();
-  in.board->get<open_front*>()->file_rules = *rules;
+  auto& shared = *in.board->get<open_front*>();
+  shared.used_rules = shared.file_rules = *rules;
   auto checked = router::check_rules(std::move(*rules), router::rules_origin::stored);
   if (!checked)
     return checked.error();
@@ -296,23 +301,39 @@ error check_site_certificates(const router::front_rules& rules) {
   return {};
 }
 
+/// Keeps the expressions of the last checked routes compiled, because they may be set next.
+struct checked_patterns {
+  std::shared_ptr<const void> all;
+};
+
 /// Only a node with a load balancer looks up the names of servers, and reads their authorities.
 void check_front_text(
   const parts::asked& in, const std::string& text,
   const std::function<void(const error&)>& done) {
-  const auto rules = parse_front_rules(text, "front");
-  if (!rules)
-    return done(rules.error());
-  const auto front = in.node->board->get<front_actor>();
-  if (front && in.node->config_of<router::front_config>().is_on()) {
-    if (const auto wrong = check_site_certificates(*rules))
-      return done(wrong);
-    in.self->request(front, in.deadline, check_front_rules{text})
-      .then([done](caf::ok_atom) { done({}); }, [done](const error& why) { done(why); });
-    return;
-  }
-  const auto doubts = router::refuse_doubts(*rules);
-  done(doubts ? doubts : router::check_routes(*rules));
+  const auto front = in.node->config_of<router::front_config>().is_on() && !in.is_viewer
+                       ? in.node->board->get<front_actor>()
+                       : front_actor{};
+  const auto read = [text, has_port = static_cast<bool>(front)] {
+    auto rules = parse_front_rules(text, "front", true);
+    if (rules)
+      if (
+        auto why
+        = has_port ? check_site_certificates(*rules) : router::refuse_doubts(*rules))
+        rules = std::move(why);
+    return rules;
+  };
+  actors::in_worker<router::front_rules>(
+    in.self, in.node->context, actors::kind_of_check(in.is_viewer), read,
+    [in, front, done](expected<router::front_rules> rules) {
+      if (!rules)
+        return done(rules.error());
+      in.node->board->put(checked_patterns{rules->patterns});
+      if (!front)
+        return done({});
+      in.self->request(front, in.deadline, check_front_rules{std::move(*rules)})
+        .then(
+          [done](caf::ok_atom) { done({}); }, [done](const error& why) { done(why); });
+    });
 }
 
 void warn_of_front_text(
@@ -323,8 +344,18 @@ void warn_of_front_text(
   for (const auto* more : {&config.more_listen, &config.more_tls_listen})
     for (const auto& x : *more)
       ports.push_back(x.port);
-  const auto rules = parse_front_rules(text, "front");
-  done(rules && config.is_on() ? warnings_of(*rules, ports) : std::vector<std::string>{});
+  if (!config.is_on())
+    return done({});
+  using warnings = std::vector<std::string>;
+  actors::in_worker<warnings>(
+    in.self, in.node->context, actors::kind_of_check(in.is_viewer),
+    [text, ports, looks_at_files = !in.is_viewer] {
+      const auto rules = parse_front_rules(text, "front");
+      return rules ? warnings_of(*rules, ports, looks_at_files) : warnings{};
+    },
+    [done](const expected<warnings>& x) {
+      done(x ? *x : warnings{sentence_of(x.error())});
+    });
 }
 
 void check_added_servers(
@@ -342,7 +373,8 @@ std::vector<parts::document> front_documents() {
      .apply = &parts::sent_to<front_actor>,
      .shows_use = true,
      .warnings = warn_of_front_text,
-     .form = &front_rules_form},
+     .form = &front_rules_form,
+     .without_secrets = without_field_values},
     // The actor reads it from the registry, together with the servers that nodes announce.
     {.name = registered_servers_name,
      .journal_kind = "front",

@@ -44,7 +44,7 @@ bool front_logins::check(
     [file, x, status, until = std::chrono::steady_clock::now() + login_wait_max] {
       if (std::chrono::steady_clock::now() > until)
         return;
-      const auto text = apps::read_text("the passwords", file);
+      const auto text = apps::read_regular_file("the passwords", file);
       *status = !text ? 500 : has_password(*text, x) ? 0 : 401;
     },
     [this, key, status] { checked(key, *status); });

@@ -51,8 +51,9 @@ make_client_context(const front_group& group, const std::string& pem) {
 expected<std::shared_ptr<const front_tls_client>>
 front_tls_client::of(const front_group& group) {
   const auto has_file = group.tls_verify && !group.tls_ca.empty();
-  auto pem = has_file ? apps::read_text("the file of authorities (tls_ca)", group.tls_ca)
-                      : expected<std::string>{std::string{}};
+  auto pem = has_file
+               ? apps::read_regular_file("the file of authorities (tls_ca)", group.tls_ca)
+               : expected<std::string>{std::string{}};
   if (!pem)
     return fail(ec::invalid_config, sentence_of(pem.error()));
   // Parsing the authorities of a system takes some 50 ms.

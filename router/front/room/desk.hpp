@@ -99,6 +99,7 @@ public:
   /// Another front has changed the record first.
   [[nodiscard]] output lost(const room_moment& at);
   [[nodiscard]] output failed(const room_moment& at);
+  [[nodiscard]] bool is_busy() const { return is_busy_; }
   [[nodiscard]] output
   claimed(std::uint64_t request, claim_result result, const room_moment& at);
 

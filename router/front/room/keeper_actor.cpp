@@ -34,6 +34,14 @@ room_desk::output failure_of_desk(room_desk& x, const room_moment& at) {
 
 } // namespace
 
+// The answers that the desks wait for would have gone to the former actor.
+void room_keeper_state::take_over() {
+  for (const auto& room : in_.desks->all())
+    perform(room, [](room_desk& x, const room_moment& at) {
+      return x.is_busy() ? x.failed(at) : room_desk::output{};
+    });
+}
+
 void room_keeper_state::tick_all() {
   for (const auto& room : in_.desks->woken())
     perform(room, tick_of_desk);
@@ -183,6 +191,7 @@ make_room_keeper(room_keeper_state::pointer self, const room_keeper_environment&
   actors::install_defaults(self, in.context);
   auto* state = &self->state;
   state->start(in);
+  state->take_over();
   return {
     [state](caf::flush_atom) { state->tick_all(); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); }};

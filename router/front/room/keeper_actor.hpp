@@ -39,6 +39,7 @@ public:
   explicit room_keeper_state(pointer self) : self_{self} {}
 
   void start(room_keeper_environment in) { in_ = std::move(in); }
+  void take_over();
   void tick_all();
   void tick(std::uint64_t number);
 

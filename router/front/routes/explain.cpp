@@ -63,7 +63,8 @@ public:
     walk_.note_left_out(left_out_);
   }
 
-  std::vector<explained_step> run() {
+  std::vector<explained_step> run(bool is_for_viewer) {
+    is_for_viewer_ = is_for_viewer;
     auto refusal = walk_.begin();
     if (walk_.facts().has_valid_host())
       tell_site();
@@ -78,6 +79,10 @@ public:
 
 private:
   void say(std::string step, std::string text) {
+    if (const auto at = text.find(step == "field" ? ':' : '?');
+        is_for_viewer_ && at != std::string::npos && step != "route"
+        && step != "left_out")
+      text.replace(at + 1, std::string::npos, step == "field" ? " ***" : "***");
     steps_.push_back({std::move(step), std::move(text)});
   }
 
@@ -143,6 +148,10 @@ private:
     const auto& route = *walk_.route();
     const auto needs_index = route.answer_count() > 0 && route.tries.empty();
     for (const auto& x : walk_.candidates()) {
+      if (is_for_viewer_) {
+        say("file", shown_file(x.file) + " is used if it exists; otherwise:");
+        continue;
+      }
       if (x.is != kind::folder && is_of_type(x.file, fs::file_type::regular)) {
         say("file", shown_file(x.file) + " is sent");
         return true;
@@ -224,6 +233,7 @@ private:
   route_walk walk_;
   std::vector<std::size_t> left_out_;
   std::vector<explained_step> steps_;
+  bool is_for_viewer_ = false;
 };
 
 } // namespace
@@ -269,7 +279,7 @@ explain_request(const front_rules& rules, const explained_request& x) {
      .is_encrypted = is_encrypted,
      .client = x.client,
      .trace = "TRACE"}}
-    .run();
+    .run(x.is_for_viewer);
 }
 
 } // namespace troupe::router

@@ -14,6 +14,8 @@ struct explained_request {
   std::string method = "GET";
   std::string client = "127.0.0.1";
   std::string field{}; ///< "Accept: text/html", or empty.
+  bool is_for_viewer
+    = false; ///< Hides values of fields and queries, and looks at no file.
 };
 
 struct explained_step {

@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <limits>
 #include <map>
 #include <set>
 #include <utility>
@@ -201,29 +202,80 @@ private:
   std::vector<toml_entry> tables_; // By route.
 };
 
+constexpr auto hidden_value = std::string_view{R"("***")"};
+
+void find_field_values(
+  const toml_entry& x, bool is_secret, std::vector<std::string_view>& found) {
+  const auto is_url = x.key() == "new_path" || x.key() == "redirect"
+                      || x.key() == "probe_path" || x.key() == "go_to";
+  if (
+    x.is_text()
+    && (is_secret || (is_url && x.source().find_first_of("?*") != std::string_view::npos)))
+    found.push_back(x.source());
+  else if (x.is_table() || x.is_list())
+    for (const auto& each : x.is_table() ? x.entries() : x.elements())
+      find_field_values(
+        each,
+        is_secret || each.key().ends_with("_fields") || each.key() == "when_field"
+          || each.key() == "when_path" || each.key() == "rewrite_redirects"
+          || each.key() == "when" || each.key() == "unless",
+        found);
+}
+
 } // namespace
 
+std::string without_field_values(const std::string& text) {
+  auto found = std::vector<std::string_view>{};
+  if (read_toml(
+        text, {}, [&](const toml_entry& x) { find_field_values(x, false, found); }))
+    return "# hidden\n";
+  std::ranges::sort(found, {}, [](std::string_view x) { return x.data(); });
+  auto result = std::string{};
+  const auto* rest = text.data();
+  for (const auto x : found) {
+    result.append(rest, x.data()).append(hidden_value);
+    rest = x.data() + x.size();
+  }
+  return result.append(rest, text.data() + text.size());
+}
+
 expected<front_rules> read_front_file(const std::string& path) {
-  const auto text = read_text("the file of routes (front.routes)", path);
+  const auto text = read_regular_file("the file of routes (front.routes)", path);
   return text ? parse_front_rules(*text, path) : text.error();
 }
 
-expected<front_rules> parse_front_rules(std::string_view text, const std::string& path) {
+expected<front_rules>
+parse_front_rules(std::string_view text, const std::string& path, bool is_proposed) {
+  // About 2 s and 50 MB.
+  constexpr auto instructions_max = std::size_t{2'500'000};
+  auto budget = router::pattern_budget{
+    is_proposed ? instructions_max : std::numeric_limits<std::size_t>::max()};
   auto result = front_rules{};
-  const auto read = [&](const toml_entry& root) { result = rules_reader{}.read(root); };
+  auto values = std::vector<std::string_view>{};
+  const auto read = [&](const toml_entry& root) {
+    if (is_proposed && text.find(hidden_value) != std::string_view::npos)
+      find_field_values(root, false, values);
+    result = rules_reader{}.read(root);
+  };
   if (const auto trouble = read_toml(text, {.path = path}, read))
     return has_words_of_nginx(text) ? fail(
              code_of(trouble),
              sentence_of(trouble)
                + "; 'troupe front import FILE' translates the directives of nginx")
                                     : trouble;
+  if (std::ranges::count(values, hidden_value) > 0)
+    return fail(
+      ec::invalid_config,
+      R"(the file has "***", as a viewer's copy does; use 'front show' with an operator's key)");
   if (const auto finder = router::route_finder::make(result); !finder)
     return finder.error();
+  result.patterns = budget.patterns;
   return result;
 }
 
-std::vector<std::string>
-warnings_of(const front_rules& rules, const std::vector<std::uint16_t>& ports) {
+std::vector<std::string> warnings_of(
+  const front_rules& rules, const std::vector<std::uint16_t>& ports,
+  bool looks_at_files) {
   auto result = std::vector<std::string>{};
   auto seen = std::set<std::string>{""};
   for (const auto& route : rules.routes) {
@@ -233,7 +285,7 @@ warnings_of(const front_rules& rules, const std::vector<std::uint16_t>& ports) {
     // Returns whether the path is there, and was not looked at before.
     const auto look_for = [&](const std::string& path) {
       auto trouble = std::error_code{};
-      if (!seen.insert(path).second)
+      if (!looks_at_files || !seen.insert(path).second)
         return false;
       const auto exists = std::filesystem::exists(path, trouble);
       if (!exists)
@@ -245,7 +297,7 @@ warnings_of(const front_rules& rules, const std::vector<std::uint16_t>& ports) {
     for (const auto& [_, page] : route.error_pages)
       look_for(page.file);
     if (look_for(route.passwords)) {
-      const auto text = read_text("the passwords", route.passwords);
+      const auto text = read_regular_file("the passwords", route.passwords);
       if (const auto problem
           = text ? router::problem_of_passwords(*text) : "cannot be read";
           !problem.empty())

@@ -17,12 +17,16 @@ namespace troupe::apps {
 
 /// Fails with ec::invalid_config on a mistake. The message names `path`, the line and the
 /// remedy.
-[[nodiscard]] expected<router::front_rules>
-parse_front_rules(std::string_view text, const std::string& path);
+[[nodiscard]] expected<router::front_rules> parse_front_rules(
+  std::string_view text, const std::string& path, bool is_proposed = false);
+
+/// Replaces the values of HTTP fields and conditions, where people put tokens, by "***".
+[[nodiscard]] std::string without_field_values(const std::string& text);
 
 /// Returns a sentence for each thing that may be a mistake on this machine, such as a missing
 /// folder. `ports` are those at which it listens. Reads files.
-[[nodiscard]] std::vector<std::string>
-warnings_of(const router::front_rules& rules, const std::vector<std::uint16_t>& ports);
+[[nodiscard]] std::vector<std::string> warnings_of(
+  const router::front_rules& rules, const std::vector<std::uint16_t>& ports,
+  bool looks_at_files = true);
 
 } // namespace troupe::apps

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
+#include <mutex>
 #include <utility>
 
 #include <re2/re2.h>
@@ -14,12 +16,47 @@ namespace {
 
 re2::StringPiece piece_of(std::string_view text) { return {text.data(), text.size()}; }
 
+thread_local pattern_budget* budget_of_thread = nullptr;
+
+/// The expressions that are in use. One may take a tenth of a second to compile, and the same
+/// routes are read when they are checked, when they are stored, and when a server registers.
+class known_expressions {
+public:
+  using key = std::pair<RE2::Options::Encoding, std::string>;
+
+  std::shared_ptr<const RE2> find(const key& x) {
+    const auto lock = std::lock_guard{mutex_};
+    const auto found = all_.find(x);
+    return found == all_.end() ? nullptr : found->second.lock();
+  }
+
+  void add(key x, const std::shared_ptr<const RE2>& compiled) {
+    const auto lock = std::lock_guard{mutex_};
+    if (all_.size() > 2 * used_count_) {
+      std::erase_if(all_, [](const auto& each) { return each.second.expired(); });
+      used_count_ = all_.size();
+    }
+    all_.insert_or_assign(std::move(x), compiled);
+  }
+
+private:
+  std::mutex mutex_;
+  std::map<key, std::weak_ptr<const RE2>> all_;
+  std::size_t used_count_ = 0;
+};
+
 std::shared_ptr<const RE2>
 compiled_as(RE2::Options::Encoding encoding, std::string_view expression) {
+  static auto known = known_expressions{};
+  auto key = known_expressions::key{encoding, expression};
+  if (auto found = known.find(key))
+    return found;
   auto options = RE2::Options{RE2::Quiet};
   options.set_encoding(encoding);
   options.set_dot_nl(true); // Otherwise %0A would lead a path past ^/admin/.*$.
-  return std::make_shared<const RE2>(piece_of(expression), options);
+  auto result = std::make_shared<const RE2>(piece_of(expression), options);
+  known.add(std::move(key), result);
+  return result;
 }
 
 bool has_only_characters(std::string_view text) {
@@ -44,8 +81,27 @@ expected<text_pattern> text_pattern::compile(std::string_view expression) {
                             + result.for_characters_->error());
   if (auto bytes = compiled_as(RE2::Options::EncodingLatin1, expression); bytes->ok())
     result.for_bytes_ = std::move(bytes);
-  return result;
+  auto* budget = budget_of_thread;
+  if (budget == nullptr || !budget->patterns->emplace(expression, result).second)
+    return result;
+  // The small ones of our own code must never fail, and a file has room for only so many.
+  constexpr auto small_size_max = 1'000;
+  const auto size = result.for_characters_->ProgramSize();
+  budget->size += static_cast<std::size_t>(size);
+  if (size <= small_size_max || budget->size <= budget->size_max)
+    return result;
+  return fail(
+    ec::invalid_config,
+    "with '" + std::string{expression} + "', the regular expressions exceed "
+      + std::to_string(budget->size_max)
+      + " instructions together; write + instead of a large count such as {1,200}");
 }
+
+pattern_budget::pattern_budget(std::size_t most) : size_max{most} {
+  budget_of_thread = this;
+}
+
+pattern_budget::~pattern_budget() { budget_of_thread = nullptr; }
 
 const RE2& text_pattern::compiled_for(std::string_view text) const {
   return !for_bytes_ || has_only_characters(text) ? *for_characters_ : *for_bytes_;

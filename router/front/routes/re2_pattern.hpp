@@ -6,6 +6,7 @@
 #include "actors/base/error.hpp"
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -42,6 +43,20 @@ private:
 
   std::shared_ptr<const re2::RE2> for_characters_;
   std::shared_ptr<const re2::RE2> for_bytes_; // Null if the expression needs Unicode.
+};
+
+/// While it exists, it collects what its thread compiles, and refuses more than `size_max`
+/// instructions of RE2. An expression that still exists anywhere is not compiled again.
+struct pattern_budget {
+  explicit pattern_budget(std::size_t most);
+  pattern_budget(const pattern_budget&) = delete;
+  pattern_budget& operator=(const pattern_budget&) = delete;
+  ~pattern_budget();
+
+  std::size_t size_max;
+  std::size_t size = 0;
+  std::shared_ptr<std::map<std::string, text_pattern>> patterns
+    = std::make_shared<std::map<std::string, text_pattern>>();
 };
 
 } // namespace troupe::router

@@ -59,6 +59,9 @@ route_refusal route_walk::go_to(const route_template& where, bool keeps_query) {
 route_refusal route_walk::go_to_target(std::string_view target) {
   if (++step_count_ > steps_max)
     return {500};
+  // A route that leads to itself may multiply the target. Encoding alone may triple it.
+  if (target.size() > std::max(std::size_t{32} << 10, 3 * facts_.head->target.size()))
+    return {414};
   search_.is_first = false;
   if (target.starts_with('@')) {
     const auto found = finder_.find_named(rules_, search_, target.substr(1), facts_);

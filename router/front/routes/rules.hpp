@@ -8,6 +8,7 @@
 #include "router/front/routes/site.hpp"
 
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ struct front_rules {
   /// What a release accepted, but cannot be what was meant: "FILE:LINE: sentence". New rules
   /// must have none. Stored ones are used, and raise an alert.
   std::vector<std::string> doubts;
+
+  /// Keeps all its regular expressions compiled.
+  std::shared_ptr<const void> patterns{};
 };
 
 } // namespace troupe::router

@@ -1,5 +1,6 @@
 #include "router/grpc/port/entrance_io.hpp"
 
+#include "actors/base/sure_reply.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "router/grpc/port/grpc_config.hpp"
 #include "router/grpc/port/messages.hpp"
@@ -44,13 +45,24 @@ void grpc_entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
         rpc_failure(grpc_status_of(fail(
           ec::stopping, "this node is not ready; use another one, or try again soon"))));
     });
-  x.tell = [&loop, to = std::move(to)](rpc_event event) {
+  const auto tell = [&loop, to](rpc_event event) {
     if (actors::event_loop::current() == &loop)
       deliver(to, std::move(event));
     else
       loop.post(
         [to, event = std::move(event)]() mutable { deliver(to, std::move(event)); });
   };
+  x.tell = sure_reply(
+    tell,
+    [&loop, to = std::move(to)](const auto&) {
+      if (!to.expired())
+        loop.post([to] {
+          deliver(to, rpc_failure({grpc_code::unknown, reply_is_lost}));
+        });
+    },
+    [has_one = x.what.target == rpc_target::reflection](const rpc_event& event) {
+      return has_one || event.ending.has_value();
+    });
   const auto form = x.what.dialect.form;
   if (x.what.target == rpc_target::reflection)
     caf::anon_send(workers.reflection, std::move(x));

@@ -44,6 +44,7 @@ parts::part grpc_part() {
     .name = "grpc",
     .stage = parts::part_stage::member,
     .needs = {"router"},
+    .restarts_with = {"router"},
     .config = {schema_of<grpc_config>()},
     .children = grpc_children};
 }

@@ -2,6 +2,7 @@
 
 #include "actors/base/saved_text.hpp"
 #include "actors/parts/command.hpp"
+#include "actors/remote/json_wire.hpp"
 #include "cluster/keys/base64.hpp"
 #include "router/grpc/protocol/standard.pb.h"
 
@@ -16,9 +17,7 @@ namespace troupe::router {
 std::optional<std::string> health_subject(const std::string& request, content_form form) {
   auto message = v1::GrpcHealthRequest{};
   const auto is_read = form == content_form::json
-                         ? google::protobuf::util::JsonStringToMessage(
-                             std::string{without_byte_order_mark(request)}, &message)
-                             .ok()
+                         ? !actors::read_json(request, message, {.bytes_max = 4'096})
                          : message.ParseFromString(request);
   return is_read ? std::optional{message.service()} : std::nullopt;
 }

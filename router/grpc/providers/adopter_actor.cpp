@@ -48,12 +48,14 @@ adopter_state::~adopter_state() {
   for (const auto& [address, x] : hosts_) {
     in_->names->erase(x.key.instance);
     caf::anon_send_exit(x.actor, caf::exit_reason::user_shutdown);
+    caf::anon_send(registry_, registry::erase_entry{x.key});
   }
 }
 
 void adopter_state::start(const adopter_environment* environment, random_source random) {
   in_ = environment;
   random_ = random;
+  registry_ = in_->hosts.registry;
   wanted_.emplace(in_->hosts.calls->here.node, in_->config, in_->of_file);
   self_->set_down_handler([this](const caf::down_msg& x) { ended(x); });
   update();
@@ -216,7 +218,7 @@ error adopter_state::start_host(
     return service.error();
   service->server
     = outside_server{called, spec.address, side_of_server(spec, in_->hosts.calls->here)};
-  const auto instance = ++last_instance_;
+  const auto instance = ++in_->last_instance;
   const auto key = registry::entry_key{
     registry::entry_kind::provider, to_string(service->name),
     host_name(service->name, instance)};

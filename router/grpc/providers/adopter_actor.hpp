@@ -32,6 +32,8 @@ struct adopter_environment {
   channel_maker connect;
   std::vector<server_spec> of_file;
   std::shared_ptr<kept_calls> kept = std::make_shared<kept_calls>();
+  mutable std::uint32_t last_instance
+    = 10'000; ///< Above those of the program's services.
 
   void release() { hosts.release(); }
 };
@@ -96,7 +98,7 @@ private:
   std::optional<wanted_servers> wanted_;
   std::map<std::string, adopted_server> servers_;
   std::map<caf::actor_addr, host> hosts_;
-  std::uint32_t last_instance_ = 10'000; // Above those of the program's own services.
+  registry::registry_actor registry_; // The environment releases its handle earlier.
   bool is_announced_ = false;
   bool ticks_ = false;
 };

@@ -7,6 +7,7 @@
 #include "router/grpc/providers/spec_file.hpp"
 #include "router/grpc/providers/spec_wire.hpp"
 
+#include <memory>
 #include <utility>
 
 namespace troupe::router {
@@ -34,7 +35,8 @@ error check_provider_files(const config_set& settings) {
 std::vector<actors::child_spec> provider_children(parts::environment& in) {
   if (in.loops == nullptr) // A simulated node has no sockets.
     return {};
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto start = [&in, former = std::make_shared<const adopter_environment*>()](
+                       caf::actor_system& engine) -> expected<actors::child_handle> {
     auto own = servers_of_file(*in.config);
     if (!own)
       return own.error();
@@ -45,6 +47,10 @@ std::vector<actors::child_spec> provider_children(parts::environment& in) {
         *in.loops, *in.context.clock,
         {config.networks, config.reply_max.bytes, config.check_deadline}),
       std::move(*own)});
+    if (const auto* before = std::exchange(*former, environment)) {
+      environment->kept = before->kept;
+      environment->last_instance = before->last_instance;
+    }
     environment->hosts.keyed_calls_of = [environment](const service_definition& x) {
       return environment->kept->of(
         x.server->name + ' ' + to_string(x.name), environment->hosts.config);

@@ -49,7 +49,7 @@ error load_descriptors(server_spec& x) {
   if (auto why = check_spec(x); why || x.descriptors_file.empty())
     return why;
   const auto path = std::exchange(x.descriptors_file, {});
-  const auto content = apps::read_text("the descriptors", path);
+  const auto content = apps::read_regular_file("the descriptors", path);
   if (!content)
     return content.error();
   const auto why = take_descriptors(*content, x);

@@ -4,6 +4,7 @@
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/command.hpp"
+#include "actors/remote/json_wire.hpp"
 #include "actors/toml/reader.hpp"
 #include "router/grpc/providers/admin.pb.h"
 #include "router/http/gzip.hpp"
@@ -22,16 +23,13 @@ constexpr auto listed_descriptors_bytes_max = std::size_t{64} << 20U;
 
 error read_spec_json(
   const std::string& text, bool allows_later_fields, v1::ServerSpec& result) {
-  auto options = google::protobuf::util::JsonParseOptions{};
-  options.ignore_unknown_fields = allows_later_fields;
-  const auto status = google::protobuf::util::JsonStringToMessage(
-    std::string{without_byte_order_mark(text)}, &result, options);
-  const auto why = status.message().ToString();
-  return status.ok()
-           ? error{}
-           : fail(
-             ec::invalid_argument, R"(write a server as {"address": "HOST:PORT"}: )"
-                                     + why.substr(0, why.find('\n')));
+  const auto wrong
+    = actors::read_json(text, result, actors::few_json_values, allows_later_fields);
+  const auto why = wrong ? sentence_of(wrong) : "";
+  return !wrong ? error{}
+                : fail(
+                  ec::invalid_argument, R"(write a server as {"address": "HOST:PORT"}: )"
+                                          + why.substr(0, why.find('\n')));
 }
 
 error add_listed(const std::string& line, std::vector<server_spec>& all) {

@@ -1,4 +1,4 @@
-/// What one command may do with a sorted set or stream. Its master sends no heartbeat meanwhile.
+/// What one command may do with a sorted set or stream. That bounds its memory.
 #pragma once
 
 #include "router/redis/commands/string_evaluator.hpp"
@@ -13,6 +13,10 @@ namespace troupe::router {
 
 /// Of those that are changed one by one, or drawn.
 inline constexpr auto one_command_elements_max = std::uint64_t{250'000};
+
+/// Bounds the memory of a script or transaction. A row that changes again counts again, so the
+/// limit of a record would be too low.
+inline constexpr auto evaluation_changed_bytes_max = std::size_t{256} << 20;
 
 /// @param what in the plural, such as "members"
 [[nodiscard]] inline std::string one_command_refusal(

@@ -11,6 +11,7 @@ std::string refusal_if_full(const live_rows& rows, const command_spec& spec) {
 void execute_on(
   live_rows& rows, const data_command& x, const string_evaluator_config& limits,
   std::string& out) {
+  announce_arguments(x, rows);
   const auto changed_before = rows.changed_bytes();
   rows.set_reading(x.spec->evaluate == nullptr);
   if (x.spec->evaluate == nullptr) {

@@ -20,4 +20,10 @@ void execute_on(
   live_rows& rows, const data_command& x, const string_evaluator_config& limits,
   std::string& out);
 
+/// A command may parse or sort all its arguments before it uses a row.
+inline void announce_arguments(const data_command& x, live_rows& rows) {
+  if (x.arguments.size() > 1'000)
+    rows.add_work(64 * x.arguments.size());
+}
+
 } // namespace troupe::router

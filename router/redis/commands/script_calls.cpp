@@ -1,6 +1,7 @@
 #include "router/redis/commands/script_calls.hpp"
 
 #include "router/redis/commands/command_rights.hpp"
+#include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/script_log.hpp"
@@ -49,10 +50,9 @@ script_calls::call(script_words request, resp_version in, std::string& out) {
 }
 
 bool script_calls::must_stop(std::string_view reply) {
-  // A row that changes again and again counts each time, so the limit of a record is too low here.
-  constexpr auto changed_bytes_max = std::size_t{256} << 20;
   if (!rows_.lacks_rows())
-    return rows_.changed_bytes() > changed_before_ + changed_bytes_max;
+    return rows_.changed_bytes() + rows_.note_bytes()
+           > changed_before_ + evaluation_changed_bytes_max;
   if (!last_call_)
     last_call_ = 2 * call_count_ + script_calls_after_cold_min;
   // A command that lacks rows may have left its reply unfinished.
@@ -87,7 +87,7 @@ void script_calls::answer(script_words request, resp_version in, std::string& ou
 
 std::string
 script_calls::refusal_of_call(const data_command& x, std::string_view name) const {
-  if (const auto refusal = refusal_of(x, caller_.rights); !refusal.empty()) {
+  if (auto refusal = refusal_of(x, caller_.rights); !refusal.empty()) {
     if (!refusal.starts_with("-NOPERM"))
       return refusal;
     return error_reply(
@@ -161,10 +161,14 @@ void script_calls::log(int level, std::string_view text) {
     lines_.emplace_back(level, text);
 }
 
-void script_calls::write_log() const {
-  if (limits_.script_lines != nullptr)
-    for (const auto& [level, text] : lines_)
-      limits_.script_lines->write(level, script_.arguments.front(), text);
+void script_calls::write_log(script_stop stop) const {
+  auto* log = limits_.script_lines;
+  if (log == nullptr)
+    return;
+  for (const auto& [level, text] : lines_)
+    log->write(level, script_.arguments.front(), text);
+  if (stop != script_stop::none)
+    log->stopped(script_.arguments.front());
 }
 
 } // namespace troupe::router

@@ -2,7 +2,8 @@
 ///
 /// After a cold row the evaluation will be repeated, so nothing that the script does counts. It
 /// still goes on for as many commands again, because these ask for further rows. So a script that
-/// reads n cold rows needs about log n repetitions, unless each row names the next.
+/// reads n cold rows needs about log n repetitions, unless each row names the next. After a few
+/// repetitions, the master gives the script to a worker, which waits for each row.
 #pragma once
 
 #include "router/redis/commands/script_commands.hpp"
@@ -32,7 +33,7 @@ public:
   void log(int level, std::string_view text) override;
 
   /// Passes the lines of `redis.log` on. Call it unless the evaluation will be repeated.
-  void write_log() const;
+  void write_log(script_stop stop) const;
 
 private:
   void answer(script_words request, resp_version in, std::string& out);

@@ -4,11 +4,11 @@
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/script_calls.hpp"
-#include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/lua/script_text.hpp"
 #include "router/redis/protocol/integer.hpp"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <numeric>
@@ -25,7 +25,8 @@ namespace {
 constexpr auto script_is_attached = data_flag::replaces;
 constexpr auto script_attached_count = std::size_t{2};
 
-constexpr auto suspect_script_work_max = script_work_max / 500;
+/// Enough for a look at the time. More would count as a long step that is still to come.
+constexpr auto script_work_noted_max = std::uint64_t{64} << 10;
 
 constexpr auto evalsha_number = std::uint16_t{691};
 constexpr auto evalsha_ro_number = std::uint16_t{401};
@@ -82,29 +83,31 @@ std::string script_evaluate(
   const auto keys = words.first(static_cast<std::size_t>(*parse_integer(x.arguments[1])));
   if (header.allows_oom)
     rows.set_full(false);
-  auto* log = most.script_lines;
-  const auto is_suspect
-    = log != nullptr && log->was_just_stopped(x.arguments[0], rows.wall_ms());
   rows.mark();
   auto host
     = script_calls{x, *caller, header.is_read_only || is_read(x.spec->id), rows, most};
-  auto result = run_script(
-    {x.arguments[0], text, keys, words.subspan(keys.size()), x.protocol(),
-     static_cast<std::uint64_t>(x.number), most.reply_max.bytes,
-     is_suspect ? suspect_script_work_max : script_work_max},
-    host);
-  rows.add_work(result.work);
+  auto result = script_result{.stop = script_stop::time};
+  try {
+    result = run_script(
+      {x.arguments[0], text, keys, words.subspan(keys.size()), x.protocol(),
+       static_cast<std::uint64_t>(x.number), most.reply_max.bytes,
+       most.limits_script_work, [&rows](duration ahead) { return rows.has_time(ahead); }},
+      host);
+  } catch (const out_of_time&) { // In one of its commands. `result` says so.
+  }
+  if (!rows.lacks_rows())
+    host.write_log(result.stop);
+  if (result.stop == script_stop::time)
+    throw out_of_time{};
+  rows.add_work(std::min(result.work, script_work_noted_max));
   if (rows.lacks_rows()) {
     for (const auto key : keys)
       static_cast<void>(rows.peek(key)); // So that they are loaded, too.
     return null_reply(x.protocol());
   }
-  host.write_log();
   if (result.stop == script_stop::none)
     return std::move(result.reply);
   rows.undo();
-  if (log != nullptr && !is_suspect)
-    log->stopped(x.arguments[0], rows.wall_ms());
   return script_stop_reply(result.stop, most);
 }
 

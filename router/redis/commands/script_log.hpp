@@ -1,7 +1,6 @@
 /// What a node notes about scripts: the lines of `redis.log`, and which scripts were stopped.
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 namespace troupe::router {
@@ -17,14 +16,8 @@ public:
   /// @param level from 0, `redis.LOG_DEBUG`, to 3, `redis.LOG_WARNING`
   virtual void write(int level, std::string_view digest, std::string_view text) = 0;
 
-  /// The script has passed a limit in an evaluation at `wall_ms`.
-  virtual void stopped(std::string_view digest, std::uint64_t wall_ms) = 0;
-
-  /// Such a script gets little work. Else a pipeline, or many clients, with one endless script would
-  /// keep the master from sending heartbeats.
-  [[nodiscard]] virtual bool
-  was_just_stopped(std::string_view digest, std::uint64_t wall_ms)
-    = 0;
+  /// The script has passed a limit.
+  virtual void stopped(std::string_view digest) = 0;
 };
 
 } // namespace troupe::router

@@ -111,9 +111,6 @@ public:
   sort_run(sort_options options, live_rows& rows)
       : options_{std::move(options)}, rows_{rows} {}
 
-  /// For `live_rows::add_work`.
-  [[nodiscard]] std::uint64_t work() const { return 2 * std::min(spent_, sort_budget); }
-
   std::string read(std::string_view key) {
     const auto found = rows_.find(key);
     const auto type = found ? value_type_of(found->type) : value_type::list;
@@ -134,6 +131,7 @@ public:
     if (!options_.keeps_order) {
       if (auto wrong = weigh(); !wrong.empty() || rows_.lacks_rows())
         return wrong;
+      rows_.add_work(2 * spent_);
       std::ranges::stable_sort(items_, [this](const item& a, const item& b) {
         return options_.is_descending ? is_less(b, a) : is_less(a, b);
       });
@@ -362,7 +360,6 @@ void sort_answer(
     store_sort_values(x.arguments[*store_at], values, rows, most, out);
   else
     put_sort_values(values, x.protocol(), most, out);
-  rows.add_work(run.work());
   rows.end_command(); // The keys that patterns have made end with `run`.
 }
 

@@ -68,6 +68,12 @@ std::string not_understood() {
     "ERR malformed command, or one that this node's version does not know");
 }
 
+std::string ran_too_long() {
+  return error_reply(
+    "ERR the command was stopped because it ran too long for resp.deadline, or read too much; "
+    "nothing was changed");
+}
+
 bool writes_collections(const storage::evaluation& x) {
   return std::ranges::any_of(x.effects, [](const storage::effect& e) {
     return e.space == storage::space::keys && e.value
@@ -109,7 +115,7 @@ storage::evaluation string_evaluator::evaluate(
 
 storage::evaluation string_evaluator::evaluate_at_level(
   std::uint32_t format, const storage::command& what, slot in,
-  const storage::row_view& rows, std::uint64_t wall_ms) const {
+  const storage::row_view& rows, std::uint64_t wall_ms) const try {
   const auto found = understand(what, in);
   if (!found)
     return {{}, not_understood()};
@@ -138,6 +144,8 @@ storage::evaluation string_evaluator::evaluate_at_level(
   if (watches_->is_used() && !rows.lacks_rows())
     end_absent_watches(*found, result, *watches_);
   return result;
+} catch (const out_of_time&) {
+  return {{}, ran_too_long()};
 }
 
 std::optional<storage::command> string_evaluator::command_to_expire(
@@ -196,7 +204,14 @@ bool string_evaluator::answer(
   const auto begin = out.size();
   auto live = live_rows{rows, in, wall_ms, {.uses = uses_.get()}, what.origin.database};
   live.set_reading(true);
-  what.spec->answer(what, live, config_, out);
+  try {
+    announce_arguments(what, live);
+    what.spec->answer(what, live, config_, out);
+  } catch (const out_of_time&) {
+    out.resize(begin);
+    out += ran_too_long();
+    return true;
+  }
   if (live.changed())
     out.resize(begin);
   else if (!rows.lacks_rows())

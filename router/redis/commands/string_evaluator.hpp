@@ -42,7 +42,10 @@ struct string_evaluator_config {
   byte_size reply_max = mib(12);
 
   /// `resp.hash_fields_max`.
-  std::uint64_t hash_fields_max = 16'384;
+  std::uint64_t hash_fields_max = 1'000'000;
+
+  /// Whether scripts end after `script_work_max`. Where time passes, their deadline ends them.
+  bool limits_script_work = true;
 
   /// For the hashes that this node creates; see `stored_hash`. Clients must not know it.
   std::uint64_t hash_seed = 0;

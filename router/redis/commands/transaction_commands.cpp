@@ -1,6 +1,7 @@
 #include "router/redis/commands/transaction_commands.hpp"
 
 #include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -20,9 +21,6 @@ namespace {
 
 /// Longer arguments are sent once, however often they occur. Each EVALSHA carries its script.
 constexpr auto transaction_shared_bytes_min = std::size_t{256};
-
-/// See `live_rows::work`. The master's thread also sends heartbeats.
-constexpr auto transaction_work_max = std::size_t{256} << 20;
 
 /// Takes a number and the space behind it from `text`. Returns none unless it is below `end`.
 std::optional<std::size_t> transaction_index(std::string_view& text, std::size_t end) {
@@ -148,14 +146,15 @@ std::string transaction_evaluate(
     return result;
   put_array(result, commands->size());
   for (const auto& command : *commands) {
-    const auto is_too_long = rows.work() > transaction_work_max;
-    if (!is_too_long)
+    const auto writes_too_much
+      = rows.changed_bytes() + rows.note_bytes() > evaluation_changed_bytes_max;
+    if (!writes_too_much)
       execute_on(rows, command, limits, result);
-    if (is_too_long || result.size() > limits.reply_max.bytes) {
+    if (writes_too_much || result.size() > limits.reply_max.bytes) {
       rows.discard();
       return error_reply(
-        is_too_long
-          ? "EXECABORT Transaction discarded because of: it takes too long; nothing "
+        writes_too_much
+          ? "EXECABORT Transaction discarded because of: it writes too much; nothing "
             "was changed, so try with fewer commands"
           : "EXECABORT Transaction discarded because of: its reply exceeds "
             "resp.request_max; nothing was changed");

@@ -1,5 +1,6 @@
 // Answers the questions of `troupe redis`. They do not pass a port, so they also reach a database
 // that is followed.
+#include "actors/parts/on_demand.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/import/import.pb.h"
@@ -69,6 +70,7 @@ import_tasks_actor::behavior_type make_import_tasks(
 }
 
 std::vector<actors::child_spec> import_children(parts::environment& in) {
+  parts::start_on_demand(*in.board, "redis_import");
   const auto start_tasks
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(
@@ -94,6 +96,7 @@ error not_ready_for_imports() {
 template <class Request>
 void ask_for_import(const parts::asked& in, Request x, const rows_answered& done) {
   x.time_left = import_call_deadline;
+  parts::demand(*in.node->board, "redis_import");
   if (const auto client = in.node->board->get<import_client>().actor)
     ask_data(in.self, client, std::move(x), done);
   else
@@ -144,6 +147,7 @@ template <class Query>
 void run_import_task(
   const parts::asked& in, const Query& x, std::vector<std::string> words,
   const parts::answer<Query>& to) {
+  parts::demand(*in.node->board, "redis_import");
   const auto actor = in.node->board->get<import_tasks_actor>();
   if (!actor)
     return to.fail(not_ready_for_imports());

@@ -11,7 +11,7 @@ troupe_library(NAME router_redis_lua
     lua_sandbox.cpp
     lua_strings.cpp
     lua_struct.cpp
-    posix_time_guard.cpp
+    posix_ticks.cpp
     script_text.cpp
     text_matcher.cpp
   DEPS troupe::router_redis_protocol Lua::lua51 OpenSSL::Crypto)

@@ -4,10 +4,12 @@
 /// anything there that a later one could read.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,7 +18,8 @@ namespace troupe::router {
 
 using script_words = std::span<const std::string_view>;
 
-/// A unit of work is one instruction of Lua, or what takes as long: about 5 ns.
+/// A unit of work is one instruction of Lua, or what takes as long: about 5 ns. This limits
+/// one step of a library, and with `script_order::limits_work` a whole script.
 inline constexpr auto script_work_max = std::uint64_t{50'000'000};
 
 /// Includes garbage that is not collected yet.
@@ -47,6 +50,9 @@ public:
   virtual void log(int level, std::string_view text) = 0;
 };
 
+/// Whether a script may go on with a step of that length. Empty: it always may.
+using time_check = std::function<bool(duration ahead)>;
+
 struct script_order {
   std::string_view digest; ///< `script_digest(text)`
   std::string_view text;
@@ -55,11 +61,12 @@ struct script_order {
   resp_version protocol = resp_version::two; ///< Of the client.
   std::uint64_t seed = 0;                    ///< For `math.random`.
   std::size_t reply_bytes_max = 0;
-  std::uint64_t work_max = script_work_max; ///< At most the default.
+  bool limits_work = true;
+  time_check has_time{};
 };
 
 /// Why a script has not run to its end. It cannot catch any of these.
-enum class script_stop : std::uint8_t { none, by_host, work, memory, reply_size };
+enum class script_stop : std::uint8_t { none, by_host, work, time, memory, reply_size };
 
 struct script_result {
   script_stop stop = script_stop::none;
@@ -70,7 +77,8 @@ struct script_result {
 [[nodiscard]] script_result run_script(const script_order& what, script_host& host);
 
 /// Returns Redis's error if the text cannot be compiled, or "".
-[[nodiscard]] std::string compile_error(std::string_view digest, std::string_view text);
+[[nodiscard]] std::string compile_error(
+  std::string_view digest, std::string_view text, const time_check& has_time = {});
 
 /// How many scripts this thread has compiled.
 [[nodiscard]] std::uint64_t compiled_script_count();

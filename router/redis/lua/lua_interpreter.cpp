@@ -66,19 +66,20 @@ public:
     order_ = &what;
     reply_ = &result.reply;
     digest_ = what.digest;
-    heap_.run = run_state{.host = host, .random = random_source{what.seed}};
+    heap_.run
+      = run_state{.host = host, .order = &what, .random = random_source{what.seed}};
     count_instructions(heap_.main);
     lua_rawgeti(heap_.main, LUA_REGISTRYINDEX, entry_);
     const auto status = lua_pcall(heap_.main, 0, 0, 0);
     const auto ended = std::exchange(heap_.run, {});
     result.stop = ended.stop;
-    result.work = ended.work - std::min(ended.work, ended.host_work + unused_work());
+    result.work = ended.work - std::min(ended.work, ended.host_work);
     if (status != 0 && result.stop == script_stop::none) // An exception of a library.
       result.stop = script_stop::memory;
     if (result.stop != script_stop::none)
       result.reply.clear();
     lua_settop(heap_.main, 0);
-    tidy_after(result.stop);
+    tidy_after(ended.was_refused_memory ? script_stop::memory : result.stop);
     if (ended.failure)
       std::rethrow_exception(ended.failure);
     return result;
@@ -87,11 +88,6 @@ public:
   [[nodiscard]] std::uint64_t compiled_count() const { return compiled_count_; }
 
 private:
-  /// A run with a lower limit begins as if it had done this work.
-  [[nodiscard]] std::uint64_t unused_work() const {
-    return script_work_max - order_->work_max;
-  }
-
   void open() {
     heap_ = {};
     heap_.main = lua_newstate(allocate, &heap_);
@@ -186,7 +182,8 @@ private:
       return;
     }
     // The limits must not depend on whether this thread has compiled the script before.
-    heap_.run.work = unused_work();
+    heap_.run.work = 0;
+    heap_.run.next_look_at = 0;
     heap_.run.memory_bytes = 0;
     set_global(in, "KEYS", order_->keys);
     set_global(in, "ARGV", order_->arguments);
@@ -231,8 +228,10 @@ script_result run_script(const script_order& what, script_host& host) {
   return lua::interpreter_of_thread().run(what, &host);
 }
 
-std::string compile_error(std::string_view digest, std::string_view text) {
-  auto result = lua::interpreter_of_thread().run({digest, text}, nullptr);
+std::string compile_error(
+  std::string_view digest, std::string_view text, const time_check& has_time) {
+  auto result = lua::interpreter_of_thread().run(
+    {.digest = digest, .text = text, .has_time = has_time}, nullptr);
   if (result.stop != script_stop::none)
     return "ERR Error compiling script (new function): it takes too long or too much memory";
   return std::move(result.reply);

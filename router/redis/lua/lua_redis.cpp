@@ -85,7 +85,9 @@ bool push_result_of_call(lua_State* in) {
     stop_script(in, script_stop::by_host);
   const auto work = std::min(result.work, script_work_max);
   run.host_work += work;
-  charge(in, work + reply.size() / 8);
+  run.work += work;
+  charge(in, reply.size() / 8);
+  lua_settop(in, 0); // The arguments may fill the stack.
   push_reply(in, reply);
   if (reply.front() != '-')
     return false;

@@ -14,7 +14,15 @@ constexpr auto usual_hook_count = 200;
 constexpr auto large_value_bytes = std::size_t{256} << 10;
 constexpr auto careful_hook_count = 8;
 
+/// New memory takes more than a nanosecond for each byte.
+constexpr auto slow_allocation_bytes = std::size_t{2} << 20;
+
 constexpr auto work_between_looks = 1'000;
+constexpr auto short_step_work_max = std::uint64_t{200'000};
+
+bool has_time_for(const run_state& run, duration ahead) {
+  return run.order == nullptr || !run.order->has_time || run.order->has_time(ahead);
+}
 
 void on_instructions(lua_State* in, lua_Debug* /*event*/);
 
@@ -58,6 +66,11 @@ void* allocate(void* to_heap, void* block, std::size_t old_size, std::size_t new
       run.stop = script_stop::memory;
       return nullptr;
     }
+    if (new_size >= slow_allocation_bytes && !has_time_for(run, duration{2 * new_size})) {
+      run.stop = script_stop::time;
+      run.was_refused_memory = true;
+      return nullptr;
+    }
     run.work += 8 + new_size / 32;
     if (new_size >= large_value_bytes && !run.has_large_values) {
       run.has_large_values = true;
@@ -82,22 +95,31 @@ void* allocate(void* to_heap, void* block, std::size_t old_size, std::size_t new
 
 void count_instructions(lua_State* in) { hook_after(in, usual_hook_count); }
 
+void announce(lua_State* in, std::uint64_t work) {
+  if (!has_time_for(run_of(in), duration{5 * work}))
+    stop_script(in, script_stop::time);
+}
+
 void charge(lua_State* in, std::uint64_t work) {
   auto& run = run_of(in);
-  run.work += std::min(work, script_work_max + 1);
-  if (run.stop != script_stop::none || run.work > script_work_max)
+  if (run.stop != script_stop::none || work > script_work_max)
     stop_script(in, script_stop::work);
+  run.work += work;
   if (run.work < run.next_look_at)
     return;
-  run.next_look_at = run.work + work_between_looks;
-  if (run.guard.is_over())
+  if (run.work > script_work_max && run.order->limits_work)
     stop_script(in, script_stop::work);
+  run.next_look_at = run.work + work_between_looks;
+  if (work > short_step_work_max || run.ticks.has_ticked())
+    announce(in, work);
 }
 
 void check_room(lua_State* in, std::uint64_t bytes) {
   // The bytes will be copied into Lua.
   if (bytes > script_memory_bytes_max / 2)
     stop_script(in, script_stop::memory);
+  if (bytes >= slow_allocation_bytes)
+    announce(in, bytes / 2);
 }
 
 // The error is a failed allocation. Any other would call the handler of `xpcall`, and within a

@@ -5,7 +5,7 @@
 
 #include "actors/base/random.hpp"
 #include "router/redis/lua/interpreter.hpp"
-#include "router/redis/lua/posix_time_guard.hpp"
+#include "router/redis/lua/posix_ticks.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -37,14 +37,16 @@ struct json_settings {
 /// All that a script can change, besides its own values. Each run begins with a new one.
 struct run_state {
   script_host* host = nullptr;
+  const script_order* order = nullptr;
   script_stop stop = script_stop::none;
   std::exception_ptr failure{}; ///< Of the host.
   std::uint64_t work = 0;
-  std::uint64_t host_work = 0;    ///< Included in `work`.
-  std::uint64_t next_look_at = 0; ///< The work at which `guard` is asked again.
-  std::int64_t memory_bytes = 0;  ///< Allocated less freed.
+  std::uint64_t host_work = 0;     ///< Included in `work`.
+  std::uint64_t next_look_at = 0;  ///< The work at which `ticks` is asked again.
+  std::int64_t memory_bytes = 0;   ///< Allocated less freed.
+  bool was_refused_memory = false; ///< For lack of time.
   bool has_large_values = false;
-  time_guard guard{};
+  coarse_ticks ticks{};
   resp_version protocol = resp_version::two; ///< Of `redis.call`.
   random_source random{0};
   json_settings json{};
@@ -69,7 +71,10 @@ void* allocate(void* to_heap, void* block, std::size_t old_size, std::size_t new
 /// Counts the instructions of this thread of Lua, and of the coroutines that it creates.
 void count_instructions(lua_State* in);
 
-/// Stops the script if its work exceeds the limit.
+/// Stops the script unless it has the time for so much work.
+void announce(lua_State* in, std::uint64_t work);
+
+/// Stops the script if its work or its time exceeds the limit. Call it before a long step.
 void charge(lua_State* in, std::uint64_t work);
 
 /// Stops the script if a library is about to hold that many bytes outside of Lua.

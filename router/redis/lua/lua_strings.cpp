@@ -23,8 +23,12 @@ public:
   }
 
   [[nodiscard]] bool matches_at(std::size_t at) {
-    const auto found = matcher_.match_at(
-      at, script_work_max - std::min(script_work_max, run_of(in_).work));
+    constexpr auto quick_steps_max = std::uint64_t{200'000};
+    auto found = matcher_.match_at(at, quick_steps_max);
+    if (matcher_.steps() >= quick_steps_max) { // The matcher cannot pause.
+      announce(in_, script_work_max);
+      found = matcher_.match_at(at, script_work_max);
+    }
     charge(in_, matcher_.steps() + 1);
     if (matcher_.trouble() != nullptr)
       fail_with(in_, matcher_.trouble());

@@ -127,7 +127,7 @@ void resp_clients::waits_for_memory(resp_connection& x) {
       return;
     for (const auto& each : std::exchange(paused_, {}))
       if (const auto connection = each.lock())
-        connection->memory_may_be_free();
+        contain(*connection, [&] { connection->memory_may_be_free(); });
   });
 }
 
@@ -180,7 +180,7 @@ void resp_clients::execute_batch() {
   rows.prefetch({groups.data(), arrived_.size()});
   const auto in = facts(rows);
   for (auto* x : arrived_)
-    x->take_ahead(in);
+    contain(*x, [&] { x->take_ahead(in); });
   arrived_.clear();
   batch_.clear();
 }
@@ -203,7 +203,7 @@ void resp_clients::end_turn() {
   turn_end_due_ = false;
   visiting_.swap(flushing_);
   for (auto* x : visiting_)
-    x->flush();
+    contain(*x, [&] { x->flush(); });
   visiting_.clear();
   tally_.publish();
   arm_timer();
@@ -229,7 +229,7 @@ void resp_clients::perform() {
       performing_.endings.shrink_to_fit();
     visiting_.swap(settled_);
     for (auto* x : visiting_)
-      x->resume();
+      contain(*x, [&] { x->resume(); });
     visiting_.clear();
   }
 }
@@ -268,7 +268,8 @@ void resp_clients::settle(data_calls::ending& x, time_point now) {
   TROUPE_ASSERT(found != nullptr);
   const auto [asker, call] = *found;
   callers_.erase(x.tag);
-  asker->settled(call, std::move(x.outcome), now);
+  contain(
+    *asker, [&, to = asker, of = &call] { to->settled(*of, std::move(x.outcome), now); });
   if (asker->enter_settled())
     settled_.push_back(asker);
 }

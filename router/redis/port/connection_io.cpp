@@ -1,6 +1,7 @@
 #include "router/redis/port/connection_io.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/sure_reply.hpp"
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/outcome_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
@@ -248,13 +249,16 @@ void resp_connection::ask(pipeline_call x) {
 void resp_connection::ask(pipeline_errand& x) { x.start(reply_to(x.ticket)); }
 
 task_done resp_connection::reply_to(std::uint64_t ticket) {
-  return
+  return sure_reply(
     [mailbox = clients_.mailbox(), weak = weak_from_this(), ticket](std::string reply) {
       mailbox->visit([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
         if (const auto self = weak.lock())
-          self->called(ticket, std::move(reply));
+          contain(*self, [&] { self->called(ticket, std::move(reply)); });
       });
-    };
+    },
+    [](const auto& reply) {
+      reply(error_reply(std::string{"UNKNOWN "} + reply_is_lost));
+    });
 }
 
 // The hub does not call it after the end of the pipeline, but this object may end before the visit.
@@ -262,7 +266,7 @@ connection_terms resp_connection::with_wake(connection_terms x) {
   x.wake = [this, mailbox = clients_.mailbox()] {
     mailbox->visit([weak = weak_from_this()](resp_clients&) {
       if (const auto self = weak.lock())
-        self->woken();
+        contain(*self, [&] { self->woken(); });
     });
   };
   return x;

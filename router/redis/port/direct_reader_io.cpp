@@ -16,7 +16,8 @@ storage::read_batch& direct_reader::batch() {
   if (!batch_) {
     const auto& clock = *shared_.environment.clock;
     began_ = clock.now();
-    batch_.emplace(began_, clock.trust());
+    watch_ = [&clock](time_point since) { return clock.now() - since; };
+    batch_.emplace(began_, clock.trust(), &watch_);
     wall_ms_ = storage::to_wall_ms(clock.wall_time());
   }
   return *batch_;
@@ -82,6 +83,9 @@ std::optional<storage::position> direct_reader::read_with(
 std::optional<storage::position> direct_reader::read_at_slave(
   const storage::read_terms& terms, const parsed_command& x, std::string& out) const {
   if (!storage::is_for_slaves(terms.level) || !x.row.from->lives_on(loop_))
+    return std::nullopt;
+  // Each read has a budget of its own there. The replica takes the rest of a long pipeline.
+  if (read_count_ > 0 && watch_(began_) > std::chrono::milliseconds{10})
     return std::nullopt;
   const auto query = [&](const storage::row_view& rows) {
     return shared_.environment.evaluator->query(x.what, x.in, rows, wall_ms_);

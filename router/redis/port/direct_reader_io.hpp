@@ -45,6 +45,7 @@ private:
   const actors::event_loop& loop_;
 
   // From the first read on:
+  storage::stopwatch watch_;
   std::optional<storage::read_batch> batch_;
   time_point began_;
   std::uint64_t wall_ms_ = 0;

@@ -113,6 +113,9 @@ void info_feature::reset() {
 
 void info_feature::run(port_task task, task_done done) {
   if (task.spec->id != command_id::info) {
+    if (!actors::permits(task.client.who.rights, actors::right::write, "*"))
+      return done(error_reply(
+        "NOPERM this user has no permissions to run the 'config|resetstat' command"));
     reset();
     const auto confirm = [done] { done(simple_reply("OK")); };
     return databases_ != nullptr ? databases_->reset_counts(task.client, confirm)

@@ -107,6 +107,12 @@ bool resp_pipeline::take_next(const port_environment& in, output& out) {
     closing_ = true;
     return false;
   }
+  if (found == resp_parser::outcome::skipped) {
+    ++taken_count_;
+    runner_.refuse(nullptr, error_reply(parser_.trouble()), in, out);
+    closing_ = closing_ || last_command_ == taken_count_;
+    return true;
+  }
   if (found == resp_parser::outcome::request) {
     ++out.command_count;
     ++taken_count_;

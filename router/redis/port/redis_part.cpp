@@ -47,6 +47,7 @@ void prepare_redis(parts::environment& in) {
     .value_max = limits.bulk_max,
     .reply_max = limits.request_max,
     .hash_fields_max = limits.hash_fields_max,
+    .limits_script_work = in.loops == nullptr,
     .hash_seed = in.random(),
     .listener = in.board->get<note_reader*>(),
     .script_lines = in.board->get<script_log*>()});

@@ -19,8 +19,9 @@ constexpr auto restricted_bulk_max = std::int64_t{16} << 10;
 /// Capacity that `places_` keeps after a request with many arguments.
 constexpr std::size_t kept_place_count_max = 1'024;
 
-/// The limit of Redis.
+// The limits of Redis.
 constexpr std::int64_t redis_argument_count_max = 1'048'576;
+constexpr std::int64_t redis_bulk_max = std::int64_t{512} << 20;
 
 std::string_view text_of(std::span<const char> bytes) {
   return {bytes.data(), bytes.size()};
@@ -53,9 +54,8 @@ const std::vector<config_key>& resp_limits::keys() {
   static const auto result = std::vector{
     key(
       "argument_count_max", &c::argument_count_max, {1, 1'048'576},
-      "Largest number of arguments of a command, including its name. A shard's master "
-      "executes a command in one piece. The longest MSET takes some 80 ms with this limit, "
-      "in which all other clients wait.")
+      "Largest number of arguments of a command, including its name. This also limits a "
+      "transaction. Larger delays other clients for longer, while the node reads a command.")
       .with_alias("door.argument_count_max"),
     key(
       "bulk_max", &c::bulk_max, {byte_size{1}, mib(512)},
@@ -64,9 +64,7 @@ const std::vector<config_key>& resp_limits::keys() {
     key(
       "hash_fields_max", &c::hash_fields_max, {1, 1'000'000},
       "Largest hash, in fields, that HGETALL, HKEYS and HVALS accept, and most fields "
-      "that HRANDFIELD returns. A "
-      "shard's master executes a command in one piece, so larger hashes delay all other "
-      "clients. HSCAN reads hashes of any size.")
+      "that HRANDFIELD returns. HSCAN reads hashes of any size.")
       .with_alias("door.hash_fields_max"),
     key(
       "inline_max", &c::inline_max, {byte_size{64}, mib(1)},
@@ -74,8 +72,8 @@ const std::vector<config_key>& resp_limits::keys() {
       .with_alias("door.inline_max"),
     key(
       "request_max", &c::request_max, {kib(1), gib(1)},
-      "Largest command including all its arguments. A client that sends a larger one is "
-      "disconnected. It must be larger than resp.bulk_max and smaller than "
+      "Largest command including all its arguments. A larger one gets an "
+      "error. It must be larger than resp.bulk_max and smaller than "
       "data.request_max.")
       .with_alias("door.request_max")};
   return result;
@@ -123,7 +121,7 @@ void resp_parser::received(std::size_t bytes) {
 }
 
 resp_parser::outcome resp_parser::next(std::vector<std::string_view>& arguments) {
-  if (!trouble_.empty())
+  if (mode_ == mode::broken)
     return outcome::broken;
   arguments.clear();
   for (;;) {
@@ -135,7 +133,7 @@ resp_parser::outcome resp_parser::next(std::vector<std::string_view>& arguments)
 
 resp_parser::peeked
 resp_parser::peek(std::size_t offset, std::span<std::string_view> arguments) const {
-  if (at_ > 0 || restricted_ || !trouble_.empty())
+  if (at_ > 0 || restricted_ || mode_ != mode::reading)
     return {};
   const auto input = text_of(unread().subspan(offset));
   auto rest = input;
@@ -203,7 +201,7 @@ std::optional<resp_parser::outcome> resp_parser::read_count() {
   if (restricted_ && *count > restricted_argument_count_max)
     return fail_with("unauthenticated multibulk length");
   if (*count > static_cast<std::int64_t>(limits_.argument_count_max))
-    return fail_with(
+    refuse_request(
       "a command has at most " + std::to_string(limits_.argument_count_max)
       + " arguments (resp.argument_count_max); send several commands");
   advance(found.bytes);
@@ -230,17 +228,33 @@ std::optional<resp_parser::outcome> resp_parser::read_length() {
     return fail_with(std::string{"expected '$', got '"} + got + '\'');
   }
   auto length = parse_integer(text.substr(1));
-  if (
-    !found.returns || !length || *length < 0
-    || *length > static_cast<std::int64_t>(limits_.bulk_max.bytes))
+  if (!found.returns || !length || *length < 0 || *length > redis_bulk_max)
     return fail_with("invalid bulk length");
   if (restricted_ && *length > restricted_bulk_max)
     return fail_with("unauthenticated bulk length");
   advance(found.bytes);
   length_ = static_cast<std::size_t>(*length);
-  if (at_ + *length_ + 2 > limits_.request_max.bytes)
-    return fail_with("too big request");
+  if (*length_ > limits_.bulk_max.bytes)
+    refuse_request(
+      "an argument exceeds " + to_text(limits_.bulk_max) + " (resp.bulk_max)");
+  else if (at_ + *length_ + 2 > limits_.request_max.bytes)
+    refuse_request(
+      "the command exceeds " + to_text(limits_.request_max) + " (resp.request_max)");
   return std::nullopt;
+}
+
+void resp_parser::refuse_request(std::string why) {
+  if (std::exchange(mode_, mode::skipping) == mode::reading)
+    trouble_ = "ERR " + std::move(why);
+}
+
+// The last byte stays pending, so that the request counts as unfinished, and has its deadline.
+void resp_parser::skip_bytes() {
+  const auto count = std::min(unread().size(), *length_);
+  *length_ -= count;
+  advance(count);
+  begin_ += std::exchange(at_, 1) - 1;
+  places_.clear();
 }
 
 std::optional<resp_parser::outcome>
@@ -249,6 +263,8 @@ resp_parser::read_argument(std::vector<std::string_view>& arguments) {
     if (auto stopped = read_length())
       return stopped;
   }
+  if (mode_ == mode::skipping)
+    skip_bytes();
   if (unread().size() < *length_ + 2)
     return outcome::more;
   if (text_of(unread().subspan(*length_, 2)) != "\r\n")
@@ -259,6 +275,10 @@ resp_parser::read_argument(std::vector<std::string_view>& arguments) {
   --missing_;
   if (missing_ > 0)
     return std::nullopt;
+  if (std::exchange(mode_, mode::reading) == mode::skipping) {
+    finish_request();
+    return outcome::skipped;
+  }
   arguments.reserve(places_.size());
   for (const auto& x : places_)
     arguments.emplace_back(memory_.get() + begin_ + x.offset, x.length);
@@ -299,6 +319,7 @@ void resp_parser::finish_request() {
 }
 
 resp_parser::outcome resp_parser::fail_with(std::string_view what) {
+  mode_ = mode::broken;
   trouble_ = "ERR Protocol error: " + std::string{what};
   return outcome::broken;
 }

@@ -32,9 +32,8 @@ namespace troupe::router {
 
 struct resp_limits {
   /// Arguments of a request, including the command's name. Redis allows 1048576. Larger
-  /// lets one MSET block its shard's master for longer: about a microsecond for each
-  /// argument, in which it does nothing else, not even send Beats.
-  std::size_t argument_count_max = 131'072;
+  /// keeps a loop for longer, while the port reads the request.
+  std::size_t argument_count_max = 262'144;
 
   /// Size of one argument. Larger allows larger values, and lets one request occupy a log
   /// and a link for longer.
@@ -42,7 +41,7 @@ struct resp_limits {
 
   /// Fields of a hash that a command reads or writes as a whole. Also bounds the log record
   /// that RESTORE makes.
-  std::uint64_t hash_fields_max = 16'384;
+  std::uint64_t hash_fields_max = 1'000'000;
 
   /// Length of an inline request, and of a line that announces a length.
   byte_size inline_max = kib(64);
@@ -64,6 +63,7 @@ public:
   enum class outcome : std::uint8_t {
     request, ///< `arguments` holds the next request.
     more,    ///< The input ends before the next request does.
+    skipped, ///< A request was beyond a limit: send `trouble()`, and go on.
     broken,  ///< Protocol error: send `trouble()`, then close the connection.
   };
 
@@ -108,8 +108,8 @@ public:
       reallocate(0);
   }
 
-  /// "ERR Protocol error: ...".
-  /// @pre the last outcome was `broken`.
+  /// The text of an error.
+  /// @pre the last outcome was `skipped` or `broken`.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
   /// Bytes received after the end of the last request.
@@ -140,6 +140,11 @@ private:
   [[nodiscard]] std::optional<outcome>
   read_argument(std::vector<std::string_view>& arguments);
 
+  void skip_bytes();
+
+  /// The rest of the request is read, but not kept.
+  void refuse_request(std::string why);
+
   /// Finds the line that begins at `at_`.
   [[nodiscard]] line_state find_line(line& result);
   void advance(std::size_t bytes);
@@ -164,6 +169,8 @@ private:
   std::optional<std::size_t> length_; // Of the next argument, once announced.
   std::vector<place> places_;
 
+  enum class mode : std::uint8_t { reading, skipping, broken };
+  mode mode_ = mode::reading;
   std::string trouble_;
 };
 

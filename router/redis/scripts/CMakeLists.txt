@@ -1,6 +1,5 @@
 troupe_library(NAME router_redis_scripts
   SOURCES
-    recent_stops.cpp
     script_book.cpp
     script_feature.cpp
   COLD

@@ -1,12 +1,15 @@
 #include "router/redis/scripts/script_feature.hpp"
 
 #include "actors/base/letter_case.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/workers.hpp"
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/script_text.hpp"
 #include "router/redis/scripts/script_book.hpp"
 
 #include <array>
+#include <chrono>
 #include <iterator>
 #include <optional>
 
@@ -18,6 +21,8 @@ namespace {
 
 constexpr auto no_such_script = "NOSCRIPT No matching script. Please use EVAL.";
 constexpr auto transaction_scripts_max = 1'000;
+constexpr auto quick_script_bytes_max = std::size_t{16} << 10;
+constexpr auto compile_time_max = std::chrono::seconds{5};
 
 std::string script_help() {
   constexpr auto lines = std::to_array<std::string_view>(
@@ -57,9 +62,13 @@ std::optional<std::string> script_flush_refusal(const port_task& x) {
   return std::nullopt;
 }
 
-std::optional<std::string> script_compile_refusal(std::string_view text) {
-  const auto wrong = compile_error(script_digest(text), text);
-  return wrong.empty() ? std::nullopt : std::optional{error_reply(wrong)};
+/// Empty if the task brings no script.
+std::string_view new_script_of(const port_task& x) {
+  if (x.spec->name == "script|load")
+    return x.words[2];
+  if (x.spec->name.starts_with("eval") && !names_a_digest(*x.spec))
+    return x.words[1];
+  return {};
 }
 
 /// Returns none if the task needs the catalog.
@@ -73,11 +82,7 @@ std::optional<std::string> script_reply_at_once(const port_task& x) {
     return script_debug_reply(x.words[2]);
   if (name == "script|flush")
     return script_flush_refusal(x);
-  if (name == "script|load")
-    return script_compile_refusal(x.words[2]);
-  if (name == "script|exists" || names_a_digest(*x.spec))
-    return std::nullopt;
-  return script_compile_refusal(x.words[1]);
+  return std::nullopt;
 }
 
 } // namespace
@@ -88,9 +93,26 @@ bool script_feature::serves(const command_spec& spec) const {
 
 void script_feature::run(port_task task, task_done done) {
   if (auto reply = script_reply_at_once(task))
-    done(*std::move(reply));
-  else
-    keeper_(std::move(task), std::move(done));
+    return done(*std::move(reply));
+  const auto size = new_script_of(task).size();
+  if (size == 0)
+    return keeper_(std::move(task), std::move(done));
+  auto compile
+    = [this, task = std::move(task), done](const time_check& has_time) mutable {
+        const auto text = new_script_of(task);
+        if (const auto wrong = compile_error(script_digest(text), text, has_time);
+            !wrong.empty())
+          return done(error_reply(wrong));
+        keeper_(std::move(task), std::move(done));
+      };
+  if (size <= quick_script_bytes_max || node_ == nullptr || node_->workers == nullptr)
+    return compile({});
+  auto work = [compile = std::move(compile), clock = node_->clock,
+               end = node_->clock->now() + compile_time_max]() mutable {
+    compile([&](duration) { return clock->now() < end; });
+  };
+  if (!node_->workers->run(actors::work_kind::rows, std::move(work)))
+    done(error_reply("TRYAGAIN too much long work waits on this node"));
 }
 
 preparation script_feature::prepare(

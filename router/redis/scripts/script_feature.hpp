@@ -7,6 +7,10 @@
 #include <functional>
 #include <utility>
 
+namespace troupe::actors {
+struct actor_context;
+} // namespace troupe::actors
+
 namespace troupe::router {
 
 class script_book;
@@ -16,9 +20,12 @@ public:
   /// Hands a task to the `script_keeper`. Must be thread-safe.
   using keeper_function = std::function<void(port_task, task_done)>;
 
-  /// @pre `book` outlives it.
-  script_feature(script_book* book, keeper_function keeper)
-      : book_{book}, keeper_{std::move(keeper)} {}
+  /// The workers of `node`, which may be null, compile large scripts.
+  /// @pre `book` and `node` outlive it.
+  script_feature(
+    script_book* book, keeper_function keeper,
+    const actors::actor_context* node = nullptr)
+      : book_{book}, keeper_{std::move(keeper)}, node_{node} {}
 
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
@@ -33,6 +40,7 @@ public:
 private:
   script_book* book_;
   keeper_function keeper_;
+  const actors::actor_context* node_;
 };
 
 } // namespace troupe::router

@@ -2,7 +2,6 @@
 #include "router/redis/commands/script_log.hpp"
 #include "router/redis/scripts/keeper_actor.hpp"
 #include "router/redis/scripts/parts.hpp"
-#include "router/redis/scripts/recent_stops.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <chrono>
@@ -38,8 +37,7 @@ public:
         "a Redis script logs", "script", digest, "text", text, "suppressed", *suppressed);
   }
 
-  void stopped(std::string_view digest, std::uint64_t wall_ms) override {
-    stops_.add(digest, wall_ms);
+  void stopped(std::string_view digest) override {
     const auto lock = std::lock_guard{mutex_};
     if (const auto suppressed = limit_.take(context_->clock->now()))
       context_->log.warn(
@@ -47,13 +45,8 @@ public:
         "suppressed", *suppressed);
   }
 
-  bool was_just_stopped(std::string_view digest, std::uint64_t wall_ms) override {
-    return stops_.has(digest, wall_ms);
-  }
-
 private:
   const actors::actor_context* context_;
-  recent_stops stops_;
   std::mutex mutex_; // Guards the limits.
   line_limit limit_{20, std::chrono::seconds{1}};
   line_limit debug_limit_{200, std::chrono::seconds{1}};
@@ -70,7 +63,7 @@ void prepare_scripts(parts::environment& in) {
   };
   in.board->put(book);
   in.board->put(lines);
-  in.board->put(in.make<script_feature>(book, to_keeper));
+  in.board->put(in.make<script_feature>(book, to_keeper, &in.context));
 }
 
 std::vector<actors::child_spec> scripts_children(parts::environment& in) {

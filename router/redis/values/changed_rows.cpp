@@ -32,7 +32,23 @@ void restore_changes(Log& log, Changes& changes) {
 
 } // namespace
 
-void changed_rows::count_read(std::size_t bytes) const { work_ += work_of_a_row + bytes; }
+void changed_rows::look_at_time(duration ahead) const {
+  next_look_ = work_ + work_between_looks;
+  if (!stored_->has_time(ahead))
+    throw out_of_time{};
+}
+
+void changed_rows::add_work(std::size_t bytes) {
+  work_ += bytes;
+  if (work_ >= next_look_)
+    look_at_time(std::chrono::microseconds{bytes / 256});
+}
+
+void changed_rows::count_read(std::size_t bytes) const {
+  work_ += work_of_a_row + bytes;
+  if (work_ >= next_look_) [[unlikely]]
+    look_at_time({});
+}
 
 void changed_rows::count_write(std::size_t bytes) {
   count_read(bytes);
@@ -112,6 +128,8 @@ storage::row& changed_rows::revise(std::string_view key, const storage::row_ref&
     count_write(key.size() + found.bytes.size());
     value = found.copy();
   }
+  revised_ = &value;
+  revised_bytes_ = value->bytes.size();
   return *value;
 }
 
@@ -241,6 +259,7 @@ void changed_rows::mark() {
 }
 
 void changed_rows::undo() {
+  revised_ = nullptr;
   if (!undo_)
     return discard();
   if (first_ && undo_->keys.contains(first_->key))
@@ -256,6 +275,7 @@ void changed_rows::undo() {
 }
 
 void changed_rows::discard() {
+  revised_ = nullptr;
   first_.reset();
   later_.clear();
   parts_.clear();
@@ -267,6 +287,10 @@ void changed_rows::discard() {
 }
 
 void changed_rows::end_command() {
+  // A short SETRANGE makes a large row.
+  if (const auto* x = std::exchange(revised_, nullptr);
+      x != nullptr && *x && (*x)->bytes.size() > revised_bytes_)
+    count_write((*x)->bytes.size() - revised_bytes_);
   replaced_.clear();
   last_key_.reset();
 }

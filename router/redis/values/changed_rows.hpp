@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,6 +21,10 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// Leaves an evaluation when `storage::row_view::has_time` has said no. Each use of a row may
+/// throw it.
+struct out_of_time : std::exception {};
 
 class changed_rows {
 public:
@@ -88,7 +93,7 @@ public:
 
   // See `live_rows`.
   [[nodiscard]] std::size_t work() const { return work_; }
-  void add_work(std::size_t bytes) { work_ += bytes; }
+  void add_work(std::size_t bytes);
   [[nodiscard]] std::size_t changed_bytes() const { return changed_bytes_; }
   void mark();
   void undo();
@@ -99,6 +104,8 @@ public:
   [[nodiscard]] storage::evaluation take_changes();
 
 private:
+  static constexpr auto work_between_looks = std::size_t{32} << 10;
+
   using family_ids = std::set<std::string_view>;
   template <class T>
   using by_key = std::map<std::string, T, std::less<>>;
@@ -140,6 +147,7 @@ private:
   void before_part_changes(const std::string& key, std::size_t bytes);
   void count_read(std::size_t bytes) const;
   void count_write(std::size_t bytes);
+  void look_at_time(duration ahead) const;
 
   template <class Visit>
   void for_each_change(Visit visit) {
@@ -163,7 +171,12 @@ private:
   std::set<std::string, std::less<>> added_families_;
   std::unique_ptr<undo_log> undo_; // Null if nothing had changed at the last mark.
   mutable std::size_t work_ = 0;
+  mutable std::size_t next_look_ = work_between_looks;
   std::size_t changed_bytes_ = 0;
+
+  // The last row that `revise` has returned in this command, and its size then.
+  const std::optional<storage::row>* revised_ = nullptr;
+  std::size_t revised_bytes_ = 0;
 
   // The last stored row that was looked for.
   std::optional<std::string_view> last_key_;

@@ -61,6 +61,10 @@ public:
   /// discarded and repeated, so a command may return at once, with any reply.
   [[nodiscard]] bool lacks_rows() const { return rows_.stored().lacks_rows(); }
 
+  [[nodiscard]] bool has_time(duration ahead) const {
+    return rows_.stored().has_time(ahead);
+  }
+
   /// Returns none if there is no such row, or if it has expired. In a read, it counts as a hit
   /// or miss, and as a use of the key.
   [[nodiscard]] std::optional<storage::row_ref> find(std::string_view key);
@@ -129,6 +133,7 @@ public:
 
   /// A changed list, sorted set or stream gets a `note_kind::ready` without this.
   void add_note(const note& x) { put_note(notes_, x); }
+  [[nodiscard]] std::size_t note_bytes() const { return notes_.size(); }
 
   /// For WATCH: differs after each change of the key. In the spread database it is the same
   /// again if an absent key was created and then deleted.
@@ -149,7 +154,8 @@ public:
   /// Grows by its size and 64 for each row or part that is read or written, also again.
   [[nodiscard]] std::size_t work() const { return rows_.work(); }
 
-  /// For what takes time without touching rows: about 256 for each microsecond.
+  /// For what takes time without touching rows: about 256 for each microsecond. Call it before a
+  /// long step, so that the step does not begin on a loop.
   void add_work(std::size_t bytes) { rows_.add_work(bytes); }
 
   /// Like `work`, for the rows that are written, less what was taken back.

@@ -67,6 +67,7 @@ public:
 
   void begin(const parts::environment* node, const sql_link_environment& links) {
     node_ = node;
+    since_ = now();
     troubles_ = parts::troubles_of(*node->board);
     links_ = links;
     links_.roles = &roles_;

@@ -42,6 +42,9 @@ public:
         names_{items, select.from, columns} {}
 
   std::variant<sql_error, shape> run() {
+    // Each name is looked for among all items.
+    if (select_.groups.size() + select_.order.size() > terms_max)
+      return too_many_terms();
     resolve();
     if (names_.failure())
       return *names_.failure();

@@ -13,6 +13,7 @@ troupe_library(NAME router_sql_port
     dispatcher_routes_io.cpp
     dispatcher_slots_io.cpp
     dispatcher_transactions_io.cpp
+    dispatcher_workers_io.cpp
     errors.cpp
     executor_choice_io.cpp
     executor_connections_io.cpp

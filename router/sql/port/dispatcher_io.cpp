@@ -192,6 +192,7 @@ void sql_dispatcher::take_command() {
       leader_->join(groups_.places().map());
   }
   prepared_ = nullptr;
+  worker_text_.reset();
   switch (command_) {
     case sql_command::query:
     case sql_command::prepare:
@@ -262,6 +263,7 @@ sql_plan_context sql_dispatcher::context() const {
 void sql_dispatcher::route() {
   touched_.resize(std::min(touched_.size(), now_.touched_before));
   targets_.clear();
+  merged_values_ = 0;
   now_.swallowed.reset();
   now_.warnings = {};
   if (is_interrupted_)
@@ -273,8 +275,14 @@ void sql_dispatcher::route() {
       = {.what = kind::use, .length = now_.text.size(), .name = std::string{now_.text}};
   else if (now_.text.empty())
     plan_ = {};
+  else if (is_long_work())
+    return plan_in_worker();
   else
     plan_ = plan_sql(now_.text, context());
+  follow_plan();
+}
+
+void sql_dispatcher::follow_plan() {
   if (command_ == sql_command::prepare)
     return prepare();
   if (prepared_ != nullptr && now_.is_payload && plan_.what != kind::plain)
@@ -449,6 +457,7 @@ void sql_dispatcher::conclude(bool has_failed) {
   now_.text = {};
   plan_ = bulk_ = {};
   texts_ = {};
+  worker_text_.reset();
   shrink_buffer(payload_);
   shrink_buffer(out_);
   client_->executed();

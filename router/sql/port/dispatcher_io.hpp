@@ -149,6 +149,10 @@ private:
   void take_rest(std::optional<sql_error> why);
   void begin_statement(std::string_view text, bool is_payload);
   void route();
+  void follow_plan();
+  [[nodiscard]] bool is_long_work() const;
+  void in_worker(std::function<void()> work, step then);
+  void plan_in_worker();
   void execute_plan();
   [[nodiscard]] sql_plan_context context() const;
   [[nodiscard]] std::string_view own_text() const {
@@ -215,6 +219,7 @@ private:
   void pass_piece(std::size_t i, sql_relay_part part, step then);
   void append_from(std::size_t i);
   void merge_round();
+  void read_round(const sql_merge_round& round);
   void end_reading(const std::optional<sql_error>& why, step otherwise);
   void write_pieces();
   void write_within(const outcome_step& done);
@@ -292,6 +297,8 @@ private:
   std::vector<std::string> texts_; // Of that, with the values of its parameters.
   std::size_t planned_texts_ = 0;
   sql_plan bulk_;
+  std::shared_ptr<const std::string> worker_text_; // Ends with the statement of a worker.
+  std::size_t merged_values_ = 0;
   present_statement now_;
   sql_plan plan_;
   std::vector<target> targets_;

@@ -198,8 +198,9 @@ void sql_dispatcher::plan_bulk() {
     boost::asio::post(groups_.base().poller().executor(), guarded([this] { route(); }));
   });
   for (std::size_t turn = 0; planned_texts_ < texts_.size(); ++turn) {
-    if (turn == bulk_turn_max)
+    if (turn >= bulk_turn_max)
       return again();
+    turn += texts_[planned_texts_].size() / 256; // A long row counts as several.
     auto x = plan_sql(texts_[planned_texts_], context());
     if (!has_values(x, again))
       return;

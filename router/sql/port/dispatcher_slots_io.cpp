@@ -230,28 +230,19 @@ void sql_dispatcher::append_from(std::size_t i) {
   });
 }
 
-void sql_dispatcher::merge_round() {
-  const auto round = plan_.merge->next();
-  if (!round) {
-    auto result = plan_.merge->answer();
-    result.warnings = static_cast<std::uint16_t>(now_.warnings.rows.size());
-    last_.found_rows = plan_.merge->found_rows();
-    return end_reading(
-      std::nullopt, [this, rows = std::make_shared<sql_result>(std::move(result))] {
-        answer(std::move(*rows));
-      });
-  }
-  const auto is_everywhere = round->at == sql_merge_round::where::slots;
+void sql_dispatcher::read_round(const sql_merge_round& round) {
+  const auto is_everywhere = round.at == sql_merge_round::where::slots;
   auto reads = batch{
     .is_parallel = true,
     .is_of_client = is_everywhere,
-    .bytes_max = round->bytes_max,
+    .bytes_max = round.bytes_max,
     .take = [this](std::size_t, sql_result x) {
+      merged_values_ += x.rows.size() * x.columns.size();
       return x.failure ? x.failure : plan_.merge->take(std::move(x));
     }};
   for (const auto& x : targets_)
     if (is_everywhere || reads.orders.empty())
-      reads.orders.push_back({x.branch, round->text.in(x.schema)});
+      reads.orders.push_back({x.branch, round.text.in(x.schema)});
   run(std::move(reads), [this](const std::optional<sql_error>& why) {
     if (why)
       end_reading(why, {});

@@ -87,6 +87,11 @@ public:
   [[nodiscard]] const sql_config& config() const { return base_->config(); }
   [[nodiscard]] time_point now() const { return base_->now(); }
 
+  /// Runs `work` on a worker, and later `then` on the loop: with false if `work` could not run, or
+  /// has thrown. Empty: there are no workers.
+  std::function<void(std::function<void()> work, std::function<void(bool)> then)>
+    in_worker;
+
 private:
   void send_listing(const sql_master_question<sql_places>::callback& done);
   [[nodiscard]] std::vector<sql_servers*> by_health() const;

@@ -1,6 +1,7 @@
 #include "router/sql/port/port_io.hpp"
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/net/connection_failure.hpp"
 #include "actors/net/port_server_io.hpp"
 #include "router/sql/port/clients_io.hpp"
 #include "router/sql/port/groups_io.hpp"
@@ -61,6 +62,13 @@ public:
           [this](const auto& x, auto done) { ask_all(x, std::move(done)); }},
         port_{loop(), clients_, environment_.log} {
     port_.limit(environment_.account);
+    if (environment_.workers != nullptr)
+      groups_.in_worker = [this](auto work, auto then) {
+        const auto done = on_loop<bool>(std::move(then));
+        auto task = [work = std::move(work), done] { done(actors::survives(work)); };
+        if (!environment_.workers->run(actors::work_kind::statements, std::move(task)))
+          done(false);
+      };
   }
 
   ~asio_sql_port() override {

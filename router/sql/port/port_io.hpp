@@ -11,6 +11,7 @@
 #include "actors/base/metrics.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
+#include "actors/engine/workers.hpp"
 #include "actors/net/port_budget.hpp"
 #include "router/sql/map/map.hpp"
 #include "router/sql/port/keeper_messages.hpp"
@@ -58,6 +59,8 @@ struct sql_environment {
 
   /// The same for the keeper of sharded databases.
   sql_keeper_asker ask_keeper{};
+
+  actors::workers* workers = nullptr; ///< Null: the loop does all work.
 };
 
 /// A database server, for operators.

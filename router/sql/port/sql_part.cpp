@@ -152,7 +152,8 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .ask_keeper =
        [&in](const sql_keeper_question& x, auto done) {
          ask_sql_keeper(in, x, std::move(done));
-       }});
+       },
+     .workers = in.context.workers});
   if (!port)
     return port.error();
   return {std::make_unique<sql_port_of_node>(open, std::move(*port))};

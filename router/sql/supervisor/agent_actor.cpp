@@ -166,7 +166,11 @@ void sql_agent_state::tick(std::uint64_t number) {
 }
 
 caf::result<sql_work_state> sql_agent_state::on(const sql_work& x) {
-  auto& last = works_[x.on.own_port];
+  auto& last = (*environment_->works)[x.on.own_port];
+  if (!last.has_ended && !caf::actor_cast<caf::strong_actor_ptr>(last.worker)) {
+    last.has_ended = true;
+    last.trouble = fail(ec::stopping, "the actor that did this work has ended");
+  }
   if (last.ticket == x.ticket) {
     if (last.has_ended && last.trouble)
       return last.trouble;
@@ -176,15 +180,16 @@ caf::result<sql_work_state> sql_agent_state::on(const sql_work& x) {
     return fail(ec::wrong_state, "another node supervises the server now");
   if (!last.has_ended)
     return fail(ec::busy, "its node still works on something else for it");
-  last = {x.ticket, x.term, false, {}};
+  const auto worker = worker_of(std::to_string(x.on.own_port));
+  last = {x.ticket, x.term, false, {}, worker.address()};
   environment_->context->log.info(
     "works on a database server", "server", x.on.address, "work", x.what);
-  self_->send(worker_of(std::to_string(x.on.own_port)), x);
+  self_->send(worker, x);
   return sql_work_state{false};
 }
 
 void sql_agent_state::on(const sql_work_ended& x) {
-  auto& last = works_[x.port];
+  auto& last = (*environment_->works)[x.port];
   if (last.ticket != x.ticket)
     return;
   last.has_ended = true;

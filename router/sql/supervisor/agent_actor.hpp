@@ -93,6 +93,18 @@ using sql_agent_actor = caf::typed_actor<
 class sql_worker_state;
 using sql_worker_pointer = sql_worker_actor::stateful_pointer<sql_worker_state>;
 
+struct sql_work_progress {
+  std::string ticket;
+  std::uint64_t term = 0;
+  bool has_ended = true;
+  error trouble;
+  caf::actor_addr
+    worker; ///< If its agent ends, it still finishes the step that it is in.
+};
+
+/// The last work for each server, by port. It outlives a restart of the agent.
+using sql_works = std::map<std::uint16_t, sql_work_progress>;
+
 struct sql_agent_environment {
   const actors::actor_context* context = nullptr;
   sql_owner owner;
@@ -104,6 +116,7 @@ struct sql_agent_environment {
     read_part;
 
   bool has_threads = true; ///< For its workers. Tests in virtual time have none.
+  std::shared_ptr<sql_works> works = std::make_shared<sql_works>();
 };
 
 class sql_worker_state {
@@ -154,16 +167,8 @@ public:
   [[nodiscard]] sql_worker_actor worker_of(const std::string& key);
 
 private:
-  struct progress {
-    std::string ticket;
-    std::uint64_t term = 0;
-    bool has_ended = true;
-    error trouble;
-  };
-
   pointer self_;
   const sql_agent_environment* environment_ = nullptr;
-  std::map<std::uint16_t, progress> works_; // The last one for each server.
   std::map<std::string, sql_worker_actor> workers_;
   std::map<std::string, time_point> readers_; // By ticket: when the worker ends.
   actors::wake_timer alarm_;

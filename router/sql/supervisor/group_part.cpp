@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -104,7 +105,8 @@ void measure_disk(
 
 // -- actors
 
-expected<actors::child_handle> start_agent(parts::environment& in) {
+expected<actors::child_handle>
+start_agent(parts::environment& in, std::shared_ptr<router::sql_works> works) {
   const auto& config = in.config_of<router::sql_config>();
   const auto password = router::read_sql_password(config.password_file);
   if (!password)
@@ -118,7 +120,9 @@ expected<actors::child_handle> start_agent(parts::environment& in) {
         const router::sql_copy_read& x,
         const std::function<void(expected<router::sql_copy_part>)>& done) {
         read_copy(*names, self, node, x, done);
-      }});
+      },
+      true,
+      std::move(works)});
   const auto agent = in.engine->spawn(router::make_sql_agent, environment);
   in.board->put(agent);
   return actors::child_handle{agent};
@@ -140,7 +144,8 @@ expected<actors::child_handle> start_groups(parts::environment& in) {
   const auto* environment = in.make<group_environment>(router::sql_group_environment{
     &in.context,
     identity.id,
-    to_string(identity.id) + "/" + std::to_string(identity.incarnation.value()),
+    to_string(identity.id) + "/" + std::to_string(identity.incarnation.value())
+      + (in.restart_count > 0 ? "." + std::to_string(in.restart_count) : ""),
     in.board->get<router::data_client_actor>(),
     in.board->get<router::data_router_actor>(),
     &in.loops->of_node().sockets(),
@@ -178,7 +183,8 @@ std::vector<actors::child_spec> sql_group_children(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no database servers.
     return {};
   return {
-    {"sql-agent", [&in](auto&) { return start_agent(in); }},
+    {"sql-agent", [&in, works = std::make_shared<router::sql_works>()](
+                    auto&) { return start_agent(in, works); }},
     {"sql-groups", [&in](auto&) { return start_groups(in); }}};
 }
 

@@ -348,6 +348,15 @@ void server::fire(event_kind kind, std::string_view path) {
   for (const auto id : watchers)
     if (const auto& c = connections_.at(id); may_read(c.who.rights, path))
       c.outlet->send(message);
+  // Only persistent watches can multiply a transaction. They miss events whenever their connection
+  // breaks, so their clients read anew. The sessions stay.
+  constexpr auto events_max = std::size_t{250'000};
+  if (const auto zxid = source_.tree()->zxid; std::exchange(fired_zxid_, zxid) != zxid)
+    fired_count_ = 0;
+  fired_count_ += watchers.size();
+  if (fired_count_ > events_max)
+    for (const auto id : watches_.fire(kind, path))
+      close(id);
 }
 
 void server::lost() {

@@ -131,6 +131,8 @@ private:
   std::int64_t last_id_ = 0;
   std::uint64_t keys_version_ = 0;
   std::uint64_t request_count_ = 0;
+  std::int64_t fired_zxid_ = 0;
+  std::size_t fired_count_ = 0; // Events of that transaction.
 };
 
 } // namespace troupe::zookeeper

@@ -13,6 +13,7 @@ troupe_test(RING unit
     random_test.cpp
     saved_text_test.cpp
     sip_hash_test.cpp
+    text_gate_test.cpp
   DEPS troupe::actors_base)
 
 troupe_test(RING integration

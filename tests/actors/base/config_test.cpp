@@ -66,7 +66,7 @@ TEST_CASE("config: a time is read as people write it") {
     {"007 s", 7s},
     {"1m0.5s", 60500ms},
     {"0.000000001 s", 1ns},
-    {"9223372036854775807 ns", duration::max()}};
+    {"9223372036854775807 ns", duration_max}};
   for (const auto& row : rows) {
     CAPTURE(row.first);
     const auto parsed = parse_duration(row.first);

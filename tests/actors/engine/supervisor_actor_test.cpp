@@ -323,6 +323,8 @@ TEST_CASE_FIXTURE(
           },
           [](caf::add_atom, const child_spec&) {},
           [](caf::delete_atom, const std::string&) {},
+          [](atom::crash, const std::string&) {},
+          [](atom::renew, const std::string&) {},
           [](caf::pong_atom) {},
           [](caf::tick_atom) {},
         };

@@ -210,9 +210,9 @@ TEST_CASE("toml: JSON escapes keys and texts, and keeps letters beyond ASCII") {
 TEST_CASE("toml: JSON nests as deeply as a file may") {
   const auto nested
     = [](std::size_t depth) { return std::string(depth, '[') + std::string(depth, ']'); };
-  CHECK(toml_as_json("a = " + nested(200)) == R"({"a":)" + nested(200) + "}");
-  const auto said = toml_complaint("a = " + nested(300), [](entry) {});
-  CHECK(said.find("depth") != std::string::npos);
+  CHECK(toml_as_json("a = " + nested(99)) == R"({"a":)" + nested(99) + "}");
+  const auto said = toml_complaint("a = " + nested(101), [](entry) {});
+  CHECK(said.find("100 deep") != std::string::npos);
 }
 
 TEST_CASE("toml: a file in UTF-16 is refused as such") {

@@ -30,8 +30,10 @@ TEST_CASE(
         },
         [&](const external_answer& x) { promise.deliver(x); }};
     }));
+  auto board = troupe::parts::board{};
+  board.put(calls);
   const auto gateway
-    = system.spawn(make_gateway, &context, calls, service_router_actor{});
+    = system.spawn(make_gateway, &context, &board, service_router_actor{});
   const auto call = gateway_call{
     "shop.Cart", {.method = "Add", .deadline = 5min, .attachments = {{"lane", "gray"}}}};
 

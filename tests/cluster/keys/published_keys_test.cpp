@@ -112,7 +112,7 @@ TEST_CASE("published_keys: the message says why a text is no key") {
 
 TEST_CASE("published_keys: deep JSON and long lists are refused") {
   const auto deep = std::string(100'000, '[') + std::string(100'000, ']');
-  CHECK(read_key_document(R"({"keys":)" + deep + "}")->keys.empty());
+  CHECK_FALSE(read_key_document(R"({"keys":)" + deep + "}"));
   auto many = std::string{R"({"keys":[0)"};
   for (auto i = std::size_t{0}; i < issuer_keys_max; ++i)
     many += ",0";

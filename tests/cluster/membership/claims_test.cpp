@@ -276,8 +276,8 @@ TEST_CASE("membership claims: a node that gossip has passed by asks for the outc
   const auto pings = sent<ping>(subject.pass_answering(3s));
   REQUIRE(pings.size() > 1);
   for (const auto& [to, x] : pings) {
-    REQUIRE(x.claims.size() == 1);
-    CHECK(x.claims[0].node.id == numbered(3));
+    REQUIRE(x.gossip.size() == 1);
+    CHECK(x.gossip[0].node.id == numbered(3));
   }
 }
 

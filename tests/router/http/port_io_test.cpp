@@ -213,6 +213,28 @@ TEST_CASE_FIXTURE(
   CHECK(answer.ends_with("well\n"));
 }
 
+TEST_CASE_FIXTURE(
+  http_port_fixture,
+  "http_port: a handler that throws or forgets costs only its request") {
+  auto faulty = http_handler_service{
+    loops.of_node(), body_bytes_max,
+    [is_first
+     = std::make_shared<bool>(true)](const http_request&, const http_responder&) {
+      if (std::exchange(*is_first, false))
+        throw std::runtime_error{"a bug"};
+    }};
+  const auto opened = http_port::open(
+    {"127.0.0.1", 0}, "http.listen", {}, {&loops.of_node(), &clock, {}}, faulty);
+  REQUIRE(opened);
+  const auto ask = [&] {
+    auto peer = tcp_peer::connected_to((*opened)->where().port);
+    REQUIRE(peer.send("GET / HTTP/1.0\r\n\r\n"));
+    return peer.receive_all();
+  };
+  CHECK(ask().empty());
+  CHECK(has(ask(), " 502 "));
+}
+
 TEST_CASE_FIXTURE(http_port_fixture, "http_port: an answer to nobody is dropped") {
   auto responder = http_responder{};
   auto asked = std::promise<void>{};

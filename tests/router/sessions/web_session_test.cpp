@@ -52,6 +52,8 @@ TEST_CASE("stored_value: a path leads into JSON") {
   const auto session = R"({"cookie":{},"passport":{"user":"ann"},"n":3})"s;
   CHECK(json_value(session, "passport.user") == "ann");
   CHECK(json_value(session, "n") == "3");
+  CHECK_FALSE(json_value(R"({"n":9007199254740993})", "n"));
+  CHECK_FALSE(json_value(R"({"n":1e30})", "n"));
   CHECK_FALSE(json_value(session, "passport"));
   CHECK_FALSE(json_value(session, "passport.user.name"));
   CHECK_FALSE(json_value("{", "n"));

@@ -16,6 +16,7 @@ troupe_test(RING unit
     reluctance_test.cpp
     replica_wire_test.cpp
     rests_test.cpp
+    slot_locks_test.cpp
     resync_test.cpp
     row_index_test.cpp
     row_loads_test.cpp

@@ -20,7 +20,8 @@ namespace troupe::storage::test {
 using namespace std::chrono_literals;
 
 /// Executes "get k", "put k v" and "append k v". "expire k v" writes a row that has
-/// expired already. A fourth word of a write is its lane, and a fifth its notes.
+/// expired already. A fourth word of a write is its lane, and a fifth its notes. "slow k v"
+/// takes a second: it appends to k, and writes two more rows. Reading the key "slow" takes as long.
 class word_evaluator final : public evaluator {
 public:
   [[nodiscard]] evaluation evaluate(
@@ -30,6 +31,12 @@ public:
     auto found = rows.get(in, words[1]);
     auto expired = found && is_expired(*found, wall_ms);
     auto old = found && !expired ? found->bytes : std::string{};
+    if (words[0] == "slow") {
+      const auto made = row{1, 0, 0, old + words[2]};
+      return rows.has_time(1s)
+               ? evaluation{{{"x", made}, {"y", made}, {words[1], made}}, made.bytes}
+               : evaluation{{}, "stopped"};
+    }
     if (words[0] == "get" && expired) {
       static_cast<void>(rows.get(in, "deletions")); // As the family of a hash.
       return {{{words[1], std::nullopt}}, "none"};
@@ -61,6 +68,8 @@ public:
     auto result = std::string{};
     auto words = split(what.bytes);
     for (auto key = words.begin() + 1; key != words.end(); ++key) {
+      if (*key == "slow" && !rows.has_time(1s))
+        return "stopped";
       auto found = rows.get(in, *key);
       if (found && is_expired(*found, wall_ms))
         return std::nullopt;

@@ -114,8 +114,7 @@ TEST_CASE("front_file: what this node lacks gets a warning") {
     == std::vector<std::string>{
       "f:2: warning: this node does not listen at port 443",
       "f:2: warning: this site has no [[sites.routes]], so it answers only 404",
-      "f:3: warning: /dev/null has no line USER:HASH",
-      "f:3: warning: this node has no /no/ne"});
+      "f:3: warning: /dev/null cannot be read", "f:3: warning: this node has no /no/ne"});
 }
 
 TEST_CASE("front_file: habits of nginx get their remedy") {

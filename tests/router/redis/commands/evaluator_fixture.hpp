@@ -53,6 +53,9 @@ public:
 
   bool lacks_rows() const override { return !missing_.empty(); }
 
+  bool has_time(duration) const override { return !looks_left || (*looks_left)-- > 0; }
+  mutable std::optional<int> looks_left;
+
   void scan(
     storage::slot_space in, std::string_view from,
     const storage::row_visitor& visit) const override {
@@ -145,8 +148,10 @@ private:
 /// Keeps the notes of committed evaluations.
 class noted_in_memory final : public note_reader {
 public:
-  std::uint16_t wanted_events() const override { return wanted; }
-  std::int64_t receiver_count(const note&) const override { return receivers; }
+  [[nodiscard]] std::uint16_t wanted_events() const override { return wanted; }
+  [[nodiscard]] std::int64_t receiver_count(const note&) const override {
+    return receivers;
+  }
   void take(std::string_view notes) override { all.append(notes); }
 
   std::uint16_t wanted = 0;

@@ -63,10 +63,7 @@ struct script_lines_in_memory final : script_log {
   void write(int level, std::string_view, std::string_view text) override {
     all.push_back(std::to_string(level) + ' ' + std::string{text});
   }
-  void stopped(std::string_view digest, std::uint64_t) override { last_stopped = digest; }
-  bool was_just_stopped(std::string_view digest, std::uint64_t) override {
-    return digest == last_stopped;
-  }
+  void stopped(std::string_view digest) override { last_stopped = digest; }
   std::vector<std::string> all;
   std::string last_stopped;
 };
@@ -119,10 +116,20 @@ TEST_CASE_FIXTURE(script_fixture, "scripts: one that runs too long has no effect
   CHECK(eval("return redis.call('exists', 'a', 'n')") == ":0\r\n");
 }
 
-TEST_CASE_FIXTURE(script_fixture, "scripts: slow single instructions are stopped, too") {
-  CHECK(
-    eval("local a = ('a'):rep(2e7) local b = a .. 'b' while a < b do end")
-    == script_stopped("it ran too long"));
+TEST_CASE("scripts: each kind of long work asks whether there is time") {
+  auto shard = script_fixture{{.limits_script_work = false}};
+  for (const std::string endless : {
+         "while true do end",
+         "local a = ('a'):rep(2e7) local b = a .. 'b' while a < b do end",
+         "while true do pcall(redis.pcall, 'incr', 'n') end",
+         "while true do pcall(string.find, ('a'):rep(200), '^(.-)(.-)(.-)b') end",
+       }) {
+    CAPTURE(endless);
+    shard.rows.looks_left = 5;
+    CHECK(shard.eval("redis.call('set', 'a', 1) " + endless)
+            .starts_with("-ERR the command was stopped because it ran too long"));
+    CHECK(shard.effects.empty());
+  }
 }
 
 TEST_CASE_FIXTURE(
@@ -271,7 +278,7 @@ TEST_CASE("scripts: a repeated evaluation logs once, and only its first lines") 
   CHECK(lines.all.size() == 21);
 }
 
-TEST_CASE("scripts: one that was just stopped gets only a little work") {
+TEST_CASE("scripts: only the excessive call of a script fails") {
   auto lines = script_lines_in_memory{};
   auto shard = script_fixture{{.script_lines = &lines}};
   const auto count_to = [&](std::string_view limit) {
@@ -280,7 +287,6 @@ TEST_CASE("scripts: one that was just stopped gets only a little work") {
   };
   CHECK(count_to("1e6") == ":1\r\n");
   CHECK(count_to("1e12") == script_stopped("it ran too long"));
-  CHECK(count_to("1e6") == script_stopped("it ran too long"));
-  CHECK(count_to("1e4") == ":1\r\n");
-  CHECK(shard.eval("for i = 1, 1e6 do end return 1") == ":1\r\n");
+  CHECK_FALSE(lines.last_stopped.empty());
+  CHECK(count_to("1e6") == ":1\r\n");
 }

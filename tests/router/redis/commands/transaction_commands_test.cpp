@@ -132,12 +132,13 @@ TEST_CASE("transaction_commands: a reply beyond the limit changes nothing") {
   CHECK(f.take_events().empty());
 }
 
-TEST_CASE_FIXTURE(redis_fixture, "transaction_commands: too much work changes nothing") {
+TEST_CASE_FIXTURE(
+  redis_fixture, "transaction_commands: writing too much changes nothing") {
   const auto text = std::string(mib(5).bytes, 'x');
   auto all = transaction_words{{"set", "{k}a", text}};
-  all.resize(100, {"strlen", "{k}a"});
+  all.resize(100, {"copy", "{k}a", "{k}b", "replace"});
   CHECK(write(transaction_of(all))
-          .starts_with("-EXECABORT Transaction discarded because of: it takes"));
+          .starts_with("-EXECABORT Transaction discarded because of: it writes"));
   CHECK(effects.empty());
 }
 

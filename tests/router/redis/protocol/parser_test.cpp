@@ -36,6 +36,9 @@ bool drain(resp_parser& parser, parsed& into) {
       case outcome::request:
         into.requests.emplace_back(arguments.begin(), arguments.end());
         break;
+      case outcome::skipped:
+        into.requests.push_back({parser.trouble()});
+        break;
       case outcome::more:
         return true;
       case outcome::broken:
@@ -155,11 +158,6 @@ TEST_CASE("resp_parser: each limit holds exactly") {
     .request_max = {30},
   };
   CHECK(trouble_of("*2\r\n$1\r\na\r\n$5\r\n12345\r\n", limits).empty());
-  CHECK(
-    trouble_of("*3\r\n", limits)
-    == "ERR Protocol error: a command has at most 2 arguments "
-       "(resp.argument_count_max); send several commands");
-  CHECK(trouble_of("*1\r\n$6\r\n", limits) == "ERR Protocol error: invalid bulk length");
   CHECK(parse("12345678\r\n", limits).requests.size() == 1);
   CHECK(parse("12345678\n", limits).requests.size() == 1);
   CHECK(
@@ -174,9 +172,33 @@ TEST_CASE("resp_parser: each limit holds exactly") {
     == "ERR Protocol error: too big bulk count string");
   limits.request_max = {20};
   CHECK(parse("*2\r\n$1\r\na\r\n$3\r\n123\r\n", limits).requests.size() == 1);
-  CHECK(
-    trouble_of("*2\r\n$1\r\na\r\n$4\r\n", limits)
-    == "ERR Protocol error: too big request");
+}
+
+TEST_CASE("resp_parser: a request beyond a limit is skipped, and the next one is read") {
+  const auto limits
+    = resp_limits{.argument_count_max = 2, .bulk_max = {5}, .request_max = {20}};
+  const auto* input
+    = "*3\r\n$1\r\na\r\n$0\r\n\r\n$1\r\nc\r\n*2\r\n$6\r\n*1\r\n$1\r\n$1\r\nb\r\n"
+      "*2\r\n$1\r\na\r\n$4\r\n1234\r\nPING\r\n";
+  const auto expected = std::vector<request>{
+    {"ERR a command has at most 2 arguments (resp.argument_count_max); send several commands"},
+    {"ERR an argument exceeds 5 B (resp.bulk_max)"},
+    {"ERR the command exceeds 20 B (resp.request_max)"},
+    {"PING"}};
+  auto random = random_source{1};
+  for (const auto chunk_max : {1U, 7U, 200U})
+    CHECK(parse_in_chunks(input, random, chunk_max, limits).requests == expected);
+}
+
+TEST_CASE("resp_parser: it keeps nothing of a skipped value") {
+  auto parser = resp_parser{};
+  auto found = parsed{};
+  feed(parser, "*1\r\n$100000000\r\n");
+  for (auto i = 0; i < 1'000; ++i) {
+    feed(parser, std::string(10'000, 'a'));
+    REQUIRE(drain(parser, found));
+  }
+  CHECK(parser.capacity_bytes() < 50'000);
 }
 
 TEST_CASE("resp_parser: once broken, nothing more is found") {

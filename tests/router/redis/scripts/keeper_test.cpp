@@ -2,7 +2,6 @@
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/lua/script_text.hpp"
 #include "router/redis/scripts/keeper.hpp"
-#include "router/redis/scripts/recent_stops.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <deque>
@@ -265,13 +264,4 @@ TEST_CASE_FIXTURE(
   const auto rights = decode_script_caller(x.arguments.back()).value().rights;
   CHECK(actors::permits(rights, actors::right::read, "r1"));
   CHECK_FALSE(actors::permits(rights, actors::right::write, "r1"));
-}
-
-TEST_CASE("recent_stops: a stop counts for its script, and for two seconds") {
-  auto stops = recent_stops{};
-  stops.add("a", 10'000);
-  CHECK(stops.has("a", 11'999));
-  CHECK_FALSE(stops.has("b", 10'000));
-  CHECK_FALSE(stops.has("a", 12'000));
-  CHECK_FALSE(stops.has("a", 5'000));
 }

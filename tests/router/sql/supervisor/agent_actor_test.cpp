@@ -5,7 +5,9 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
+#include <caf/send.hpp>
 #include <doctest/doctest.h>
 
 namespace troupe::test {
@@ -38,6 +40,35 @@ TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any mor
   system.advance(24h);
   CHECK(running() == before);
   CHECK(system.timer_count() == 0);
+}
+
+TEST_CASE("sql agent: the next one knows the term and the work of one that has ended") {
+  auto environment
+    = router::sql_agent_environment{.read_part = [](auto&&...) {}, .has_threads = false};
+  auto system = deterministic_system{};
+  auto context = test_context{system};
+  environment.context = &context;
+  auto agent = system.spawn(router::make_sql_agent, &environment);
+  const auto trouble_of = [&](const char* ticket, std::uint64_t term) {
+    auto work = router::sql_work{ticket, term, router::sql_job_kind::copy};
+    work.on.process.dialect
+      = router::sql_dialect::mysql; // It first waits for the source.
+    auto answer = system.self()->request(agent, caf::infinite, work);
+    system.settle();
+    auto result = error{};
+    answer.receive(
+      [](router::sql_work_state) {}, [&](const error& why) { result = why; });
+    return result;
+  };
+  CHECK_FALSE(trouble_of("a", 2));
+  caf::anon_send_exit(agent, caf::exit_reason::kill);
+  system.settle();
+  agent = system.spawn(router::make_sql_agent, &environment);
+  CHECK(trouble_of("b", 1) == ec::wrong_state);
+  CHECK(trouble_of("a", 2) == ec::stopping);
+  CHECK_FALSE(trouble_of("c", 2));
+  caf::anon_send_exit(agent, caf::exit_reason::kill);
+  system.settle();
 }
 
 } // namespace troupe::test

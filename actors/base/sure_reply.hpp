@@ -1,0 +1,41 @@
+/// Keeps a client from waiting for ever when the actor that has its request ends.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <utility>
+
+namespace troupe {
+
+struct is_only_reply {
+  bool operator()(const auto&...) const { return true; }
+};
+
+/// Returns a function like `reply`. If its last copy ends before the last reply, `lost(reply)` runs.
+template <class Reply, class Lost, class IsLast = is_only_reply>
+[[nodiscard]] auto sure_reply(Reply reply, Lost lost, IsLast is_last = {}) {
+  struct shared {
+    shared(Reply x, Lost y) : reply{std::move(x)}, lost{std::move(y)} {}
+    shared(const shared&) = delete;
+    shared& operator=(const shared&) = delete;
+    ~shared() {
+      if (!is_called)
+        lost(reply);
+    }
+
+    Reply reply;
+    Lost lost;
+    std::atomic<bool> is_called = false;
+  };
+  return [of = std::make_shared<shared>(std::move(reply), std::move(lost)),
+          is_last](auto... x) {
+    if (is_last(x...))
+      of->is_called.store(true, std::memory_order_relaxed);
+    of->reply(std::move(x)...);
+  };
+}
+
+inline constexpr auto reply_is_lost
+  = "the part of the node that had this request has ended; the request may have taken effect";
+
+} // namespace troupe

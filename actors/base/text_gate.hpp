@@ -1,0 +1,32 @@
+/// Checks foreign text in one pass, before a library parses it.
+///
+/// The libraries take quadratic time for deep nesting, or overflow the stack. The gate does not
+/// judge the syntax. tests/tidy/layering.py forbids the ways around it.
+#pragma once
+
+#include "actors/base/error.hpp"
+
+#include <cstddef>
+#include <limits>
+#include <string_view>
+
+namespace troupe {
+
+struct text_limits {
+  std::size_t bytes_max = std::size_t{256} << 20;
+  std::size_t depth_max = 100;
+  /// Of JSON. Protobuf takes some microseconds for each value of a `Struct`.
+  std::size_t values_max = std::numeric_limits<std::size_t>::max();
+};
+
+/// Fails with ec::invalid_argument, and names the limit.
+[[nodiscard]] error check_json(std::string_view text, const text_limits& most = {});
+
+/// The same. Each part of a dotted key is a level. `line` gets the place of the mistake.
+[[nodiscard]] error
+check_toml(std::string_view text, std::size_t& line, const text_limits& most = {});
+
+/// Returns `text` if it passes `check_json`, and otherwise an empty text, which is no JSON.
+[[nodiscard]] std::string_view gated_json(std::string_view text);
+
+} // namespace troupe

@@ -1,0 +1,18 @@
+/// Lets a script ask for the time only every few milliseconds.
+///
+/// Counted work does not say when that is: a single instruction of Lua can take long, such as the
+/// comparison of two large strings.
+#pragma once
+
+namespace troupe::router {
+
+class coarse_ticks {
+public:
+  /// Whether the kernel has ticked since the last call. Takes a few nanoseconds.
+  [[nodiscard]] bool has_ticked();
+
+private:
+  long seen_ = -1;
+};
+
+} // namespace troupe::router

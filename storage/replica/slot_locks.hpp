@@ -1,0 +1,51 @@
+/// Commands that take too long for the thread of the replica.
+///
+/// Such a command locks its slot, and goes through three stages:
+///
+/// 1. It waits until the store has all changes of the slot.
+/// 2. A worker evaluates it on a snapshot of the store (`long_job.hpp`).
+/// 3. Its record is appended, and enters the row table a part at a time. It is not committed
+///    before that ends, so no direct read sees half of it.
+///
+/// Meanwhile all other requests for the slot wait, and none of its rows expires. A repeated write
+/// then finds the record of the first. The end of the mastership, a move of the slot and the
+/// deadline of the request end the first two stages without a result.
+///
+/// This file owns `locks` of `mastership`.
+#pragma once
+
+#include "storage/replica/long_job.hpp"
+#include "storage/replica/state.hpp"
+
+#include <optional>
+
+namespace troupe::storage {
+
+[[nodiscard]] inline bool is_locked(const mastership& m, slot in) {
+  return !m.locks.empty() && m.locks.contains(in);
+}
+
+/// Whether a worker can evaluate it.
+[[nodiscard]] bool suits_worker(const client_request& request);
+
+/// @pre `request` suits a worker, and its slot is not locked.
+void lock_slot(turn& t, client_request&& request);
+
+/// @pre its slot is locked.
+void wait_for_lock(turn& t, client_request&& request);
+
+/// Without a result, no worker could take the job.
+void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result);
+
+/// Takes the next step of each lock. Returns when that is due again without another event.
+/// @pre this replica is the master.
+time_point advance_locks(turn& t);
+
+/// The last record that may be committed.
+[[nodiscard]] lsn last_whole_record(const replica_state& s);
+
+/// Their requests begin anew when the slots are served again.
+/// @pre no lock is in the third stage.
+void forget_locks(mastership& m, const slot_range& slots);
+
+} // namespace troupe::storage

@@ -1,0 +1,36 @@
+/// How long an evaluation may keep a loop, which also sends heartbeats.
+#pragma once
+
+#include "actors/base/time.hpp"
+
+#include <functional>
+
+namespace troupe::storage {
+
+/// Returns the time that has passed since the given one.
+using stopwatch = std::function<duration(time_point)>;
+
+/// Counts from the first question on, so that a short evaluation reads no clock.
+class time_budget {
+public:
+  /// With a null or empty `watch`, no time passes. It must outlive the budget.
+  explicit time_budget(const stopwatch* watch) : watch_{watch} {}
+
+  /// Whether a step that takes `ahead` ends within `limit`. After one false, all are false.
+  [[nodiscard]] bool allows(duration ahead, duration limit) {
+    const auto now = watch_ != nullptr && *watch_ ? (*watch_)(time_point{}) : duration{};
+    if (began_ == duration::min())
+      began_ = now;
+    is_spent_ = is_spent_ || ahead > limit - (now - began_);
+    return !is_spent_;
+  }
+
+  [[nodiscard]] bool is_spent() const { return is_spent_; }
+
+private:
+  const stopwatch* watch_;
+  duration began_ = duration::min();
+  bool is_spent_ = false;
+};
+
+} // namespace troupe::storage
