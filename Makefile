@@ -8,6 +8,7 @@ export JOBS ?= $(shell nproc)
 SEEDS ?= 1..50
 MINUTES ?= 60
 RUNS ?= 1
+FUZZ_SECONDS ?= 300
 STOCK_CHECK ?= yes
 SQL ?= no
 PREFIX ?= /usr/local
@@ -23,7 +24,7 @@ side_by_side = printf '%s\0' $(1) | xargs -0 -n 1 -P $(if $(filter 1,$(JOBS)),1,
 
 .PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image unit \
   samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
-  everything console install docs site form format tidy gcc asan tsan clean
+  everything console install docs site form format tidy gcc asan tsan fuzz clean
 
 ## Use
 
@@ -57,7 +58,7 @@ setup: ## Install what the build needs (apt-get)
 	@tools/setup.sh
 
 clean: ## Remove everything that was built
-	rm -rf build build-dev build-gcc build-asan build-tsan build-coverage build-site
+	rm -rf build build-dev build-gcc build-asan build-tsan build-fuzz build-coverage build-site
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^## / { print "\n" substr($$0, 4) } \
@@ -150,6 +151,11 @@ asan tsan:
 	@tools/setup.sh sanitizers
 	cmake --build build-$@ -j $(JOBS) --target sanitized-tests
 	@tools/sanitize.sh build-$@
+
+fuzz: build-fuzz/build.ninja ## Run libFuzzer with both sanitizers on each parser, for FUZZ_SECONDS; FUZZER=NAME: one
+	@tools/setup.sh sanitizers
+	cmake --build build-fuzz -j $(JOBS) --target $(if $(FUZZER),$(FUZZER)_fuzz,fuzzers)
+	@tools/fuzz.sh $(FUZZ_SECONDS) build-fuzz/tests-bin/$(or $(FUZZER),*)_fuzz
 
 tidy: setup-tests build/build.ninja ## Compile every header alone, and run clang-tidy on every source file
 	cmake --build build -j $(JOBS) --target protos

@@ -273,25 +273,38 @@ function(troupe_single_cases NAME PROGRAM FILTER)
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${script}")
 endfunction()
 
-# troupe_fuzzer(NAME.cpp SOURCES...): random input for the parsers in these sources,
-# which it compiles again, with sanitizers. NAME [SECONDS [SEED]] runs for longer.
+# troupe_fuzzer(NAME.cpp SOURCES... [DEPS ...]): random input for the parsers in these sources,
+# which it compiles again, with sanitizers. NAME [SECONDS [SEED]] runs for longer. In the build of
+# `make fuzz`, all libraries have sanitizers, and libFuzzer chooses the input.
+add_custom_target(fuzzers)
 function(troupe_fuzzer MAIN)
-  if(TROUPE_SANITIZED) # The other builds have it, with sanitizers of its own.
+  if(TROUPE_SANITIZED AND NOT TROUPE_GUIDED) # The other builds have it, with sanitizers of its own.
     return()
   endif()
+  cmake_parse_arguments(arg "" "" "DEPS" ${ARGN})
   get_filename_component(NAME ${MAIN} NAME_WE)
-  list(TRANSFORM ARGN PREPEND "${PROJECT_SOURCE_DIR}/")
+  list(TRANSFORM arg_UNPARSED_ARGUMENTS PREPEND "${PROJECT_SOURCE_DIR}/" OUTPUT_VARIABLE sources)
   add_executable(${NAME} EXCLUDE_FROM_ALL)
+  add_dependencies(fuzzers ${NAME})
   set(TROUPE_PRECOMPILED "") # It was made without sanitizers.
-  troupe_sources(${NAME} 1 ${MAIN} ${ARGN})
+  troupe_sources(${NAME} 1 ${MAIN} ${sources})
   target_link_libraries(${NAME} PRIVATE
-    troupe::actors_base Boost::headers OpenSSL::SSL troupe_warnings)
-  target_compile_options(${NAME} PRIVATE -fsanitize=address,undefined -fno-sanitize-recover=all)
-  # A source of actors/base is in its library, too. The copy with sanitizers comes first.
+    ${arg_DEPS} troupe::actors_base Boost::headers OpenSSL::SSL troupe_warnings)
+  # A source is in its library, too. The copy with sanitizers comes first.
   target_link_options(${NAME} PRIVATE
     -fsanitize=address,undefined LINKER:--allow-multiple-definition)
   set_target_properties(${NAME} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests-bin")
-  add_test(NAME "${NAME}: random input is read in one way" COMMAND ${NAME} 3)
+  if(TROUPE_GUIDED)
+    target_compile_definitions(${NAME} PRIVATE TROUPE_GUIDED)
+    execute_process(COMMAND "${CMAKE_CXX_COMPILER}"
+      "-print-file-name=libclang_rt.fuzzer_no_main-${CMAKE_SYSTEM_PROCESSOR}.a"
+      OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)
+    target_link_libraries(${NAME} PRIVATE "${library}")
+    return()
+  endif()
+  target_compile_options(${NAME} PRIVATE -fsanitize=address,undefined -fno-sanitize-recover=all)
+  add_test(NAME "${NAME}: random input is read in one way" COMMAND ${NAME} 3
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   troupe_label_test("${NAME}: random input is read in one way" RING unit LONG 25 NEEDS ${NAME})
 endfunction()

@@ -19,6 +19,11 @@ constexpr auto checksum_bytes = std::size_t{4};
 /// Changes a few bytes, often to values that lengths and counts have at their limits.
 void spoil(std::string& bytes, std::size_t from, random_source& random) {
   constexpr auto extremes = std::string_view{"\x00\x01\x7f\x80\xff", 5};
+  if (router::test::guidance && bytes.size() > from) {
+    bytes = bytes.substr(0, from)
+            + router::test::guided_damage(bytes.substr(from), {&extremes, 1});
+    return;
+  }
   for (auto n = random.below(5); n > 0 && bytes.size() > from; --n) {
     const auto at = from + random.below(bytes.size() - from);
     switch (random.below(5)) {

@@ -4,7 +4,5 @@ troupe_fuzzer(grpc_port_fuzz.cpp
   router/http/gzip.cpp router/http/http2_head.cpp router/http/nghttp2_server.cpp
   router/grpc/protocol/framing.cpp router/grpc/protocol/metadata.cpp
   router/grpc/protocol/status.cpp router/grpc/protocol/timeout.cpp
-  router/grpc/port/call_exchange.cpp router/grpc/port/request.cpp)
-if(TARGET grpc_port_fuzz)
-  target_link_libraries(grpc_port_fuzz PRIVATE troupe::router_grpc_port)
-endif()
+  router/grpc/port/call_exchange.cpp router/grpc/port/request.cpp
+  DEPS troupe::router_grpc_port)

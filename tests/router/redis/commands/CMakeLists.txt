@@ -22,3 +22,6 @@ troupe_test(RING unit
     string_evaluator_test.cpp
     transaction_commands_test.cpp
   DEPS troupe::router_redis_commands)
+
+troupe_fuzzer(redis_fuzz.cpp router/redis/protocol/parser.cpp
+  DEPS troupe::router_redis_commands)

@@ -5,3 +5,6 @@ troupe_test(RING unit
     fuzz_entry.cpp
     fuzz_test.cpp
   DEPS troupe::router_redis_rdb)
+
+troupe_fuzzer(rdb_fuzz.cpp tests/router/redis/rdb/fuzz_entry.cpp
+  DEPS troupe::router_redis_rdb)

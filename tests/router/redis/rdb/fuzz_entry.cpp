@@ -1,5 +1,5 @@
 // Reads any bytes as an RDB file. Each value that is accepted must also survive the forms in which
-// troupe passes it on. For libFuzzer (tests/data/rdb/README.md), and for fuzz_test.cpp.
+// troupe passes it on. For rdb_fuzz.cpp and fuzz_test.cpp.
 #include "router/redis/rdb/dump_payload.hpp"
 #include "router/redis/rdb/file_reader.hpp"
 

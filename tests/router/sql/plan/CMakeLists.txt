@@ -13,7 +13,5 @@ troupe_fuzzer(sql_plan_fuzz.cpp
   router/sql/plan/keys.cpp router/sql/plan/others.cpp router/sql/plan/plan.cpp
   router/sql/plan/query.cpp router/sql/plan/query_tables.cpp router/sql/plan/rows.cpp
   router/sql/plan/sessions.cpp router/sql/plan/shows.cpp router/sql/plan/spread.cpp
-  router/sql/plan/table_lists.cpp router/sql/plan/tokens.cpp)
-if(TARGET sql_plan_fuzz)
-  target_link_libraries(sql_plan_fuzz PRIVATE troupe::router_sql_plan)
-endif()
+  router/sql/plan/table_lists.cpp router/sql/plan/tokens.cpp
+  DEPS troupe::router_sql_plan)
