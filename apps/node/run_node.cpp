@@ -195,7 +195,7 @@ error wait_for_end(
 
 void exit_if_hanging(
   service_manager& manager, duration hang_max, const logger& log, const log_sink& sink) {
-  // The manager's watchdog is for the case that this thread hangs, too.
+  // If this thread hangs too, systemd misses this message and ends the process.
   static_cast<void>(manager.alive());
   if (actors::probe_loops() < hang_max)
     return;

@@ -34,7 +34,7 @@ void lock_slot(turn& t, client_request&& request);
 /// @pre its slot is locked.
 void wait_for_lock(turn& t, client_request&& request);
 
-/// Without a result, no worker could take the job.
+/// `result` is empty if no worker has finished the job. The request is then refused as busy.
 void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result);
 
 /// Takes the next step of each lock. Returns when that is due again without another event.
