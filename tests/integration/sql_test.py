@@ -1,6 +1,7 @@
 """One MySQL address in front of a master and two slaves, with the clients that people use."""
 
 import json
+import socket
 import subprocess
 import sys
 import threading
@@ -120,6 +121,25 @@ class Sql(LocalClusterTest):
         subject = f"database 127.0.0.1:{self.group.ports[0]}"
         wait_until(lambda: any((x["condition"], x["subject"]) == ("slaves_behind", subject)
                                for x in self.ask("alerts")), "an alert")
+
+
+class Start(LocalClusterTest):
+    def connect_without_server(self, deadline):
+        self.group = self.enterContext(MariadbGroup(free_base_port(), 0))
+        self.group.kill(0)
+        port = free_base_port()
+        self.first_up(1, env=environment(**self.group.settings(port),
+                                         TROUPE_SQL_CONNECT_DEADLINE=deadline))
+        return self.enterContext(socket.create_connection(("127.0.0.1", port), TIMEOUT))
+
+    def test_a_client_waits_for_the_first_answer_of_a_server(self):
+        client = self.connect_without_server("1min")
+        self.group.start(0)
+        self.assertIn(b"_password", client.recv(1000))  # The greeting names a plugin.
+
+    def test_a_client_learns_that_no_server_answers(self):
+        client = self.connect_without_server("200ms")
+        self.assertIn(b"None of the database servers has answered", client.recv(1000))
 
 
 if __name__ == "__main__":

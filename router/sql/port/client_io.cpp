@@ -83,14 +83,23 @@ sql_client::sql_client(
 
 void sql_client::start(boost::asio::ip::tcp::socket socket) {
   moved_at_ = all_.servers().now();
-  if (all_.groups().first().group().version().empty())
-    return refuse(
-      std::move(socket),
-      {1105, "08S01",
-       "None of the database servers has answered yet; 'sql status' in the troupe shell "
-       "says why"});
   if (!stream_.open(std::move(socket)))
     return close();
+  prepare_greeting(moved_at_);
+}
+
+/// The greeting has a server's version, which a port that has just started does not know yet.
+void sql_client::prepare_greeting(time_point now) {
+  if (all_.groups().first().group().version().empty()) {
+    if (now - moved_at_ < all_.servers().config().connect_deadline)
+      return;
+    reply(sql_refusal_packet(
+      {1105, "08S01",
+       "None of the database servers has answered yet; 'sql status' in the troupe shell "
+       "says why"}));
+    return close();
+  }
+  phase_ = phase::greeting;
   // Drivers choose their first statements by the status in the greeting.
   all_.groups().first().ask_defaults([weak = weak_from_this()](const sql_defaults*) {
     if (const auto self = weak.lock(); self && self->phase_ == phase::greeting)
@@ -500,7 +509,7 @@ void sql_client::end(const sql_error* why) {
 void sql_client::leave() {
   is_leaving_ = true;
   const auto is_idle = phase_ == phase::ready && !dispatcher_->in_transaction();
-  if (is_idle || phase_ == phase::login || phase_ == phase::greeting)
+  if (is_idle || phase_ <= phase::login)
     close();
 }
 
@@ -519,6 +528,8 @@ duration sql_client::patience(bool is_idle) const {
 }
 
 void sql_client::check(time_point now) {
+  if (phase_ == phase::accepted)
+    return prepare_greeting(now);
   if (now - moved_at_ < std::chrono::milliseconds{100}) // No limit is shorter.
     return;
   const auto is_idle = phase_ == phase::ready && input_.view().empty();

@@ -55,6 +55,7 @@ public:
 
 private:
   enum class phase : std::uint8_t {
+    accepted,  // Waits for the first answer of any server.
     greeting,  // Waits for the settings of the master.
     login,     // Expects packets of the login.
     checking,  // Waits for the account.
@@ -95,6 +96,7 @@ private:
   void begin_session(sql_credentials credentials, bool uses_slaves);
   void refuse_login(const sql_error& why);
   void change_user(std::string_view payload);
+  void prepare_greeting(time_point now);
   void greet();
   [[nodiscard]] duration patience(bool is_idle) const;
   [[nodiscard]] std::string host() const;
@@ -111,7 +113,7 @@ private:
   std::uint32_t number_;
   boost::asio::ip::tcp::endpoint address_;
   socket_stream stream_;
-  phase phase_ = phase::greeting;
+  phase phase_ = phase::accepted;
   sql_input input_;
   sql_client_login login_;
   std::unique_ptr<sql_mysql_login> mysql_login_; // Only during such a login.
