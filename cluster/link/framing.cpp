@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 
+#include <algorithm>
 #include <cstring>
 #include <limits>
 #include <string>
@@ -31,6 +32,12 @@ void append_frame(
 void frame_reader::feed(byte_view bytes) {
   buffer_.erase(buffer_.begin(), buffer_.begin() + static_cast<std::ptrdiff_t>(begin_));
   begin_ = 0;
+  // A large frame comes in many pieces, and would be copied whenever the buffer grows.
+  if (buffer_.size() >= frame_header_bytes)
+    if (const auto length
+        = std::min<std::size_t>(load_u32(buffer_.data()), body_bytes_max_);
+        length > buffer_.capacity())
+      buffer_.reserve(length + length / 8 + bytes.size());
   append(buffer_, bytes);
 }
 

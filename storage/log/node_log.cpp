@@ -76,6 +76,9 @@ void node_log::append(const log_key& of, std::span<const record_ptr> records) {
     TROUPE_ASSERT(some.front()->at.seq == log.records.end().seq.next());
     TROUPE_ASSERT(some.back()->at.seq == log.records.end().seq + some.size());
     begin_segment_if_full(run.bytes);
+    // Otherwise the padding behind a large record would copy it once more.
+    if (auto& buffer = open_.back().buffer(); run.bytes > buffer.capacity())
+      buffer.reserve(buffer.size() + run.bytes + run.bytes / 8 + disk_block_bytes);
     const auto where = put_records(of, log, frame_kind::records, some);
     log.records.append(some.front()->at, some.back()->at.seq, where);
     records = records.subspan(run.count);
