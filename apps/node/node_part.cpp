@@ -7,6 +7,7 @@
 #include "apps/node/messages.hpp"
 #include "apps/node/node_config.hpp"
 #include "apps/node/parts.hpp"
+#include "apps/node/supervision.hpp"
 #include "apps/node/tree_view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/tls_channel.hpp"
@@ -351,10 +352,29 @@ void add_rows(
   }
 }
 
+/// Scripts look for the actors of parts among the children of the root, where 0.3 has them.
+v1::TreeNode without_part_supervisors(const v1::TreeNode& root) {
+  auto result = root;
+  result.clear_children();
+  for (const auto& x : root.children()) {
+    if (x.children().empty() || is_of_core(x.name()) || x.name() == "admins") {
+      *result.add_children() = x;
+      continue;
+    }
+    for (const auto& actor : x.children()) {
+      auto& added = *result.add_children() = actor;
+      added.set_part(x.name());
+      if (x.state() == "off")
+        added.set_state(x.state());
+    }
+  }
+  return result;
+}
+
 parts::shown view_tree(const v1::TreeQuery::Reply& x, const parts::invocation&) {
   auto text = parts::text_table{{{"ACTOR"}, {"STATE"}, {"RESTARTS", true}}, {}, {}};
   add_rows(x.root(), "", "", text);
-  return {parts::to_json(x.root()), std::move(text)};
+  return {parts::to_json(without_part_supervisors(x.root())), std::move(text)};
 }
 
 parts::shown view_leave(const v1::LeaveCommand::Reply& x, const parts::invocation&) {

@@ -44,8 +44,8 @@ class Supervision(OpenNodesTest):
         def has_settled():
             now = self.actors()
             return (name in now
-                    and (now[name]["restarts"] > before or now[name]["state"] == "ended")
-                    and all(x["state"] in ("running", "ended") for x in now.values()))
+                    and (now[name]["restarts"] > before or now[name]["state"] == "off")
+                    and all(x["state"] in ("running", "off") for x in now.values()))
 
         wait_until(has_settled, f"the restart of {name}")
 
@@ -113,6 +113,7 @@ class Supervision(OpenNodesTest):
 
     def test_a_part_that_keeps_ending_stays_off(self):
         self.start(1, "--allow-inject", program="troupe")
+        self.assertEqual(self.parts()["courier"]["part"], "entities")  # A child of the root.
         self.assertEqual(self.post("inject", "end_actor", "n1", "nobody")[0], 404)
         for _ in range(6):
             for name in "redis-scripts", "jobs", "pubsub":

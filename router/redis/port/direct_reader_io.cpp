@@ -84,7 +84,7 @@ std::optional<storage::position> direct_reader::read_at_slave(
   const storage::read_terms& terms, const parsed_command& x, std::string& out) const {
   if (!storage::is_for_slaves(terms.level) || !x.row.from->lives_on(loop_))
     return std::nullopt;
-  // Each read has a budget of its own there. The replica takes the rest of a long pipeline.
+  // A slave limits the time of each read, not that of a pipeline. So the replica gets the rest.
   if (read_count_ > 0 && watch_(began_) > std::chrono::milliseconds{10})
     return std::nullopt;
   const auto query = [&](const storage::row_view& rows) {
