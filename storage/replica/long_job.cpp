@@ -12,8 +12,10 @@ waiting_rows::waiting_rows(
   std::function<bool()> is_wanted)
     : stored_{&stored}, watch_{&watch}, until_{deadline}, is_wanted_{
                                                             std::move(is_wanted)} {
-  if (watch)
-    until_ += watch(deadline) / 10; // A tenth of the time that is left earlier.
+  if (watch) {
+    const auto time_left = -watch(deadline);
+    until_ -= time_left / 10;
+  }
 }
 
 const std::optional<row>&

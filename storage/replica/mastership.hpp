@@ -111,6 +111,7 @@ struct slot_lock {
   time_point since;
   time_point due; ///< The deadline of the job, or the time for the next part of `adding`.
   std::deque<client_request> waiting;
+  std::map<request_id, std::size_t> indexes; ///< In `waiting`; wrong after an expiry.
 };
 
 /// What `evaluator::committed` gets when the record is committed.

@@ -23,12 +23,31 @@ constexpr auto lock_time_max = 60s;
 
 constexpr auto pause_between_parts = 1ms;
 
-/// Reads have no ids. But only a repetition comes much later and has the same deadline.
+/// Reads have no ids. But only a repetition comes much later without a later deadline.
 bool repeats_read(const turn& t, const slot_lock& lock, const client_request& x) {
   const auto* what = command_of(x);
   return lock.job && what != nullptr && std::holds_alternative<read_request>(x)
          && t.now > lock.since + 500ms && deadline_of(x) < lock.job->deadline + 100ms
          && *what == *command_of(lock.job->what);
+}
+
+/// Gives a repeated write the place of its earlier attempt, so that copies do not pile up.
+bool joins_waiting_write(turn& t, slot_lock& lock, const client_request& x) {
+  const auto* write = std::get_if<write_request>(&x);
+  if (write == nullptr || write->from == no_client)
+    return false;
+  auto& index
+    = lock.indexes.try_emplace(write->request, lock.waiting.size()).first->second;
+  auto* earlier = index < lock.waiting.size()
+                    ? std::get_if<write_request>(&lock.waiting[index])
+                    : nullptr;
+  if (earlier == nullptr || earlier->request != write->request) {
+    index = lock.waiting.size();
+    return false;
+  }
+  refuse(t, std::exchange(earlier->from, write->from), answer_status::unknown);
+  earlier->deadline = write->deadline;
+  return true;
 }
 
 void unlock(turn& t, slot in) {
@@ -72,10 +91,11 @@ void wait_for_lock(turn& t, client_request&& request) {
   auto& m = *t.s.master;
   auto& lock = m.locks.at(slot_of(request));
   // The sender of a read takes the answer to any attempt.
-  if (repeats_read(t, lock, request) || lock.waiting.size() >= t.s.self.waiting_count_max)
+  if (repeats_read(t, lock, request))
     return refuse(t, ticket_of(request), answer_status::busy);
   m.deadline = std::min(m.deadline, deadline_of(request));
-  lock.waiting.push_back(std::move(request));
+  if (!joins_waiting_write(t, lock, request))
+    lock.waiting.push_back(std::move(request));
 }
 
 void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result) {

@@ -7,9 +7,10 @@
 /// 3. Its record is appended, and enters the row table a part at a time. It is not committed
 ///    before that ends, so no direct read sees half of it.
 ///
-/// Meanwhile all other requests for the slot wait, and none of its rows expires. A repeated write
-/// then finds the record of the first. The end of the mastership, a move of the slot and the
-/// deadline of the request end the first two stages without a result.
+/// Meanwhile none of the slot's rows expires, direct reads see the former rows, and other requests
+/// for the slot wait in their order. Only the host limits their number, because a refused one would
+/// be overtaken. A repeated write then finds the record of the first. The end of the mastership, a
+/// move of the slot and the deadline of the request end the first two stages without a result.
 ///
 /// This file owns `locks` of `mastership`.
 #pragma once

@@ -351,9 +351,12 @@ record_ptr append_result(turn& t, const client_request& request, job_result&& re
     number_own(t, write);
   }
   auto& done = result.done;
-  if (!is_admitted(t, write) || (write.from == no_client && done.effects.empty()))
+  if (write.from == no_client && done.effects.empty())
     return nullptr;
-  const auto why = room_for(t, done.effects, result.adds_data);
+  auto why = obstacle(t, write.in);
+  // A full log does not count: the result has its memory already, and would be overtaken.
+  if (why == answer_status::ok || (why == answer_status::busy && !t.s.master->handover))
+    why = room_for(t, done.effects, result.adds_data);
   if (why == answer_status::ok)
     return append_write(t, write, done);
   refuse(t, write.from, why);

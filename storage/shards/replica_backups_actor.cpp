@@ -108,12 +108,14 @@ void replica_shell::follow_cut() {
   if (!s.master || s.at != cut_->of_master)
     return end_cut(
       fail(ec::unreachable, fmt::format("shard {} has changed its master", shard)));
-  const auto holds_up_lock = std::ranges::any_of(
-    s.master->locks, [](const auto& x) { return !x.second.has_begun; });
-  if (
-    cut_->is_copying
-    && (holds_up_lock || unapplied_bytes(s) > s.self.unapplied_bytes_max))
-    cut_->until = std::min(cut_->until, now() + cut_refusal_max);
+  if (cut_->is_copying) {
+    if (unapplied_bytes(s) > s.self.unapplied_bytes_max)
+      cut_->until = std::min(cut_->until, now() + cut_refusal_max);
+    // A long command begins only after the copy, and keeps half of its time.
+    for (const auto& [in, x] : s.master->locks)
+      if (!x.has_begun)
+        cut_->until = std::min(cut_->until, x.since + (x.due - x.since) / 2);
+  }
   if (now() >= cut_->until)
     return end_cut(fail(
       ec::busy, fmt::format("the disk of shard {} has not made a copy in time", shard)));

@@ -204,7 +204,8 @@ void replica_shell::run_job(const std::shared_ptr<const long_job>& x) {
   actors::in_worker<job_result>(
     self_, *environment_.context, actors::work_kind::rows,
     [x, with = tools_of(rows_, core_->state())] {
-      return run_long_job(*x, *with.commands, *with.rows, with.watch);
+      return x->lock.expired() ? job_result{}
+                               : run_long_job(*x, *with.commands, *with.rows, with.watch);
     },
     [this, x](expected<job_result> y) {
       enqueue(

@@ -97,6 +97,31 @@ TEST_CASE_FIXTURE(locking_master, "slot locks: a repeated write joins the runnin
   CHECK(out.answers.size() == 2);
 }
 
+TEST_CASE("slot locks: waiting writes keep their order, and are held only once") {
+  auto config = replica_fixture::self();
+  config.waiting_count_max = 1;
+  auto x = locking_master{config};
+  x.send(1, "slow k a");
+  x.send(2, "append k b");
+  x.send(3, "append k c");
+  x.send(2, "append k b");
+  CHECK(x.core.state().master->locks.at(slot{0}).waiting.size() == 2);
+  x.finish();
+  CHECK(x.appended() == appended_replies{"a", "ab", "abc"});
+}
+
+TEST_CASE("slot locks: a result is kept although another slot has filled the log") {
+  auto config = replica_fixture::self();
+  config.uncommitted_bytes_max = 1'000;
+  auto x = locking_master{config};
+  x.send(1, "slow k a");
+  x.send(2, "put k " + std::string(2'000, 'x'), slot{1});
+  x.send(3, "put k y", slot{1});
+  REQUIRE(x.out.answers.at(0).status == answer_status::busy);
+  x.finish();
+  CHECK(x.appended() == appended_replies{"a"});
+}
+
 TEST_CASE_FIXTURE(locking_master, "slot locks: a repeated read does not run again") {
   auto read = some_read(read_level::session);
   read.what = command{"get slow"};
