@@ -71,8 +71,8 @@ std::uint64_t list_database_part(
                        ? std::min(what.count, database.rows_in(database_loaded_bytes_max))
                        : what.count;
   auto part = database.list(what.cursor, count, false);
-  const auto steps = matches.steps();
   for (auto& x : part.keys) {
+    rows.add_work(matches.steps_for(x.name));
     if (!matches(x.name))
       continue;
     if (x.expires || what.type) {
@@ -82,7 +82,6 @@ std::uint64_t list_database_part(
     }
     out.push_back(std::move(x.name));
   }
-  rows.add_work(matches.steps() - steps);
   return part.next;
 }
 
@@ -365,6 +364,10 @@ std::string read_scan_request(request_arguments arguments, scan_request& out) {
 bool key_matcher::operator()(std::string_view key) {
   return !is_staging_key(key) && !has_given_up()
          && (pattern_ == "*" || matches_pattern(pattern_, key, steps_left_));
+}
+
+std::size_t key_matcher::steps_for(std::string_view key) const {
+  return pattern_steps(pattern_, key, steps_left_);
 }
 
 std::string keys_reply(const std::vector<std::string>& keys) {

@@ -53,7 +53,7 @@ public:
   /// False for the keys of imports, and for all keys once it `has_given_up`.
   [[nodiscard]] bool operator()(std::string_view key);
   [[nodiscard]] bool has_given_up() const { return steps_left_ == 0; }
-  [[nodiscard]] std::size_t steps() const { return steps_max - steps_left_; }
+  [[nodiscard]] std::size_t steps_for(std::string_view key) const;
 
   static constexpr auto too_slow
     = "ERR the pattern takes too long to match; use a simpler one, or SCAN with a small COUNT";

@@ -156,9 +156,11 @@ struct scanned_names {
 /// Returns none if the pattern takes too long.
 std::optional<scanned_names> scan_names(
   const stored_hash& hash, std::uint32_t from, const scan_options& options,
-  std::size_t& steps_left) {
+  live_rows& rows) {
+  auto steps_left = match_steps_max;
   auto result = scanned_names{};
   const auto add_if_it_matches = [&](std::string_view name) {
+    rows.add_work(pattern_steps(options.pattern, name, steps_left));
     if (matches_pattern(options.pattern, name, steps_left))
       result.names.push_back(name);
   };
@@ -204,9 +206,7 @@ void hscan(const data_command& x, live_rows& rows, const limits& most, std::stri
     if (const auto trouble = read_scan_options(x.from(2), options); !trouble.empty())
       return put_error(out, trouble);
   const auto from = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));
-  auto steps_left = match_steps_max;
-  auto part = scan_names(hash, from, options, steps_left);
-  rows.add_work(match_steps_max - steps_left);
+  auto part = scan_names(hash, from, options, rows);
   if (!part)
     return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
   const auto bytes_max

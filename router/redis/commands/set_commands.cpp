@@ -264,7 +264,8 @@ std::string read_set_cursor(request_arguments request, data_command&) {
 /// One call of SSCAN.
 class set_scan_part {
 public:
-  explicit set_scan_part(const set_limits& most) : bytes_max_{most.reply_max.bytes / 2} {}
+  set_scan_part(live_rows& rows, const set_limits& most)
+      : rows_{rows}, bytes_max_{most.reply_max.bytes / 2} {}
 
   /// Returns Redis's error, or "" if there is none.
   std::string read_options(request_arguments words) {
@@ -304,6 +305,7 @@ private:
 
   /// Returns whether the part has room for more.
   bool take(std::string_view member) {
+    rows_.add_work(pattern_steps(pattern_, member, steps_left_));
     if (pattern_ == "*" || matches_pattern(pattern_, member, steps_left_))
       found_.push_back(member);
     bytes_ += member.size();
@@ -328,6 +330,7 @@ private:
 
   std::string_view pattern_ = "*";
   std::uint64_t count_ = 10;
+  live_rows& rows_;
   std::uint64_t bytes_max_;
   std::vector<std::string_view> found_;
   std::uint64_t seen_ = 0;
@@ -342,7 +345,7 @@ void set_scan(
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
-  auto part = set_scan_part{most};
+  auto part = set_scan_part{rows, most};
   if (members.size() > 0)
     if (const auto trouble = part.read_options(x.from(2)); !trouble.empty())
       return put_error(out, trouble);

@@ -47,7 +47,8 @@ std::string check_zscan(request_arguments request, data_command&) {
 /// One call of ZSCAN.
 class zscan_part {
 public:
-  explicit zscan_part(const limits& most) : bytes_max_{most.reply_max.bytes} {}
+  zscan_part(live_rows& rows, const limits& most)
+      : rows_{rows}, bytes_max_{most.reply_max.bytes} {}
 
   /// Returns Redis's error, or "" if there is none.
   std::string read_options(request_arguments words) {
@@ -97,6 +98,7 @@ private:
 
   /// Returns whether the part has room for more.
   bool take(std::string_view member, double score) {
+    rows_.add_work(pattern_steps(pattern_, member, steps_left_));
     if (pattern_ == "*" || matches_pattern(pattern_, member, steps_left_)) {
       ++found_count_;
       put_bulk(found_, member);
@@ -114,6 +116,7 @@ private:
 
   std::string_view pattern_ = "*";
   std::uint64_t count_ = 10;
+  live_rows& rows_;
   std::uint64_t bytes_max_;
   bool is_whole_ = false;
   std::string found_;
@@ -129,13 +132,12 @@ void zscan(const data_command& x, live_rows& rows, const limits& most, std::stri
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
-  auto part = zscan_part{most};
+  auto part = zscan_part{rows, most};
   if (set.size() > 0)
     if (const auto trouble = part.read_options(x.from(2)); !trouble.empty())
       return put_error(out, trouble);
   part.put(
     out, set, static_cast<std::uint32_t>(parse_zscan_cursor(x.arguments[1]).value_or(0)));
-  rows.add_work(part.steps());
 }
 
 // -- ZRANDMEMBER

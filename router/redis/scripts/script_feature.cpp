@@ -11,6 +11,7 @@
 #include <array>
 #include <chrono>
 #include <iterator>
+#include <new>
 #include <optional>
 
 #include <fmt/format.h>
@@ -107,9 +108,13 @@ void script_feature::run(port_task task, task_done done) {
       };
   if (size <= quick_script_bytes_max || node_ == nullptr || node_->workers == nullptr)
     return compile({});
-  auto work = [compile = std::move(compile), clock = node_->clock,
-               end = node_->clock->now() + compile_time_max]() mutable {
-    compile([&](duration) { return clock->now() < end; });
+  auto work = [compile = std::move(compile), clock = node_->clock, done]() mutable {
+    const auto end = clock->now() + compile_time_max;
+    try {
+      compile([&](duration) { return clock->now() < end; });
+    } catch (const std::bad_alloc&) {
+      done(error_reply("TRYAGAIN this node lacks the memory to compile the script"));
+    }
   };
   if (!node_->workers->run(actors::work_kind::rows, std::move(work)))
     done(error_reply("TRYAGAIN too much long work waits on this node"));

@@ -3,6 +3,7 @@
 /// Source: Redis 7.0, util.c, stringmatchlen.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <string_view>
 
@@ -18,5 +19,11 @@ namespace troupe::router {
 /// up and returns false.
 [[nodiscard]] bool
 matches_pattern(std::string_view pattern, std::string_view text, std::size_t& steps_left);
+
+/// The most steps that this may take.
+[[nodiscard]] inline std::size_t
+pattern_steps(std::string_view pattern, std::string_view text, std::size_t steps_left) {
+  return pattern == "*" ? 0 : std::min(pattern.size() * (text.size() + 1), steps_left);
+}
 
 } // namespace troupe::router
