@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <sstream>
+#include <vector>
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -18,6 +19,25 @@ namespace troupe {
 struct toml_entry::file {
   std::string_view text;
   toml_report report;
+  mutable std::vector<std::size_t> line_starts{}; // Indexes of `characters`.
+  mutable std::vector<std::size_t> characters{};  // Their offsets, and that of the end.
+
+  /// toml++ counts characters, and not the byte order mark.
+  [[nodiscard]] std::size_t offset_of(const toml::source_position& at) const {
+    if (line_starts.empty()) {
+      line_starts.push_back(0);
+      for (auto rest = without_byte_order_mark(text); !rest.empty();
+           rest.remove_prefix(std::max<std::size_t>(utf8_size(rest), 1))) {
+        characters.push_back(text.size() - rest.size());
+        if (rest.front() == '\n')
+          line_starts.push_back(characters.size());
+      }
+      characters.push_back(text.size());
+    }
+    const auto line = std::clamp<std::size_t>(at.line, 1, line_starts.size());
+    return characters[std::min(
+      line_starts[line - 1] + at.column - 1, characters.size() - 1)];
+  }
 };
 
 namespace {
@@ -112,16 +132,8 @@ std::optional<std::string> joined_texts_of(const toml::node& value) {
 toml_place toml_entry::place() const { return place_of(value_->source()); }
 
 std::string_view toml_entry::source() const {
-  const auto from = [this](const toml::source_position& at) {
-    auto rest = without_byte_order_mark(file_->text); // toml++ does not count the mark.
-    for (auto i = at.line; i > 1; --i)
-      rest.remove_prefix(rest.find('\n') + 1);
-    for (auto i = at.column; i > 1 && !rest.empty(); --i)
-      rest.remove_prefix(utf8_size(rest));
-    return rest;
-  };
-  const auto rest = from(value_->source().begin);
-  return rest.substr(0, rest.size() - from(value_->source().end).size());
+  const auto begin = file_->offset_of(value_->source().begin);
+  return file_->text.substr(begin, file_->offset_of(value_->source().end) - begin);
 }
 
 toml_place toml_entry::content_place() const {

@@ -128,6 +128,10 @@ error with_file(
   if (x.arguments.size() < 2)
     return misuse(fmt::format("{} {} needs FILE", of.name, x.arguments.front()));
   const auto text = normalised_text(x.arguments[1]); // The HTTP API passes it as it is.
+  if (auto why = check_document_size(text, x.arguments.front() == "check")) {
+    to(std::move(why)); // A returned error would count as a misuse.
+    return {};
+  }
   if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos)
     return misuse("line:1:1: the lines end with CR alone; save the file with LF or CRLF");
   if (x.has_flag(force_flag) || !says_nothing(text)) {
@@ -190,7 +194,7 @@ error run_diff(
   const receiver& to) {
   const auto has_file = x.arguments.size() > 1;
   const auto file = has_file ? normalised_text(x.arguments[1]) : std::string{};
-  if (auto why = check_document_size(file))
+  if (auto why = check_document_size(file, true))
     return why;
   auto hide = decltype(parts::document::without_secrets){};
   const auto documents = in.node->board->get<parts::document_list>();
@@ -282,7 +286,7 @@ error run_show(
 error run_history(
   const catalog_document& of, const parts::asked& in, const parts::invocation&,
   const receiver& to) {
-  with_versions(of, in, to, [to](const versions& all) {
+  const auto view = [](const versions& all) {
     auto table = parts::text_table{
       {{"VERSION", true}, {"CHANGED LINES", true}, {"BY"}, {}}, {}, {}};
     auto json = std::string{"["};
@@ -298,7 +302,12 @@ error run_history(
         R"({}{{"version":{},"changed_lines":{},"author":{},"used":{}}})",
         i > 0 ? "," : "", version, changed, parts::json_text(x.author()), is_used);
     }
-    to(parts::shown{json + "]", std::move(table)});
+    return parts::shown{json + "]", std::move(table)};
+  };
+  with_versions(of, in, to, [in, to, view](const versions& all) {
+    actors::in_worker<parts::shown>(
+      in.self, in.node->context, actors::kind_of_check(in.is_viewer),
+      [view, all] { return view(all); }, to);
   });
   return {};
 }
@@ -329,8 +338,11 @@ void try_edit(
 
 } // namespace
 
-error check_document_size(std::string_view text) {
-  const auto most = storage::catalog_limits{}.value_bytes_max;
+error check_document_size(std::string_view text, bool is_only_read) {
+  // A node also takes routes and rules from files of its own, which the catalog does not limit.
+  constexpr auto read_bytes_max = std::size_t{1} << 20;
+  const auto most
+    = is_only_read ? read_bytes_max : storage::catalog_limits{}.value_bytes_max;
   if (text.size() <= most)
     return {};
   return fail(

@@ -22,7 +22,7 @@ struct catalog_document {
   bool starts_empty = false;
 };
 
-[[nodiscard]] error check_document_size(std::string_view text);
+[[nodiscard]] error check_document_size(std::string_view text, bool is_only_read);
 
 /// Runs the actions set, check, diff, rollback, show and history. Returns nothing if `x` has
 /// another action.

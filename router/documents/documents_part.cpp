@@ -13,6 +13,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -157,7 +158,9 @@ void if_usable(
   const auto what = find_document(in, x.name());
   if (!what)
     return to.fail(fail(ec::not_found, "there is no document '" + x.name() + "'"));
-  if (const auto why = check_document_size(x.text()))
+  if (
+    const auto why
+    = check_document_size(x.text(), std::is_same_v<Query, v1::CheckDocument>))
     return to.fail(why);
   const auto check = is_stored && what->form != nullptr
                        ? parts::checked_by(what->form->check_stored)
@@ -207,8 +210,11 @@ void check_document(
   if_usable(in, x, to, [in, x, to](const parts::document& what) {
     if (x.without_warnings())
       return to({});
-    with_warnings(in, what, x.text(), [to](const auto& warnings) {
+    const auto too_large = check_document_size(x.text(), false);
+    with_warnings(in, what, x.text(), [to, too_large](const auto& warnings) {
       auto reply = v1::CheckDocument::Reply{};
+      if (too_large)
+        reply.add_warnings("'set' would refuse it: " + sentence_of(too_large));
       reply.mutable_warnings()->Add(warnings.begin(), warnings.end());
       to(std::move(reply));
     });

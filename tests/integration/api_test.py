@@ -218,7 +218,7 @@ class Api(LocalClusterTest):
         self.assertEqual(post(viewer, "front", "diff", routes), [])
         for why, words in [("s copy does", ["set", post(viewer, "front", "show")]),
                            ("CR alone", ["set", "# a\r" + routes.replace("\n", "\r")]),
-                           ("at most 49152", ["diff", "a" * 50_000])]:
+                           ("at most 49152", ["set", "a" * 50_000])]:
             self.assertRaisesRegex(AssertionError, why, post, operator, "front", *words)
         secure = f"[groups.a]\nservers = ['127.0.0.1:{self.base}']\ntls = true\n" \
                  f"tls_ca = '{self.folder / 'absent'}'"

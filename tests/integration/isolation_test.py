@@ -184,6 +184,12 @@ class Isolation(OpenNodesTest):
             self.assertRaisesRegex(RespError, "writes too much", transaction, self.client,
                                    [("SETRANGE", f"far{i}", 6_000_000, 1) for i in range(5000)])
 
+    def test_patterns(self):
+        name, pattern = "a" * 4000, "*" + "a" * 2000 + "b"
+        for words in ["SADD", "s", name], ["HSET", "h", name, 1], ["ZADD", "z", 1, name]:
+            self.client.command(*words)
+            self.repeats(20, ["0", []], words[0][0] + "SCAN", words[1], 0, "MATCH", pattern)
+
     def test_large_values(self):
         # First, because the CPU time of a node includes the flushes of earlier writes.
         self.refuses_command("resp.bulk_max", "SET", "v", bytes(6 * MIB + 1))
@@ -265,11 +271,14 @@ class Isolation(OpenNodesTest):
                      lambda: self.post("series", *["calls"] * 9_990), False)
 
     def test_documents(self):
-        for name in "rules", "front", "issuers":
+        for name in "rules", "front":
             self.refuses(f"{name} of 100 kB", 413, "at most 49152",
-                         lambda x=name: self.post(x, "check", "a." * 50_000 + "a=1"))
+                         lambda x=name: self.post(x, "set", "a." * 50_000 + "a=1"))
+        for name in "rules", "front", "issuers":
             self.refuses(f"{name} with a deep key", 400, "nested more than 100 deep",
-                         lambda x=name: self.post(x, "check", "a." * 20_000 + "a=1"))
+                         lambda x=name: self.post(x, "check", "a." * 50_000 + "a=1"))
+        self.refuses("a check of 500 kB", 200, "OK", lambda: self.post(
+            "front", "check", "#" * 500_000 + "\n[[sites]]\nhosts = ['h']"), False)
         with self.watched("four large expressions"):
             self.ask("front", "set", large_expressions(4))
             for x in self.cluster.numbers:
