@@ -16,7 +16,7 @@ constexpr auto tolerated_probes = 5;
 
 struct probed_loop {
   event_loop* loop;
-  bool is_of_app;
+  bool may_hang;
   std::shared_ptr<std::atomic<int>> unanswered;
 };
 
@@ -34,10 +34,10 @@ probed_loops& loops_of_process() {
 
 } // namespace
 
-void add_probed_loop(event_loop& x, bool is_of_app) {
+void add_probed_loop(event_loop& x, bool may_hang) {
   auto& loops = loops_of_process();
   const auto lock = std::lock_guard{loops.mutex};
-  loops.all.push_back({&x, is_of_app, std::make_shared<std::atomic<int>>(0)});
+  loops.all.push_back({&x, may_hang, std::make_shared<std::atomic<int>>(0)});
 }
 
 void remove_probed_loop(const event_loop& x) {
@@ -57,7 +57,7 @@ std::chrono::seconds probe_loops() {
     const auto count = (*x.unanswered)++;
     if (count == 0)
       x.loop->post([unanswered = x.unanswered] { *unanswered = 0; });
-    most = std::max(most, x.is_of_app ? 0 : count);
+    most = std::max(most, x.may_hang ? 0 : count);
   }
   return most * probe_interval;
 }

@@ -11,12 +11,12 @@ class event_loop;
 
 inline constexpr auto probe_interval = std::chrono::seconds{1};
 
-/// For `event_loops`.
-void add_probed_loop(event_loop& x, bool is_of_app);
+/// `may_hang`: its hang only fails the health check.
+void add_probed_loop(event_loop& x, bool may_hang);
 void remove_probed_loop(const event_loop& x);
 
 /// Call it once in each `probe_interval`. Returns for how long a loop has not answered, of those
-/// that are not the app's.
+/// that must not hang.
 [[nodiscard]] std::chrono::seconds probe_loops();
 
 /// Whether any loop has not answered for some seconds. Any thread may call this.

@@ -38,8 +38,9 @@ dependents_of(const parts::part& part, std::span<const parts::part> all) {
 }
 
 actors::supervisor_config rules_for_part(const std::string& name, parts::board* board) {
-  // One would have to report its own end, and the other has the deadlines of blocked clients.
-  if (name == "alerts" || name == "pubsub")
+  // "alerts" would have to report its own end, "pubsub" has the deadlines of blocked clients, and
+  // "documents" delivers the revocations of keys.
+  if (name == "alerts" || name == "pubsub" || name == "documents")
     return restarts_for_ever();
   const auto raise = [name, board](const error&) {
     const auto node = board->get<parts::own_name>().text;

@@ -60,6 +60,10 @@ void backup_coordinator_state::start(
   const auto identity = board.get<cluster::stored_identity>();
   own_id_ = identity.id;
   plan_ = board.get<backup_plan>();
+  for (const auto& x :
+       parts::troubles_of(*node->board)->list()) // Of an earlier coordinator.
+    if (x.condition.starts_with("backup_"))
+      raised_.push_back(x);
   core_.emplace(plan_, identity.name.value(), random_.fork());
   // Until there is an entry, which a master without the settings never writes.
   shown_.since_ms = shown_.served_ms = storage::to_wall_ms(at().wall);

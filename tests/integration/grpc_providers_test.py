@@ -282,6 +282,16 @@ class GrpcProvidersTest(MirrorTest):
                    and "mirror" in self.ask("providers").stdout, "the provider")
         self.providers(0)
 
+    def test_a_lease_survives_a_restart_of_the_adopter(self):
+        client = self.begin(1, TROUPE_NODE_ALLOW_INJECT="true", TROUPE_PROVIDER_LEASE="10min")
+        self.server(50, "reflection")
+        wait_until(lambda: "ready" in self.lease(50), "the lease")
+        self.succeeds(self.ask("inject end_actor n1 adopter"))
+        wait_until(lambda: any(x["restarts"] and x["state"] == "running"
+                               for x in json.loads(self.ask("tree").stdout)["children"]), "restart")
+        self.providers(1)
+        self.assertEqual(port_of(client.show), self.base + 50)
+
     def test_the_file_of_a_node_names_a_server_that_starts_later(self):
         file = self.folder / "troupe.toml"
         text = (f'[[providers]]\r\naddress = "127.0.0.1:{self.base + 50}"\r\n'

@@ -116,9 +116,10 @@ class Supervision(OpenNodesTest):
         self.assertEqual(self.parts()["courier"]["part"], "entities")  # A child of the root.
         self.assertEqual(self.post("inject", "end_actor", "n1", "nobody")[0], 404)
         for _ in range(6):
-            for name in "redis-scripts", "jobs", "pubsub":
+            for name in "redis-scripts", "jobs", "pubsub", "documents":
                 self.end_actor(name)
         self.assertEqual(self.parts()["redis-scripts"]["state"], "off")
+        self.assertEqual(self.parts()["documents"]["state"], "running")
         wait_until(lambda: "part_off" in json.dumps(self.ask("alerts")), "the alert")
         self.assertIn("restarts: n1 jobs", self.post("jobs", "run", "a")[1])
         self.assertEqual(self.redis().command("SUBSCRIBE", "a"), ["subscribe", "a", 1])

@@ -9,6 +9,7 @@
 #include "router/grpc/providers/messages.hpp"
 #include "router/http/node_port.hpp"
 
+#include <optional>
 #include <utility>
 
 namespace troupe::dubbo {
@@ -195,8 +196,9 @@ private:
   zookeeper::tree_client tree_;
   std::string node_;
   actors::address port_;
-  std::vector<router::server_spec> adopted_;
-  std::map<std::string, std::string> held_;
+  // None at first: an earlier bridge may have sent something.
+  std::optional<std::vector<router::server_spec>> adopted_;
+  std::optional<std::map<std::string, std::string>> held_;
   std::vector<caf::typed_response_promise<shared_registrations>> waiting_;
   shared_registrations listed_;
   time_point listed_until_;

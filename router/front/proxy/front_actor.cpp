@@ -151,7 +151,8 @@ void front_actor_state::take_servers(const registry::push& x) {
         to_string(entry.owner), "why", sentence_of(wrong));
     registered.emplace(entry.owner, std::move(servers));
   }
-  if (registered != before)
+  if (
+    x.snapshot || registered != before) // An earlier actor may not have applied `before`.
     apply();
 }
 

@@ -2,6 +2,7 @@
 #include "actors/base/posix_thread.hpp"
 #include "actors/base/sure_reply.hpp"
 #include "actors/engine/asio_loop.hpp"
+#include "actors/engine/asio_probes.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "actors/engine/posix_cores.hpp"
 #include "actors/net/port_budget.hpp"
@@ -162,6 +163,9 @@ start_threads(parts::environment& in, std::size_t count) {
   auto result = std::vector<actors::event_loop*>{};
   while (result.size() < count) {
     result.push_back(&in.make<actors::event_loops>()->of_node());
+    // It spools large bodies, and a disk that hangs must not end the node.
+    actors::remove_probed_loop(*result.back());
+    actors::add_probed_loop(*result.back(), true);
     result.back()->post([] { begin_thread("troupe-front"); });
   }
   return result;

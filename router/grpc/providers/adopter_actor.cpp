@@ -56,8 +56,12 @@ void adopter_state::start(const adopter_environment* environment, random_source 
   in_ = environment;
   random_ = random;
   registry_ = in_->hosts.registry;
-  wanted_.emplace(in_->hosts.calls->here.node, in_->config, in_->of_file);
+  if (!in_->wanted)
+    in_->wanted = std::make_shared<wanted_servers>(
+      in_->hosts.calls->here.node, in_->config, in_->of_file);
+  wanted_ = in_->wanted;
   self_->set_down_handler([this](const caf::down_msg& x) { ended(x); });
+  follow_wishes();
   update();
 }
 

@@ -32,6 +32,7 @@ struct adopter_environment {
   channel_maker connect;
   std::vector<server_spec> of_file;
   std::shared_ptr<kept_calls> kept = std::make_shared<kept_calls>();
+  mutable std::shared_ptr<wanted_servers> wanted{}; ///< So leases survive a restart.
   mutable std::uint32_t last_instance
     = 10'000; ///< Above those of the program's services.
 
@@ -95,7 +96,7 @@ private:
   pointer self_;
   const adopter_environment* in_ = nullptr;
   std::optional<random_source> random_;
-  std::optional<wanted_servers> wanted_;
+  std::shared_ptr<wanted_servers> wanted_;
   std::map<std::string, adopted_server> servers_;
   std::map<caf::actor_addr, host> hosts_;
   registry::registry_actor registry_; // The environment releases its handle earlier.

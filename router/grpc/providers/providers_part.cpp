@@ -37,7 +37,8 @@ std::vector<actors::child_spec> provider_children(parts::environment& in) {
     return {};
   const auto start = [&in, former = std::make_shared<const adopter_environment*>()](
                        caf::actor_system& engine) -> expected<actors::child_handle> {
-    auto own = servers_of_file(*in.config);
+    // A deployment may have removed the files of descriptors since the first start.
+    auto own = *former != nullptr ? (*former)->of_file : servers_of_file(*in.config);
     if (!own)
       return own.error();
     const auto& config = in.config_of<provider_config>();
@@ -49,6 +50,7 @@ std::vector<actors::child_spec> provider_children(parts::environment& in) {
       std::move(*own)});
     if (const auto* before = std::exchange(*former, environment)) {
       environment->kept = before->kept;
+      environment->wanted = before->wanted;
       environment->last_instance = before->last_instance;
     }
     environment->hosts.keyed_calls_of = [environment](const service_definition& x) {

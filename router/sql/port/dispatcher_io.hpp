@@ -297,7 +297,7 @@ private:
   std::vector<std::string> texts_; // Of that, with the values of its parameters.
   std::size_t planned_texts_ = 0;
   sql_plan bulk_;
-  std::shared_ptr<const std::string> worker_text_; // Ends with the statement of a worker.
+  std::shared_ptr<const std::string> worker_text_; // A copy of the query, for workers.
   std::size_t merged_values_ = 0;
   present_statement now_;
   sql_plan plan_;
