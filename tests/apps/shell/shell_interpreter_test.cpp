@@ -191,7 +191,7 @@ TEST_CASE_FIXTURE(
   CHECK(shell.run("services") == exit_status::ok);
   CHECK(
     out.str()
-    == "{\"name\":\"n1\",\"state\":\"running\",\"restarts\":0,\"children\":[]}\n[]\n");
+    == "{\"name\":\"n1\",\"state\":\"running\",\"restarts\":0,\"children\":[],\"part\":\"\"}\n[]\n");
 }
 
 TEST_CASE_FIXTURE(
