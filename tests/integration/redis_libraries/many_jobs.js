@@ -21,10 +21,19 @@ const at = (url) => ({
 const pause = (ms) => new Promise((go) => setTimeout(go, ms));
 
 // Each job has its number as its id, because ioredis repeats a command whose connection broke.
-async function add(queue, begin, end) {
+async function add(queue, begin, end, attempts = 3) {
   const jobs = Array.from({ length: end - begin }, (_, i) => (
     { name: 'count', data: { n: begin + i }, opts: { jobId: `n${begin + i}` } }));
-  await queue.addBulk(jobs);
+  try {
+    await queue.addBulk(jobs);
+  } catch (why) {
+    // ioredis does not repeat a pipeline of which it has got some replies.
+    if (why.name !== 'AbortError' || attempts === 1) {
+      throw why;
+    }
+    queue.emit('error', why);
+    await add(queue, begin, end, attempts - 1);
+  }
 }
 
 async function main() {
