@@ -74,23 +74,18 @@ target_include_directories(troupe_${kit} PUBLIC include)
 # Only the tests of apps link doctest, but a linker may take this object for its templates.
 set_source_files_properties(test_cluster.cpp PROPERTIES COMPILE_DEFINITIONS DOCTEST_CONFIG_DISABLE)
 
-# One archive with all that an app needs of troupe. The batches are joined into one object, the
-# optimised ones first: a linker takes the first copy of each template.
+# One archive with all that an app needs of troupe. The optimised objects come first: mold takes
+# the first copy of each template.
 get_property(parts GLOBAL PROPERTY TROUPE_ARCHIVES)
 troupe_optimised_objects(members ${parts})
 foreach(part IN LISTS parts)
   troupe_objects(objects ${part} 0)
   list(APPEND members ${objects})
 endforeach()
-if(TROUPE_BATCHES)
-  # GNU ld takes many minutes for so many sections, unless a script places them.
-  find_program(TROUPE_JOINING_LINKER NAMES ld.gold ld.lld ld REQUIRED)
-  set(join "${TROUPE_JOINING_LINKER}" -r -o joined.o)
-  # For clang, this halves the installed library. The static variables of g++'s templates would
-  # then collide with the copies in an app.
-  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(join "${CMAKE_CURRENT_SOURCE_DIR}/join.sh" joined.o)
-  endif()
+# Joining the batches halves the installed library. It does not suit g++: the static variables of
+# its templates would collide with the copies in an app.
+if(TROUPE_BATCHES AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set(join "${CMAKE_CURRENT_SOURCE_DIR}/join.sh" joined.o)
   set(batch "/unity_[^/]*$")
   add_custom_command(OUTPUT joined.o
     COMMAND ${join} "$<FILTER:${members},INCLUDE,${batch}>"
