@@ -37,7 +37,7 @@ def digest_of(tree, path):
 
 def compile_alone(tree, path, command):
     """What the compiler says against `path`; empty when nothing."""
-    if path.startswith("apps/kit/"):
+    if path.startswith(("apps/", "examples/", "tests/")):
         command = ["env", f"CPATH={tree.root / PUBLIC}", *command]
     run = subprocess.run(command, input=f'#include "{path}"\n', cwd=tree.root,
                          capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
@@ -47,8 +47,10 @@ def compile_alone(tree, path, command):
 
 
 def command_of(tree, build):
+    of_apps = [f"-isystem{x}" for x in (
+        build / "generated/options", *sorted(build.glob("tests/apps/kit/*_generated")))]
     return [*GCC, "-std=c++20", "-I", str(tree.root), "-isystem", str(build / "generated"),
-            "-x", "c++", "-"]
+            *of_apps, "-x", "c++", "-"]
 
 
 def check_all(tree, build, what):

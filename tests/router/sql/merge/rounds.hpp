@@ -36,8 +36,8 @@ struct merge_session {
 
 inline auto plan_merge(std::string_view text, const merge_session& session = {}) {
   const auto layout = sql_table_layout{.key = "k", .columns = {{"k"}, {"a"}, {"b"}}};
-  auto query
-    = sql_merge_query{.text = text, .schema = "s", .bytes_max = session.bytes_max};
+  auto query = sql_merge_query{
+    .text = text, .schema = "s", .sources = {}, .bytes_max = session.bytes_max};
   query.needs_all_bits = session.needs_all_bits;
   query.syntax.is_mysql = session.is_mysql;
   query.settings.set("sql_mode", session.mode);
