@@ -9,7 +9,8 @@ nothing is proved. A mutant that survives, or a patch that no longer applies, fa
     run.py BUILD [--jobs N] [--seeds N] [--sample] [--name-checks] [NUMBER ...]
 
 A patch begins with what it breaks, and a line "Run: FLAGS" with the flags of `troupe sim`,
-"Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a suite.
+"Run: mall FLAGS" for `mall sim`, or "Run: NAME" with the name of a suite. A line "File: NAME"
+runs only the cases of that file of the suite.
 
 A line "Check: TEXT" says how the violation must begin; a * stands for anything. Other violations
 do not count, so the mutant survives when that check is switched off, even if another check
@@ -71,6 +72,7 @@ class Mutant:
         self.source = re.search(r"^\+\+\+ b/(.*)$", text, re.MULTILINE)[1]
         check = re.search(r"^Check: (.*)$", text, re.MULTILINE)
         self.check = check[1] if check else None
+        self.files = re.findall(r"^File: (.*)$", text, re.MULTILINE)
 
     def __str__(self):
         return f"mutant {int(self.number)} {self.name}"
@@ -109,7 +111,7 @@ class Build:
         for line in (self.directory / "suites.txt").read_text().splitlines():
             suite, program, *flags = line.split()
             if suite == mutant.run:
-                return f"tests-bin/{program}", flags
+                return f"tests-bin/{program}", [f"--source-file=*/{x}" for x in mutant.files] or flags
         raise Failure(f"{mutant.path.name} names the suite {mutant.run}, which does not exist")
 
     def words_of(self, source):
