@@ -13,7 +13,7 @@ namespace troupe::apps {
 [[nodiscard]] expected<std::string>
 read_text(const std::string& what, const std::string& path);
 
-/// The same for a running node, which must not wait for a pipe or a device. Reads 64 MiB at most.
+/// Like `read_text`, but refuses pipes and devices, which could block a node. Reads 64 MiB at most.
 [[nodiscard]] expected<std::string>
 read_regular_file(const std::string& what, const std::string& path);
 

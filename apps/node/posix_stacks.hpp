@@ -1,4 +1,4 @@
-/// Says on stderr where the threads of a process are that is about to end.
+/// Prints stack traces to stderr before the process ends.
 ///
 /// The log cannot be used for that: its lock may belong to the thread that has failed.
 #pragma once

@@ -29,7 +29,7 @@ void rest_if_late(turn& t);
 /// Lets a request wait for the end of the rest.
 void defer(mastership& m, client_request&& request);
 
-/// For requests that have waited elsewhere. They are older than those of their lanes in `queue`.
+/// Puts `requests` at the front of `queue`, so that later requests do not overtake them.
 /// Leaves `requests` empty.
 void put_in_front(
   std::deque<client_request>& queue, std::deque<client_request>& requests);

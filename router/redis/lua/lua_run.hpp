@@ -71,7 +71,7 @@ void* allocate(void* to_heap, void* block, std::size_t old_size, std::size_t new
 /// Counts the instructions of this thread of Lua, and of the coroutines that it creates.
 void count_instructions(lua_State* in);
 
-/// Stops the script unless it has the time for so much work.
+/// Stops the script if a step that costs `work` would exceed its time.
 void announce(lua_State* in, std::uint64_t work);
 
 /// Stops the script if its work or its time exceeds the limit. Call it before a long step.

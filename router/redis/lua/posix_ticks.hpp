@@ -1,6 +1,6 @@
 /// Lets a script ask for the time only every few milliseconds.
 ///
-/// Counted work does not say when that is: a single instruction of Lua can take long, such as the
+/// Counting instructions is not enough: a single instruction of Lua can take long, such as the
 /// comparison of two large strings.
 #pragma once
 
