@@ -13,7 +13,7 @@ fi
 program=$2
 mkdir -p "$program.corpus"
 export UBSAN_OPTIONS=print_stacktrace=1
-if "$program" -max_total_time="$1" -timeout=60 -max_len=1024 -len_control=10 \
+if "$program" -max_total_time="$1" -timeout=60 -max_len=1024 -len_control=0 -print_funcs=0 \
   -artifact_prefix="$program." "$program.corpus" > "$program.log" 2>&1; then
   echo "${program##*/}: $(grep -a DONE "$program.log")"
 else
