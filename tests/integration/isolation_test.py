@@ -16,7 +16,7 @@ import time
 from pathlib import Path
 
 import zookeeper_client as zk
-from local_cluster import TIMEOUT, main, wait_until
+from local_cluster import TIMEOUT, main, troupe, wait_until
 from node_packages import node_environment
 from open_nodes import OpenNodesTest, fetch
 from resp_client import Connection, RespError, request_of
@@ -279,6 +279,14 @@ class Isolation(OpenNodesTest):
                          lambda x=name: self.post(x, "check", "a." * 50_000 + "a=1"))
         self.refuses("a check of 500 kB", 200, "OK", lambda: self.post(
             "front", "check", "#" * 500_000 + "\n[[sites]]\nhosts = ['h']"), False)
+        file = self.folder / "large.toml"  # Through the shell, because HTTP has its own limit.
+        for verb, size, answer in [("check", 500_000, "'set' would refuse it"),
+                                   ("check", MIB, "at most 1048576"),
+                                   ("diff", MIB, "at most 1048576")]:
+            file.write_text("#" * size + "\n[[sites]]\nhosts = ['h']")
+            done = troupe("shell", "--connect", self.cluster.link(1), "-c",
+                          f'front {verb} "{file}"')
+            self.assertIn(answer, done.stdout + done.stderr)
         with self.watched("four large expressions"):
             self.ask("front", "set", large_expressions(4))
             for x in self.cluster.numbers:
