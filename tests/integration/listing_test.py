@@ -7,6 +7,7 @@ With EARLIER_TROUPE=PATH, the bin/troupe of a release without listings, also bes
 import json
 import os
 import subprocess
+import urllib.error
 import urllib.request
 
 from console_test import PICTURES, By, ConsolePage, browser
@@ -56,6 +57,26 @@ class ListingTest(ConsolePage, LocalClusterTest):
         self.in_the_shell()
         self.from_outside()
         self.in_the_console()
+        self.over_grpc()
+
+    def over_grpc(self):
+        def keys():
+            request = urllib.request.Request(  # count_max = 100
+                f"http://127.0.0.1:{self.base + 201}/archive.Folder/troupe.keys", b"\x10\x64",
+                {"Content-Type": "application/proto", "Connect-Timeout-Ms": "20000"})
+            try:
+                with urllib.request.urlopen(request, timeout=TIMEOUT) as response:
+                    return response.read()
+            except urllib.error.HTTPError as failure:
+                with failure:
+                    return failure.read()
+        self.assertIn(b"anonymous may list keys only if a rule has", keys())
+        rules = self.folder / "rules.toml"
+        for caller, answer in ("ann", b"the rule 'reports'"), ("anonymous", b"\x0a\x03f"):
+            rules.write_text("[[rule]]\nname = 'reports'\nservice = 'archive.Folder'\n"
+                             f"methods = ['troupe.keys']\ncallers = ['{caller}']\n")
+            self.succeeds(self.shell(f'rules set "{rules}"'))
+            wait_until(lambda x=answer: x in keys(), f"the rule for {caller}")
 
     def in_the_shell(self):
         self.assertEqual(self.json_of("stored"), [{"name": "archive.Folder", "kind": "entity"},

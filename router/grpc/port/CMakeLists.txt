@@ -8,4 +8,4 @@ troupe_library(NAME router_grpc_port
     response.cpp
     standard_wire.cpp
   COLD grpc_config.cpp grpc_part.cpp reflection_actor.cpp reflection_wire.cpp
-  DEPS troupe::router_grpc_protocol)
+  DEPS troupe::router_grpc_protocol troupe::router_listing)

@@ -2,6 +2,7 @@
 
 #include "router/calls/caller_name.hpp"
 #include "router/grpc/port/method_search.hpp"
+#include "router/listing/keys_method.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -52,6 +53,9 @@ void grpc_gateway_state::on(rpc_order&& x) {
     return x.tell(rpc_failure(grpc_status_of(fail(
       ec::unauthorized,
       fmt::format("the rights of {} do not include calls of {}", x.who.name, service)))));
+  // A provider lists its keys for a caller without a name, which it takes for a node.
+  if (x.what.method == keys_method && x.who.name.empty())
+    x.who.name = anonymous_caller;
   set_caller(x.what.attachments, x.who.name);
   advance(
     orders_
@@ -81,6 +85,8 @@ void grpc_gateway_state::advance(open_order& x) {
   if (what.target != rpc_target::service)
     return tell_health(x, routes);
   if (routes != nullptr) {
+    if (what.method == keys_method && routes->entity_field() != 0)
+      return send(x, {.idempotent = true});
     const auto& traits = routes->traits();
     if (const auto found = traits.methods.find(what.method);
         found != traits.methods.end())

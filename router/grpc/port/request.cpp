@@ -6,6 +6,7 @@
 #include "router/grpc/protocol/metadata.hpp"
 #include "router/grpc/protocol/timeout.hpp"
 #include "router/http/trace_parent.hpp"
+#include "router/listing/keys_method.hpp"
 
 #include <algorithm>
 #include <array>
@@ -130,8 +131,11 @@ grpc_status read_rpc_request(const request_head& head, rpc_request& result) {
       return taken;
   }
   // Methods with a point are troupe's own, and no .proto file has them.
+  const auto lists_keys
+    = result.method == keys_method && result.dialect.form == content_form::protobuf;
   if (
-    result.interface_name.empty() || result.method.find('.') != std::string::npos
+    result.interface_name.empty()
+    || (result.method.find('.') != std::string::npos && !lists_keys)
     || !is_rpc_name(result.interface_name) || !is_rpc_name(result.method)
     || !is_rpc_name(result.group) || !is_rpc_name(result.version)
     || result.group.size() + slash + result.version.size() > rpc_name_bytes_max)

@@ -92,7 +92,8 @@ TEST_CASE_FIXTURE(one_call, "rpc_exchange: a wrong request orders nothing") {
   CHECK(
     send(good, "a: " + std::string(9'000, 'x') + "\r\n")
     == grpc_code::resource_exhausted);
-  CHECK(send(good, "", "grpc", "/a.B/troupe.keys") == grpc_code::unimplemented);
+  CHECK(send(good, "", "grpc", "/a.B/troupe.timer") == grpc_code::unimplemented);
+  CHECK(send("{}", "", "json", "/a.B/troupe.keys") == grpc_code::unimplemented);
   CHECK(send(good, "", "grpc", "/\xfc/C") == grpc_code::unimplemented);
   CHECK(
     send("", "Content-Length: 1000001\r\n", "proto") == grpc_code::resource_exhausted);
