@@ -1,0 +1,80 @@
+"""Methods, calls and their outcomes, as values."""
+
+from dataclasses import dataclass, replace
+from typing import Generic, TypeVar
+
+from google.protobuf.message import Message
+
+T = TypeVar("T")
+Request = TypeVar("Request", bound=Message)
+Reply = TypeVar("Reply", bound=Message)
+
+NOT_EXECUTED = {"busy", "unreachable", "stopping", "provider_limit", "consumer_limit",
+                "caller_limit"}
+TEMPORARY = NOT_EXECUTED | {"link_lost", "deadline_exceeded", "cancelled"}
+
+
+class Failure(Exception):
+    """A method raises it to refuse a call, and a client raises it when a call has failed."""
+
+    def __init__(self, code: str, message: str = "") -> None:
+        if not code:
+            raise ValueError("a failure needs a code")
+        super().__init__(code, message)
+        self.code = code
+        self.message = message
+
+    def __str__(self) -> str:
+        return f"{self.code}: {self.message}"
+
+
+class UsageError(Exception):
+    """The app or the command is wrong. The text says how to correct it."""
+
+
+@dataclass(frozen=True)
+class Page(Generic[T]):
+    items: list[T]
+    next: str  # The cursor of the following page. Only an empty one ends the listing.
+
+
+def encode(value: object, kind: type[Message], what: str) -> bytes:
+    """Checks the type, because the bytes of one message often parse as another."""
+    if not isinstance(value, kind):
+        raise TypeError(f"{what} must be a {kind.DESCRIPTOR.full_name}, "
+                        f"not {type(value).__name__}")
+    return value.SerializeToString(deterministic=True)
+
+
+@dataclass(frozen=True)
+class Call:
+    """A call that has not been made."""
+
+    service: str
+    method: str
+    request: bytes
+    key: str | None  # Of the receiver, if that is an entity.
+    idempotent: bool
+    group: str = ""
+    version: str = ""
+
+    def to(self, *, group: str = "", version: str = "") -> "Call":
+        return replace(self, group=group, version=version)
+
+
+@dataclass(frozen=True)
+class Method(Generic[Request, Reply]):
+    """What a .proto file says about a method."""
+
+    service: str
+    name: str
+    request: type[Request]
+    reply: type[Reply]
+    key_field: str = ""
+    idempotent: bool = False
+    event: bool = False
+
+    def __call__(self, request: Request) -> Call:
+        content = encode(request, self.request, f"the request of {self.service}.{self.name}")
+        key = getattr(request, self.key_field) if self.key_field else None
+        return Call(self.service, self.name, content, key, self.idempotent)

@@ -1,0 +1,105 @@
+"""Sends calls to the gRPC ports of nodes, and repeats them where that is safe."""
+
+import random
+import re
+import time
+import uuid
+from collections.abc import Sequence
+
+import grpc
+
+from .calls import NOT_EXECUTED, Call, Failure
+from .clients import Options
+
+CHANNEL_OPTIONS = [
+    ("grpc.enable_http_proxy", 0), ("grpc.max_reconnect_backoff_ms", 1000),
+    # A machine that dies closes no connection. Only pings show that it is gone.
+    ("grpc.keepalive_time_ms", 2000), ("grpc.keepalive_timeout_ms", 3000),
+    ("grpc.http2.max_pings_without_data", 0)]
+PROBE_SECONDS = 2
+# Far below the time for which an entity remembers an idempotency key.
+REPEAT_SECONDS_MAX = 60
+
+
+def is_metadata(name: str, value: str) -> bool:
+    return bool(re.fullmatch(r"[a-z0-9_.-]+(?<!-bin)", name) and re.fullmatch(r"[ -~]*", value))
+
+
+def failure_of(error: grpc.RpcError) -> Failure:
+    status = error.code().name.lower()
+    is_lost = status in ("unavailable", "cancelled") or error.details() == "Stream removed"
+    code = dict(error.trailing_metadata() or ()).get("troupe-code")
+    return Failure(code or ("link_lost" if is_lost else status), error.details() or "")
+
+
+class Connection:
+    """`nodes` are the addresses of HTTP ports. Threads can share a connection."""
+
+    def __init__(self, nodes: str | Sequence[str], *, access_key: str = "", tls: bool = False,
+                 ca: bytes | None = None) -> None:
+        addresses = [x.strip() for x in (nodes.split(",") if isinstance(nodes, str) else nodes)]
+        if not addresses or not all(re.fullmatch(r"[^/\s]+:\d+", x) for x in addresses):
+            raise ValueError(f"each node must be HOST:PORT, not {nodes!r}")
+        self._channels = [
+            grpc.secure_channel(x, grpc.ssl_channel_credentials(ca), CHANNEL_OPTIONS)
+            if tls or ca is not None else grpc.insecure_channel(x, CHANNEL_OPTIONS)
+            for x in addresses]
+        self._access_key = access_key.strip()
+        self._answering: int | None = None
+
+    def close(self) -> None:
+        for channel in self._channels:
+            channel.close()
+
+    def __enter__(self) -> "Connection":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def send(self, call: Call, options: Options) -> bytes:
+        metadata = self._metadata(call, options)
+        deadline = time.monotonic() + options.timeout
+        last_start = time.monotonic() + min(options.timeout, REPEAT_SECONDS_MAX)
+        repeatable = call.idempotent or call.key is not None
+        node, pause, lost = self._answering or 0, 0.02, None
+        while True:
+            failure = None if repeatable and node == self._answering else self._probe(
+                node, min(PROBE_SECONDS, deadline - time.monotonic()))
+            if failure is None:
+                try:
+                    method = self._channels[node].unary_unary(f"/{call.service}/{call.method}")
+                    return bytes(method(call.request, deadline - time.monotonic(), metadata))
+                except grpc.RpcError as error:
+                    failure = failure_of(error)
+                    refused = error.code().name == "UNAVAILABLE" and failure.code in NOT_EXECUTED
+                if failure.code in ("link_lost", "deadline_exceeded"):
+                    self._answering = None
+                if failure.code == "link_lost" and repeatable:
+                    lost = failure
+                elif not refused:
+                    raise failure
+            if time.monotonic() + pause >= last_start:
+                raise lost or failure  # A later refusal must not hide that the call may have run.
+            time.sleep(random.uniform(pause / 2, pause))
+            node, pause = (node + 1) % len(self._channels), min(2 * pause, 0.5)
+
+    def _probe(self, node: int, timeout: float) -> Failure | None:
+        """gRPC does not say whether a failed call was sent, so a harmless one goes first."""
+        try:
+            self._channels[node].unary_unary("/grpc.health.v1.Health/Check")(b"", timeout)
+        except grpc.RpcError as error:
+            return Failure("unreachable", f"no node answers: {error.details()}")
+        self._answering = node
+        return None
+
+    def _metadata(self, call: Call, options: Options) -> list[tuple[str, str]]:
+        needs_key = call.key is not None and not call.idempotent
+        own = {"idempotency-key": options.idempotency_key or needs_key and uuid.uuid4().hex,
+               "authorization": self._access_key and f"Bearer {self._access_key}",
+               "tri-service-group": call.group, "tri-service-version": call.version}
+        fields = {**options.attachments, **{name: str(x) for name, x in own.items() if x}}
+        for name, value in fields.items():
+            if not is_metadata(name, value):
+                raise ValueError(f"{name!r} needs a name in lower case and a value in ASCII")
+        return list(fields.items())

@@ -1,0 +1,63 @@
+"""The base of all services, and what a method knows about its call."""
+
+import time
+from abc import ABC
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Any, ClassVar
+
+from .calls import Call, Failure, Method, UsageError
+from .clients import Options, Transport
+from .connection import is_metadata
+
+
+@dataclass(frozen=True)
+class Context:
+    """It is also the transport of the method's own calls, which inherit from it."""
+
+    transport: Transport | None
+    now: float
+    deadline: float  # By time.monotonic().
+    caller: str
+    attachments: Mapping[str, str]
+    traceparent: str = ""
+    in_entity: bool = False
+
+    def send(self, call: Call, options: Options) -> bytes:
+        if self.in_entity and not call.idempotent:
+            raise Failure("invalid_argument", f"{call.service}.{call.method} has no "
+                          "idempotency_level, so an entity must call it with later()")
+        if self.transport is None:
+            raise UsageError("to call services, start the worker with --nodes")
+        inherited = {name: x for name, x in self.attachments.items() if is_metadata(name, x)}
+        if self.traceparent:
+            inherited["traceparent"] = self.traceparent
+        return self.transport.send(call, replace(
+            options, timeout=min(options.timeout, self.deadline - time.monotonic()),
+            attachments={**inherited, **options.attachments}))
+
+
+class Service(ABC):
+    """Each call gets a new object."""
+
+    _service: ClassVar[str]
+    _methods: ClassVar[Mapping[str, Method[Any, Any]]]
+    _context: Context
+
+    @property
+    def now(self) -> float:
+        """When the call began, in seconds since 1970."""
+        return self._context.now
+
+    @property
+    def caller(self) -> str:
+        return self._context.caller
+
+    @property
+    def attachments(self) -> Mapping[str, str]:
+        return self._context.attachments
+
+    @property
+    def connection(self) -> Transport:
+        """For clients. Their calls get the deadline and the attachments of this one."""
+        return self._context

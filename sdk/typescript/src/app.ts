@@ -1,0 +1,72 @@
+// Finds the classes in an app's file, and describes them to the nodes.
+import { pathToFileURL } from "node:url";
+import { create, createFileRegistry, getExtension, setExtension } from "@bufbuild/protobuf";
+import type { DescMessage } from "@bufbuild/protobuf";
+import type { FileDescriptorSet, ServiceOptions } from "@bufbuild/protobuf/wkt";
+import * as esbuild from "esbuild";
+import { UsageError } from "./calls.js";
+import { byService, type Classes, sampleOf } from "./dispatch.js";
+import { Entity } from "./entity.js";
+import { writeAtOnce } from "./generate.js";
+import { Service, type ServiceClass } from "./service.js";
+import { rows, RowsSchema, state } from "./troupe/options_pb.js";
+
+// It is beside the app, so that it finds the app's packages.
+const bundleOf = (app: string) => `${app}.worker.mjs`;
+
+/** Translates TypeScript without checking its types. */
+export async function compile(app: string): Promise<void> {
+  const { outputFiles } = await esbuild.build({
+    entryPoints: [app], outfile: bundleOf(app), write: false, bundle: true, packages: "external",
+    platform: "node", format: "esm", target: "es2022", sourcemap: "inline", keepNames: true,
+  }).catch(() => {
+    throw new UsageError(`cannot compile ${app}`);
+  }).finally(esbuild.stop);
+  writeAtOnce(bundleOf(app), outputFiles[0].contents);
+}
+
+export async function load(app: string): Promise<Classes> {
+  // Only the generated bases set `$service` themselves.
+  const found = Object.values(await import(pathToFileURL(bundleOf(app)).href)).filter(
+    (x): x is ServiceClass => typeof x === "function" && x.prototype instanceof Service
+      && "$service" in x && !Object.hasOwn(x, "$service"));
+  return byService(found.filter((x) => !found.some((other) => other.prototype instanceof x)));
+}
+
+/** With them, the cluster checks upgrades and shows the data as JSON. */
+function declareStoredTypes(code: ServiceClass, options: ServiceOptions): void {
+  function checked(declared: string | undefined, { typeName }: DescMessage): string {
+    if (declared && !`.${typeName}`.endsWith(`.${declared}`))
+      throw new UsageError(`${code.name} stores ${typeName}, but its .proto file says ${declared}`);
+    return typeName;
+  }
+
+  const { run } = sampleOf(code);
+  if (run.state) setExtension(options, state, checked(getExtension(options, state), run.state.schema));
+  const types = new Map(getExtension(options, rows).map((x) => [x.name, x.type]));
+  for (const [name, schema] of run.rowTypes) types.set(name, checked(types.get(name), schema));
+  setExtension(options, rows, [...types].map(([name, type]) => create(RowsSchema, { name, type })));
+}
+
+/** Completes the descriptors, and returns the services to provide. */
+export function describe(files: FileDescriptorSet, classes: Classes, only?: string[]): string[] {
+  const declared = [...createFileRegistry(files).files].flatMap((x) => x.services);
+  const main = files.file.at(-1)!;
+  const own = declared.filter((x) => x.file.proto === main).map((x) => x.typeName);
+  const names = only ?? [...new Set([...own, ...classes.keys()])];
+  if (names.length === 0) throw new UsageError(`${main.name} has no service`);
+  for (const name of names) {
+    const service = declared.find((x) => x.typeName === name);
+    const code = classes.get(name);
+    if (!service) throw new UsageError(`${main.name} has no service ${name}, only ${own.join(", ")}`);
+    if (!code)
+      throw new UsageError(`no class implements ${name}; export one that extends `
+        + `${service.name}Base, or choose others with --service`);
+    const isEntity = code.prototype instanceof Entity;
+    for (const x of service.proto.method)
+      if (x.clientStreaming || (x.serverStreaming && !isEntity))
+        throw new UsageError(`${name}.${x.name} has a stream, which the SDK cannot provide`);
+    if (isEntity) declareStoredTypes(code, service.proto.options!);
+  }
+  return names;
+}

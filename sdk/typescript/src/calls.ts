@@ -1,0 +1,80 @@
+// Methods, calls and their outcomes, as values.
+import { create, getOption, isMessage, toBinary } from "@bufbuild/protobuf";
+import type * as pb from "@bufbuild/protobuf";
+import { entity } from "./troupe/options_pb.js";
+
+export const notExecuted = [
+  "busy", "unreachable", "stopping", "provider_limit", "consumer_limit", "caller_limit",
+];
+export const temporary = [...notExecuted, "link_lost", "deadline_exceeded", "cancelled"];
+
+/** A method throws it to refuse a call, and a client throws it when a call has failed. */
+export class Failure extends Error {
+  override name = "Failure";
+
+  constructor(readonly code: string, message = "", options?: { cause: unknown }) {
+    super(message, options);
+    if (!code) throw new TypeError("a failure needs a code");
+  }
+}
+
+/** The app or the command is wrong. The text says how to correct it. */
+export class UsageError extends Error {}
+
+export interface Page<T> {
+  items: T[];
+  /** The cursor of the following page. Only an empty one ends the listing. */
+  next: string;
+}
+
+export type Request<M extends pb.DescMethod> = pb.MessageShape<M["input"]>;
+export type Reply<M extends pb.DescMethod> =
+  | pb.MessageInitShape<M["output"]>
+  | Promise<pb.MessageInitShape<M["output"]>>;
+export type Target = { group?: string; version?: string };
+
+/** Checks the type, because `create` drops the fields that it does not know. */
+export function encode(schema: pb.DescMessage, value: unknown, what: string): Uint8Array {
+  const wrong = (found: string) => new TypeError(`${what} must be a ${schema.typeName}, ${found}`);
+  if (typeof value !== "object" || value === null) throw wrong(`not ${String(value)}`);
+  if (isMessage(value) && value.$typeName !== schema.typeName) throw wrong(`not ${value.$typeName}`);
+  for (const name of Object.keys(value))
+    if (!name.startsWith("$") && !schema.members.some((x) => x.localName === name))
+      throw wrong(`which has no field ${name}`);
+  return toBinary(schema, create(schema, value as pb.Message));
+}
+
+export function keyField(method: pb.DescMethod): pb.DescField | undefined {
+  const name = getOption(method.parent, entity);
+  return method.input.fields.find((x) => x.name === name);
+}
+
+/** The key of the receiver, if that is an entity. */
+export function keyOf(method: pb.DescMethod, request: object): string | undefined {
+  const field = keyField(method);
+  return field && (Reflect.get(request, field.localName) ?? "");
+}
+
+/** A call that has not been made. */
+export class Call {
+  constructor(
+    readonly service: string,
+    readonly method: string,
+    readonly request: Uint8Array,
+    readonly idempotent: boolean,
+    readonly key?: string,
+    readonly target: Target = {},
+  ) {}
+
+  to(target: Target): Call {
+    return new Call(this.service, this.method, this.request, this.idempotent, this.key, target);
+  }
+}
+
+export function callOf<M extends pb.DescMethod>(method: M) {
+  const service = method.parent.typeName;
+  return (request: pb.MessageInitShape<M["input"]>): Call => {
+    const bytes = encode(method.input, request, `the request of ${service}.${method.name}`);
+    return new Call(service, method.name, bytes, method.idempotency !== 0, keyOf(method, request));
+  };
+}

@@ -1,0 +1,44 @@
+// The bases of generated clients.
+import { fromBinary } from "@bufbuild/protobuf";
+import type * as pb from "@bufbuild/protobuf";
+import { Call, callOf, encode, type Page, type Target } from "./calls.js";
+import { EntityKeysRequest_ReplySchema, EntityKeysRequestSchema } from "./troupe/listing_pb.js";
+
+export const keysMethod = "troupe.keys";
+export const defaultTimeoutMs = 10_000;
+
+export interface Options {
+  timeoutMs?: number;
+  idempotencyKey?: string;
+  attachments?: Record<string, string>;
+}
+
+/** A connection, or the cluster of a test. */
+export interface Transport {
+  send(call: Call, options: Options): Promise<Uint8Array>;
+}
+
+export abstract class Client {
+  protected abstract readonly $service: string;
+
+  constructor(protected readonly $transport: Transport, protected readonly $target: Target = {}) {}
+
+  protected $method<M extends pb.DescMethod>(method: M) {
+    return async (request: pb.MessageInitShape<M["input"]>, options: Options = {}) => {
+      const reply = await this.$transport.send(callOf(method)(request).to(this.$target), options);
+      return fromBinary<M["output"]>(method.output, reply);
+    };
+  }
+}
+
+export abstract class EntityClient extends Client {
+  /** Lists the stored entities, in no order. A rule must allow `troupe.keys`. */
+  async keys(cursor = "", count = 100, options: Options = {}): Promise<Page<string>> {
+    const asked = { cursor: Buffer.from(cursor), countMax: count };
+    const request = encode(EntityKeysRequestSchema, asked, "the request");
+    const call = new Call(this.$service, keysMethod, request, true).to(this.$target);
+    const reply = await this.$transport.send(call, options);
+    const { keys, next } = fromBinary(EntityKeysRequest_ReplySchema, reply);
+    return { items: keys.map((x) => Buffer.from(x).toString()), next };
+  }
+}

@@ -1,0 +1,118 @@
+// Sends calls to the gRPC ports of nodes, and repeats them where that is safe.
+import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as grpc from "@grpc/grpc-js";
+import { type Call, Failure, notExecuted, UsageError } from "./calls.js";
+import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
+
+const channelOptions = {
+  "grpc.enable_http_proxy": 0,
+  "grpc.max_reconnect_backoff_ms": 1000,
+  // A machine that dies closes no connection. Only pings show that it is gone.
+  "grpc.keepalive_time_ms": 2000,
+  "grpc.keepalive_timeout_ms": 3000,
+};
+const probeMs = 2000;
+// Far below the time for which an entity remembers an idempotency key.
+const repeatMsMax = 60_000;
+
+export interface ConnectionOptions {
+  accessKey?: string;
+  tls?: boolean;
+  /** The root certificate, in PEM. It implies `tls`. */
+  ca?: string;
+}
+
+export function isMetadata([name, value]: [string, string]): boolean {
+  return /^[a-z0-9_.-]+(?<!-bin)$/.test(name) && /^[ -~]*$/.test(value);
+}
+
+function failureOf(error: grpc.ServiceError): Failure {
+  const status = grpc.status[error.code].toLowerCase();
+  const isLost = ["unavailable", "cancelled"].includes(status) || /RST_STREAM/.test(error.details);
+  const code = error.metadata.get("troupe-code")[0]?.toString();
+  return new Failure(code || (isLost ? "link_lost" : status), error.details);
+}
+
+export class Connection implements Transport {
+  readonly #channels: grpc.Client[];
+  readonly #accessKey?: string;
+  #answering?: number;
+
+  /** `nodes` are the addresses of HTTP ports. */
+  constructor(nodes: string | string[], { accessKey, tls, ca }: ConnectionOptions = {}) {
+    const addresses = String(nodes).split(",").map((x) => x.trim());
+    if (!addresses.every((x) => /^[^/\s]+:\d+$/.test(x)))
+      throw new UsageError(`each node must be HOST:PORT, not '${nodes}'`);
+    const root = ca === undefined ? null : Buffer.from(ca);
+    const trust = tls || root ? grpc.credentials.createSsl(root) : grpc.credentials.createInsecure();
+    this.#channels = addresses.map((x) => new grpc.Client(x, trust, channelOptions));
+    this.#accessKey = accessKey?.trim();
+  }
+
+  close(): void {
+    for (const channel of this.#channels) channel.close();
+  }
+
+  async send(call: Call, options: Options): Promise<Uint8Array> {
+    const metadata = this.#metadata(call, options);
+    const path = `/${call.service}/${call.method}`;
+    const deadline = Date.now() + (options.timeoutMs ?? defaultTimeoutMs);
+    const lastStart = Math.min(deadline, Date.now() + repeatMsMax);
+    const repeatable = call.idempotent || call.key !== undefined;
+    let node = this.#answering ?? 0;
+    let lost: Failure | undefined;
+    for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 500)) {
+      let failure = repeatable && node === this.#answering ? null : await this.#probe(node, deadline);
+      if (!failure) {
+        const result = await this.#attempt(node, path, deadline, call.request, metadata);
+        if (result instanceof Uint8Array) return result;
+        failure = failureOf(result);
+        const refused = result.code === grpc.status.UNAVAILABLE && notExecuted.includes(failure.code);
+        if (["link_lost", "deadline_exceeded"].includes(failure.code)) this.#answering = undefined;
+        if (failure.code === "link_lost" && repeatable) lost = failure;
+        else if (!refused) throw failure;
+      }
+      // A later refusal must not hide that the call may have run.
+      if (Date.now() + pauseMs >= lastStart) throw lost ?? failure;
+      await sleep((pauseMs * (1 + Math.random())) / 2);
+      node = (node + 1) % this.#channels.length;
+    }
+  }
+
+  /** gRPC does not say whether a failed call was sent, so a harmless one goes first. */
+  async #probe(node: number, deadline: number): Promise<Failure | null> {
+    const end = Math.min(deadline, Date.now() + probeMs);
+    const result = await this.#attempt(node, "/grpc.health.v1.Health/Check", end, Buffer.of());
+    if (!(result instanceof Uint8Array))
+      return new Failure("unreachable", `no node answers: ${result.details}`);
+    this.#answering = node;
+    return null;
+  }
+
+  #attempt(
+    node: number, path: string, deadline: number, request: Uint8Array,
+    metadata = new grpc.Metadata(),
+  ): Promise<Uint8Array | grpc.ServiceError> {
+    return new Promise((resolve) => this.#channels[node].makeUnaryRequest(
+      path, (x) => Buffer.from(x), (x) => x, request, metadata, { deadline },
+      (error, reply) => resolve(error ?? reply!)));
+  }
+
+  #metadata(call: Call, options: Options): grpc.Metadata {
+    const needsKey = call.key !== undefined && !call.idempotent;
+    const own = Object.entries({
+      "idempotency-key": options.idempotencyKey || (needsKey ? randomUUID() : ""),
+      "authorization": this.#accessKey ? `Bearer ${this.#accessKey}` : "",
+      "tri-service-group": call.target.group ?? "",
+      "tri-service-version": call.target.version ?? "",
+    }).filter(([, value]) => value);
+    const metadata = new grpc.Metadata();
+    for (const field of [...Object.entries(options.attachments ?? {}), ...own]) {
+      if (!isMetadata(field))
+        throw new TypeError(`'${field[0]}' needs a name in lower case and a value in ASCII`);
+      metadata.set(...field);
+    }
+    return metadata;
+  }
+}

@@ -1,0 +1,106 @@
+// The base of entities.
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+import { Call, encode, Failure, UsageError } from "./calls.js";
+import { Rows } from "./rows.js";
+import { Service } from "./service.js";
+import { EventSchema, type Later, LaterSchema } from "./troupe/entity_code_pb.js";
+
+export interface LaterOptions {
+  /** Makes the message a timer. */
+  delayMs?: number;
+  /** Of a timer. It replaces the one with this name. */
+  name?: string;
+  onFailure?: Call;
+  attachments?: Record<string, string>;
+}
+
+export interface FailedMessage {
+  service: string;
+  method: string;
+  request: Uint8Array;
+  failure: Failure;
+}
+
+/**
+ * A method may run more than once, so it must have no effects outside of its entity.
+ * Its changes are stored together when it returns.
+ */
+export abstract class Entity extends Service {
+  readonly #run = this.$context.run!;
+
+  get key(): string {
+    return this.#run.turn.key;
+  }
+
+  /** Whether an earlier call has changed the entity, and none has erased it since. */
+  get exists(): boolean {
+    return this.#run.turn.exists;
+  }
+
+  /** In a call of `onFailure`, the message that was given up. */
+  get failedMessage(): FailedMessage | undefined {
+    const x = this.#run.turn.failed;
+    return x?.failure && { ...x, failure: new Failure(x.failure.code, x.failure.message) };
+  }
+
+  /** For a public field: `booking = this.state(BookingSchema)`. Change it in place, or assign it. */
+  protected state<S extends DescMessage>(schema: S): MessageShape<S> {
+    if (this.#run.state)
+      throw new UsageError(`the class ${this.constructor.name} can have only one state`);
+    const value = fromBinary(schema, Uint8Array.from(this.#run.turn.state));
+    // Another language may have encoded the same value differently, which is no change.
+    this.#run.state = { schema, value, before: toBinary(schema, value) };
+    return value;
+  }
+
+  /** For a field: `orders = this.rows("order", OrderSchema)`. */
+  protected rows<S extends DescMessage>(name: string, schema: S): Rows<S> {
+    this.#run.rowTypes.set(name, schema);
+    return new Rows(this.#run, `${name}/`, schema);
+  }
+
+  /** Stores a message or a timer. */
+  later(call: Call, { delayMs, name = "", onFailure, attachments }: LaterOptions = {}): void {
+    if (name && delayMs === undefined) throw new TypeError("only a timer has a name; set delayMs");
+    const message = { ...this.#message(call), name, attachments: { ...attachments } };
+    if (delayMs !== undefined) message.delayMs = BigInt(Math.round(delayMs));
+    if (onFailure) message.onFailure = this.#message(onFailure);
+    if (name) this.#run.timers.set(name, message);
+    else this.#run.effects.messages.push(message);
+  }
+
+  cancelTimer(name: string): void {
+    this.#run.timers.set(name, undefined);
+  }
+
+  publish<S extends DescMessage>(schema: S, event: MessageInitShape<S>): void {
+    const content = encode(schema, event, "the event");
+    this.#run.effects.events.push(create(EventSchema, { type: schema.typeName, content }));
+  }
+
+  /** Deletes the state, the rows and the timers when the method ends. */
+  erase(): void {
+    this.#run.effects.erase = true;
+  }
+
+  setExpiry(delayMs: number): void {
+    this.#run.effects.expiry = { case: "expireAfterMs", value: BigInt(Math.round(delayMs)) };
+  }
+
+  cancelExpiry(): void {
+    this.#run.effects.expiry = { case: "cancelExpiry", value: true };
+  }
+
+  #message(call: Call): Later {
+    if (!(call instanceof Call))
+      throw new TypeError("later() takes a call, such as SeatCalls.Sell(order)");
+    if (call.key === "" && this.key)
+      throw new TypeError(`the request of ${call.service}.${call.method} lacks its entity's key`);
+    const { group, version } = call.target;
+    const to = (group ? `${group}/` : "") + call.service + (version ? `:${version}` : "");
+    // Without a name, the call stays in the group and the version of this entity.
+    const service = to === this.#run.turn.service ? "" : to;
+    return create(LaterSchema, { service, method: call.method, request: call.request });
+  }
+}

@@ -1,0 +1,57 @@
+// The base of all services, and what a method knows about its call.
+import type { DescService } from "@bufbuild/protobuf";
+import { type Call, Failure, UsageError } from "./calls.js";
+import { defaultTimeoutMs, type Options, type Transport } from "./clients.js";
+import { isMetadata } from "./connection.js";
+import type { Run } from "./turn.js";
+
+export interface Context {
+  transport?: Transport;
+  nowMs: number;
+  /** By `Date.now()`. */
+  deadline: number;
+  caller: string;
+  attachments: Record<string, string>;
+  traceparent?: string;
+  /** Only in an entity. */
+  run?: Run;
+}
+
+export type ServiceClass = { new (context: Context): Service; $service: DescService };
+
+async function sendWithin(context: Context, call: Call, options: Options): Promise<Uint8Array> {
+  if (context.run && !call.idempotent)
+    throw new Failure("invalid_argument", `${call.service}.${call.method} has no `
+      + "idempotency_level, so an entity must call it with later()");
+  if (!context.transport) throw new UsageError("to call services, start the worker with --nodes");
+  const inherited = Object.fromEntries(Object.entries(context.attachments).filter(isMetadata));
+  if (context.traceparent) inherited.traceparent = context.traceparent;
+  return context.transport.send(call, {
+    ...options,
+    timeoutMs: Math.min(options.timeoutMs ?? defaultTimeoutMs, context.deadline - Date.now()),
+    attachments: { ...inherited, ...options.attachments },
+  });
+}
+
+/** Each call gets a new object. */
+export abstract class Service {
+  constructor(protected readonly $context: Context) {}
+
+  /** When the call began, in milliseconds since 1970. */
+  get nowMs(): number {
+    return this.$context.nowMs;
+  }
+
+  get caller(): string {
+    return this.$context.caller;
+  }
+
+  get attachments(): Readonly<Record<string, string | undefined>> {
+    return this.$context.attachments;
+  }
+
+  /** For clients. Their calls get the deadline and the attachments of this one. */
+  get connection(): Transport {
+    return { send: (call, options) => sendWithin(this.$context, call, options) };
+  }
+}

@@ -1,0 +1,58 @@
+// What one run of an entity's method has read and changed.
+import { create, type DescMessage, type Message, type MessageInitShape } from "@bufbuild/protobuf";
+import { encode } from "./calls.js";
+import * as wire from "./troupe/entity_code_pb.js";
+
+/** Ends a run, so that the node repeats it with more rows. */
+export class RowsNeeded extends Error {}
+
+export class Run {
+  readonly effects = create(wire.EffectsSchema);
+  state?: { schema: DescMessage; value: Message; before: Uint8Array };
+  readonly rowTypes = new Map<string, DescMessage>();
+  readonly written = new Map<string, Uint8Array | undefined>();
+  /** The last change of a name wins. */
+  readonly timers = new Map<string, wire.Later | undefined>();
+  /** Once set, this is the result, even if the method catches RowsNeeded and goes on. */
+  needs?: wire.Effects;
+  readonly #stored: Map<string, Uint8Array | undefined>;
+  readonly #pages: wire.Page[];
+
+  constructor(readonly turn: wire.Turn) {
+    this.#stored = new Map(turn.rows.map((x) => [x.name, x.value]));
+    this.#pages = [...turn.pages];
+  }
+
+  read(names: string[]): (Uint8Array | undefined)[] {
+    const needs = names.filter((x) => !this.written.has(x) && !this.#stored.has(x));
+    if (needs.length > 0) this.#need({ needs });
+    return names.map((x) => (this.written.has(x) ? this.written : this.#stored).get(x));
+  }
+
+  page(prefix: string, cursor: string, count: number): wire.Page {
+    const page = this.#pages.shift() ?? this.#need({ listings: [{ prefix, cursor, count }] });
+    if (!page.rows.every((x) => x.name.startsWith(prefix)))
+      throw new Error("a method must make the same listings each time that it runs");
+    for (const row of page.rows) this.#stored.set(row.name, row.value);
+    return page;
+  }
+
+  #need(needs: MessageInitShape<typeof wire.EffectsSchema>): never {
+    this.needs ??= create(wire.EffectsSchema, needs);
+    throw new RowsNeeded("the method will run again with these rows");
+  }
+
+  finish(reply: Uint8Array): wire.Effects {
+    const { effects, state } = this;
+    effects.reply = reply;
+    if (state) {
+      const bytes = encode(state.schema, state.value, "the state");
+      if (Buffer.compare(bytes, state.before) !== 0) effects.state = bytes;
+    }
+    effects.rows = [...this.written].map(([name, value]) => create(wire.RowSchema, { name, value }));
+    for (const [name, timer] of this.timers)
+      if (timer) effects.messages.push(timer);
+      else effects.cancelTimers.push(name);
+    return effects;
+  }
+}
