@@ -22,7 +22,7 @@ in_feature = -L "^folder:$$folder(/|\$$)"
 side_by_side = printf '%s\0' $(1) | xargs -0 -n 1 -P $(if $(filter 1,$(JOBS)),1,2) \
   sh -c '$$0 || { echo "failed: $$0"; exit 1; }'
 
-.PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image unit \
+.PHONY: help setup setup-tests run test test-all test-upgrade test-packages test-mysql deb image sdk unit \
   samples static-samples sim sim-coverage timers chaos drill soak mutants model bench check build \
   everything console install docs site form format tidy gcc asan tsan fuzz clean
 
@@ -48,6 +48,10 @@ deb: build/build.ninja ## Make the Debian packages in build/packages
 
 image: build/build.ninja ## Make the OCI image in build/packages
 	cmake --build build -j $(JOBS) --target troupe-image
+
+sdk: ## Make the SDKs for Python and TypeScript in build/packages
+	@tools/setup.sh sdk
+	python3 -B tools/sdk_packages.py build/packages
 
 site: ## Build the manual as a site with navigation and search, in build-site
 	@tools/setup.sh site

@@ -3,7 +3,7 @@
 # everything is there. Runs apt-get through sudo unless it is root already.
 #
 #   setup.sh [test] [bench]    also what tests need, or what benchmarks are compared with
-#   setup.sh run | drill | deb | site    also what the target of `make` with that name needs
+#   setup.sh run | drill | deb | sdk | site    also what the target of `make` with that name needs
 #   setup.sh run sql    also what `make run SQL=yes` needs
 #   setup.sh sanitizers    also what `make asan` and `make tsan` need
 #   setup.sh packages    also what `make test-packages` needs
@@ -22,13 +22,17 @@ packages=(
 for_run=(python3-redis)
 for_sql=(mariadb-server-core mariadb-client-core python3-pymysql)
 for_site=(mkdocs mkdocs-material)
+for_sdk=(python3-pip python3-setuptools python3-wheel python3-venv python3-grpcio python3-protobuf)
+# Many machines have a Node.js from elsewhere, which conflicts with Debian's.
+command -v node > /dev/null || for_sdk+=(nodejs)
+command -v npm > /dev/null || for_sdk+=(npm)
 for_drill=(
   "${for_run[@]}" "${for_sql[@]}"
   mariadb-client mariadb-backup tomcat10-user openjdk-17-jdk-headless patch
   iproute2 iputils-arping python3-grpcio python3-protobuf chromium chromium-driver python3-selenium
 )
 for_tests=(
-  "${for_drill[@]}" "${for_site[@]}"
+  "${for_drill[@]}" "${for_site[@]}" "${for_sdk[@]}"
   clang-format-14 clang-tidy-14 curl redis-tools strace spin openssl python3-croniter
   libclang-rt-19-dev libfaketime flake8 mypy shellcheck
   tomcat10-examples nginx php-redis php-cli sysbench libmariadb-java
@@ -41,9 +45,6 @@ for_tests=(
   python3-kazoo libzookeeper-java libcurator-discovery-java libcurator-recipes-java
   pebble libtomcat9-java
 )
-# Many machines have a Node.js from elsewhere, which conflicts with Debian's.
-command -v node > /dev/null || for_tests+=(nodejs)
-command -v npm > /dev/null || for_tests+=(npm)
 for_benchmarks=(haproxy libgrpc++-dev protobuf-compiler-grpc nginx wrk nghttp2-client valgrind)
 for_redis_clients=(python3-celery python3-rq ruby-sidekiq)
 for_mediawiki=(mediawiki php-mysql)
@@ -53,6 +54,7 @@ for purpose in "$@"; do
     run) packages+=("${for_run[@]}") ;;
     sql) packages+=("${for_sql[@]}") ;;
     drill) packages+=("${for_drill[@]}") ;;
+    sdk) packages+=("${for_sdk[@]}") ;;
     site) packages+=("${for_site[@]}") ;;
     # Reports name functions, and suppressions match them, only with its symbolizer.
     sanitizers | tsan) packages+=(llvm-19) ;;
@@ -62,7 +64,7 @@ for purpose in "$@"; do
     redis-clients) packages+=("${for_redis_clients[@]}") ;;
     bench) packages+=("${for_benchmarks[@]}") ;;
     *) echo "setup: unknown purpose '$purpose':" \
-            "run, sql, drill, site, test, sanitizers, deb, packages, bench, mediawiki" \
+            "run, sql, drill, sdk, site, test, sanitizers, deb, packages, bench, mediawiki" \
             "or redis-clients" >&2
        exit 2 ;;
   esac

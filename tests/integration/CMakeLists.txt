@@ -143,6 +143,9 @@ troupe_script_test(jobs_test 2 20 FOLDERS router/jobs)
 troupe_script_test(clocks_test 1 60 LONG FOLDERS storage/clocks router/jobs)
 troupe_script_test(first_release_test 4 65 LONG FOLDERS apps/legacy apps/node NEEDS package)
 troupe_script_test(languages_test 3 50 LONG FOLDERS router/grpc router/entities apps/setup)
+troupe_script_test(sdk_python_test 3 40 LONG FOLDERS router/grpc router/listing)
+troupe_script_test(sdk_typescript_test 3 45 LONG FOLDERS router/grpc router/listing)
+troupe_script_test(sdk_tickets_test 3 40 LONG FOLDERS router/grpc router/listing)
 troupe_script_test(examples_test 4 145 LONG FOLDERS apps/kit apps/entry router/entities
   NEEDS package)
 troupe_script_test(zookeeper_test 2 55 LONG FOLDERS router/zookeeper router/backups)
@@ -263,8 +266,11 @@ troupe_script_test(sim_scenario_test 4 15 FOLDERS apps/lab)
 
 troupe_script_covers(examples_test cmake examples)
 troupe_script_covers(guides_test
-  docs/services docs/redis docs/proxy docs/sql docs/operate examples)
+  docs/services docs/redis docs/proxy docs/sql docs/operate examples sdk)
 troupe_script_covers(languages_test examples)
+troupe_script_covers(sdk_python_test sdk/python examples/tickets)
+troupe_script_covers(sdk_tickets_test sdk examples/tickets)
+troupe_script_covers(sdk_typescript_test sdk/typescript examples/tickets)
 troupe_script_covers(tomcat_contract_test integrations/tomcat)
 troupe_script_covers(tutorial_test docs/start examples/visits)
 

@@ -27,7 +27,7 @@ def check_class(code: type[Service]) -> None:
             raise UsageError(f"{code.__name__}.{name} must not be async")
     if len(members(code, State)) > 1:
         raise UsageError(f"the class {code.__name__} can have only one state")
-    if not issubclass(code, Entity) and (members(code, State) or members(code, Rows)):
+    if not issubclass(code, Entity) and [*members(code, State), *members(code, Rows)]:
         raise UsageError(f"to store data, {code._service} needs the option (troupe.options.entity)")
 
 

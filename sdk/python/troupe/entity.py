@@ -109,5 +109,6 @@ class State(Generic[Stored]):
         return cast(Stored, run.state)
 
     def __set__(self, entity: Entity, value: Stored) -> None:
-        content = encode(value, self.kind, "the state")
-        self.__get__(entity, None).ParseFromString(content)
+        encode(value, self.kind, "the state")
+        self.__get__(entity, None)  # Notes the former value.
+        entity._run.state = value

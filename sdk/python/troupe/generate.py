@@ -38,7 +38,7 @@ def generate(proto: Path, includes: Sequence[Path], out: Path) -> FileDescriptor
         raise UsageError("protoc is not in PATH; install protobuf-compiler")
     with tempfile.TemporaryDirectory() as work:
         protoc("--include_imports", f"-o{work}/all", proto.absolute())
-        files = FileDescriptorSet.FromString(Path(work, "all").read_bytes())
+        files: FileDescriptorSet = FileDescriptorSet.FromString(Path(work, "all").read_bytes())
         pool: Any = DescriptorPool()
         for file in files.file:
             pool.Add(file)

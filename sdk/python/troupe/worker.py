@@ -31,7 +31,7 @@ def answer(run: Callable[[bytes, Context], bytes], transport: Transport | None, 
            call: grpc.ServicerContext) -> bytes:
     fields = {name: x for name, x in call.invocation_metadata() if isinstance(x, str)}
     context = Context(transport, time.time(), time.monotonic() + call.time_remaining(),
-                      fields.get("troupe-from") or fields.get("caller", ""),
+                      fields.get("troupe-from", "") or fields.get("caller", ""),
                       {name: x for name, x in fields.items() if name not in NO_ATTACHMENTS},
                       fields.get("traceparent", ""))
     try:

@@ -42,7 +42,8 @@ function declareStoredTypes(code: ServiceClass, options: ServiceOptions): void {
   }
 
   const { run } = sampleOf(code);
-  if (run.state) setExtension(options, state, checked(getExtension(options, state), run.state.schema));
+  if (run.state)
+    setExtension(options, state, checked(getExtension(options, state), run.state.schema));
   const types = new Map(getExtension(options, rows).map((x) => [x.name, x.type]));
   for (const [name, schema] of run.rowTypes) types.set(name, checked(types.get(name), schema));
   setExtension(options, rows, [...types].map(([name, type]) => create(RowsSchema, { name, type })));
@@ -58,7 +59,8 @@ export function describe(files: FileDescriptorSet, classes: Classes, only?: stri
   for (const name of names) {
     const service = declared.find((x) => x.typeName === name);
     const code = classes.get(name);
-    if (!service) throw new UsageError(`${main.name} has no service ${name}, only ${own.join(", ")}`);
+    if (!service)
+      throw new UsageError(`${main.name} has no service ${name}, only ${own.join(", ")}`);
     if (!code)
       throw new UsageError(`no class implements ${name}; export one that extends `
         + `${service.name}Base, or choose others with --service`);

@@ -37,7 +37,8 @@ export type Target = { group?: string; version?: string };
 export function encode(schema: pb.DescMessage, value: unknown, what: string): Uint8Array {
   const wrong = (found: string) => new TypeError(`${what} must be a ${schema.typeName}, ${found}`);
   if (typeof value !== "object" || value === null) throw wrong(`not ${String(value)}`);
-  if (isMessage(value) && value.$typeName !== schema.typeName) throw wrong(`not ${value.$typeName}`);
+  if (isMessage(value) && value.$typeName !== schema.typeName)
+    throw wrong(`not ${value.$typeName}`);
   for (const name of Object.keys(value))
     if (!name.startsWith("$") && !schema.members.some((x) => x.localName === name))
       throw wrong(`which has no field ${name}`);

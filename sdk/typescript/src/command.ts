@@ -22,7 +22,7 @@ interface Flags {
   nodes?: string;
   accessKeyFile?: string;
   caFile?: string;
-  worker?: boolean;
+  workerOf?: string;
 }
 
 const repeated = (value: string, before: string[] = []) => [...before, value];
@@ -33,7 +33,7 @@ function existing(name: string): string {
   throw new UsageError(`there is no file '${name}'${hint}`);
 }
 
-/** Runs `troupe run`, which starts this command again with --worker. */
+/** Runs `troupe run`, which starts this command again with --worker-of. */
 async function launch(proto: string, app: string, others: string[], flags: Flags): Promise<void> {
   const files = generate(proto, flags.I ?? [], dirname(app));
   await compile(app);
@@ -46,8 +46,9 @@ async function launch(proto: string, app: string, others: string[], flags: Flags
   const runner = spawn("troupe", [
     "run", `--descriptors=${descriptors}`, `--host=${flags.host}`,
     ...services.map((x) => `--service=${x}`), ...others,
-    "--", process.execPath, "--enable-source-maps", ...process.argv.slice(1), "--worker",
-  ], { stdio: ["pipe", "inherit", "inherit"], detached: true });
+    "--", process.execPath, "--enable-source-maps", ...process.argv.slice(1),
+    `--worker-of=${process.pid}`,
+  ], { stdio: "inherit", detached: true });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => runner.kill());
   const [code] = await once(runner, "exit").catch(() => {
     throw new UsageError("troupe is not in PATH; install it, or add its folder");
@@ -56,11 +57,18 @@ async function launch(proto: string, app: string, others: string[], flags: Flags
 }
 
 async function work(app: string, flags: Flags): Promise<void> {
-  const [accessKey, ca] = [flags.accessKeyFile, flags.caFile].map((x) => x && readFileSync(x, "utf8"));
+  const [accessKey, ca] = [flags.accessKeyFile, flags.caFile]
+    .map((x) => x && readFileSync(x, "utf8"));
   const connection = flags.nodes ? new Connection(flags.nodes, { accessKey, ca }) : undefined;
   await serve(await load(app), `${flags.host}:${process.env.PORT}`, connection);
-  // The pipe ends when the launcher is killed, which must leave no worker behind.
-  process.stdin.on("end", () => process.exit(1)).resume();
+  // A launcher that is killed cannot stop `troupe run`, which ends with this process.
+  setInterval(() => {
+    try {
+      process.kill(Number(flags.workerOf), 0);
+    } catch {
+      process.exit(1);
+    }
+  }, 1000);
 }
 
 function command(name: string, description: string): Command {
@@ -82,10 +90,10 @@ command("run", "generate, and provide the classes of an app")
   .option("--nodes <list>", "HOST:PORT,... of HTTP ports, for calls that methods make")
   .option("--access-key-file <file>", "the key for those calls", existing)
   .option("--ca-file <file>", "the root certificate, if they need TLS", existing)
-  .addOption(new Option("--worker").hideHelp())
+  .addOption(new Option("--worker-of <pid>").hideHelp())
   .allowUnknownOption()
   .action((proto: string, app: string, others: string[], flags: Flags) =>
-    flags.worker ? work(app, flags) : launch(proto, app, others, flags));
+    flags.workerOf ? work(app, flags) : launch(proto, app, others, flags));
 
 await program.parseAsync().catch((error) => {
   if (!(error instanceof UsageError || error?.syscall)) throw error;

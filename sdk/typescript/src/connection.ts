@@ -45,7 +45,8 @@ export class Connection implements Transport {
     if (!addresses.every((x) => /^[^/\s]+:\d+$/.test(x)))
       throw new UsageError(`each node must be HOST:PORT, not '${nodes}'`);
     const root = ca === undefined ? null : Buffer.from(ca);
-    const trust = tls || root ? grpc.credentials.createSsl(root) : grpc.credentials.createInsecure();
+    const trust =
+      tls || root ? grpc.credentials.createSsl(root) : grpc.credentials.createInsecure();
     this.#channels = addresses.map((x) => new grpc.Client(x, trust, channelOptions));
     this.#accessKey = accessKey?.trim();
   }
@@ -63,12 +64,14 @@ export class Connection implements Transport {
     let node = this.#answering ?? 0;
     let lost: Failure | undefined;
     for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, 500)) {
-      let failure = repeatable && node === this.#answering ? null : await this.#probe(node, deadline);
+      let failure =
+        repeatable && node === this.#answering ? null : await this.#probe(node, deadline);
       if (!failure) {
         const result = await this.#attempt(node, path, deadline, call.request, metadata);
         if (result instanceof Uint8Array) return result;
         failure = failureOf(result);
-        const refused = result.code === grpc.status.UNAVAILABLE && notExecuted.includes(failure.code);
+        const refused =
+          result.code === grpc.status.UNAVAILABLE && notExecuted.includes(failure.code);
         if (["link_lost", "deadline_exceeded"].includes(failure.code)) this.#answering = undefined;
         if (failure.code === "link_lost" && repeatable) lost = failure;
         else if (!refused) throw failure;

@@ -44,7 +44,7 @@ export abstract class Entity extends Service {
     return x?.failure && { ...x, failure: new Failure(x.failure.code, x.failure.message) };
   }
 
-  /** For a public field: `booking = this.state(BookingSchema)`. Change it in place, or assign it. */
+  /** For a field: `booking = this.state(BookingSchema)`. Change it in place, or assign it. */
   protected state<S extends DescMessage>(schema: S): MessageShape<S> {
     if (this.#run.state)
       throw new UsageError(`the class ${this.constructor.name} can have only one state`);

@@ -39,7 +39,7 @@ export function generate(proto: string, includes: string[], out: string): FileDe
     for (const file of own.filter((x) => x.services.length > 0))
       writeAtOnce(join(out, `${file.name}_troupe.ts`), Buffer.from(stubsOf(file)));
     protoc(`--plugin=${locate("@bufbuild/protoc-gen-es/bin/protoc-gen-es")}`, `--es_out=${work}`,
-      "--es_opt=target=ts,import_extension=js,keep_empty_files", ...own.map((x) => x.proto.name));
+      "--es_opt=target=ts,import_extension=js", ...own.map((x) => x.proto.name));
     for (const name of own.map((x) => `${x.name}_pb.ts`))
       writeAtOnce(join(out, name), fs.readFileSync(join(work, name)));
     return files;

@@ -8,7 +8,8 @@ import type { Run } from "./turn.js";
 export const byBytes = (a: string, b: string): number => Buffer.from(a).compare(Buffer.from(b));
 
 // A cursor has the last name that was listed, and the node's cursor. The name places unsaved rows.
-const cursorOf = (after: string, ofNode: string) => `${Buffer.from(after).toString("hex")}.${ofNode}`;
+const cursorOf = (after: string, ofNode: string) =>
+  `${Buffer.from(after).toString("hex")}.${ofNode}`;
 
 function parseCursor(cursor: string): [string, string] {
   const parts = /^((?:[0-9a-f]{2})*)\.(.*)$/s.exec(cursor || ".");
@@ -43,7 +44,8 @@ export class Rows<S extends DescMessage> {
     const [after, start] = parseCursor(cursor);
     const page = this.run.page(this.family + prefix, start, count);
     const last = [after, page.rows.at(-1)?.name ?? ""].sort(byBytes)[1];
-    const rows = new Map([...page.rows.map((x) => [x.name, x.value] as const), ...this.run.written]);
+    const rows =
+      new Map([...page.rows.map((x) => [x.name, x.value] as const), ...this.run.written]);
     const names = [...rows.keys()]
       .filter((x) => rows.get(x) && x.startsWith(this.family + prefix))
       .filter((x) => byBytes(x, after) > 0 && (byBytes(x, last) <= 0 || !page.next))

@@ -9,7 +9,8 @@ import { entity } from "./troupe/options_pb.js";
 function checkMethod(method: DescMethod, key: string): void {
   const service = method.parent.typeName;
   if (method.name === "keys" || method.name in Entity.prototype)
-    throw new UsageError(`the name of ${service}.${method.name} is reserved; begin it with a capital`);
+    throw new UsageError(
+      `the name of ${service}.${method.name} is reserved; begin it with a capital`);
   if (key && keyField(method)?.scalar !== ScalarType.STRING)
     throw new UsageError(
       `${method.input.typeName} needs a field 'string ${key}', the key of the entity ${service}`);

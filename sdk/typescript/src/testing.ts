@@ -1,6 +1,6 @@
 // Runs services and entities in a test, without nodes.
 import { create, fromBinary, getOption } from "@bufbuild/protobuf";
-import { type Call, encode, Failure, keyOf, type Page, temporary } from "./calls.js";
+import { type Call, encode, Failure, keyOf, temporary } from "./calls.js";
 import { keysMethod, type Options, type Transport } from "./clients.js";
 import { byService, type Classes, methodOf, runMethod, runTurn } from "./dispatch.js";
 import type { FailedMessage } from "./entity.js";
@@ -28,7 +28,7 @@ class Stored {
 
 const addressOf = (turn: wire.Turn) => `${turn.service}/${turn.key}`;
 
-function pageOf(names: Iterable<string>, prefix: string, cursor: string, count: number): Page<string> {
+function pageOf(names: Iterable<string>, prefix: string, cursor: string, count: number) {
   const rest = [...names].filter((x) => x.startsWith(prefix) && byBytes(x, cursor) >= 0);
   return { items: rest.sort(byBytes).splice(0, count || 100), next: rest[0] ?? "" };
 }
@@ -111,7 +111,8 @@ export class Cluster implements Transport {
   async #deliver({ turn, onFailure }: Message): Promise<void> {
     await this.#execute(turn).catch((failure: Failure) => {
       if (repeated.includes(failure.code)) throw failure;
-      const message = { service: turn.service, method: turn.method, request: turn.request, failure };
+      const message =
+        { service: turn.service, method: turn.method, request: turn.request, failure };
       this.failedMessages.push(message);
       const failed = create(wire.FailedMessageSchema, message);
       if (onFailure) this.#outbox.push({ turn: { ...onFailure, failed } });
@@ -125,7 +126,8 @@ export class Cluster implements Transport {
     const key = keyOf(method, fromBinary(method.input, turn.request));
     if (key === "") throw new Failure("invalid_argument", "the request lacks the entity's key");
     const { caller, attachments } = turn;
-    const context = { transport: this, nowMs: this.#nowMs, deadline: Infinity, caller, attachments };
+    const context =
+      { transport: this, nowMs: this.#nowMs, deadline: Infinity, caller, attachments };
     try {
       if (key === undefined) return await runMethod(new code(context), method, turn.request);
       const own = { ...turn, key, nowMs: BigInt(this.#nowMs), rows: [], pages: [] };
@@ -168,10 +170,11 @@ export class Cluster implements Transport {
         service: service.replace(/^.*\/|:.*$/g, "") || turn.service, method, request,
         caller: turn.service, attachments: { ...turn.attachments, ...attachments },
       });
-    const events = effects.events.flatMap(({ type, content: request }) => [...this.#classes.values()]
-      .flatMap((x) => x.$service.methods)
+    const methods = [...this.#classes.values()].flatMap((x) => x.$service.methods);
+    const events = effects.events.flatMap(({ type, content: request }) => methods
       .filter((x) => x.input.typeName === type && getOption(x, isEvent))
-      .map((x) => create(wire.LaterSchema, { service: x.parent.typeName, method: x.name, request })));
+      .map((x) =>
+        create(wire.LaterSchema, { service: x.parent.typeName, method: x.name, request })));
     for (const x of [...effects.messages, ...events]) {
       const message = { turn: turnOf(x), onFailure: x.onFailure && turnOf(x.onFailure) };
       if (x.delayMs === undefined) this.#outbox.push(message);

@@ -49,7 +49,8 @@ export class Run {
       const bytes = encode(state.schema, state.value, "the state");
       if (Buffer.compare(bytes, state.before) !== 0) effects.state = bytes;
     }
-    effects.rows = [...this.written].map(([name, value]) => create(wire.RowSchema, { name, value }));
+    effects.rows = [...this.written]
+      .map(([name, value]) => create(wire.RowSchema, { name, value }));
     for (const [name, timer] of this.timers)
       if (timer) effects.messages.push(timer);
       else effects.cancelTimers.push(name);

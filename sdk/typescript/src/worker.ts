@@ -69,7 +69,8 @@ export async function serve(classes: Classes, address: string, transport?: Trans
   for (const [name, code] of classes)
     if (!(code.prototype instanceof Entity))
       for (const method of code.$service.methods)
-        add(`/${name}/${method.name}`, async (x, context) => runMethod(new code(context), method, x));
+        add(`/${name}/${method.name}`,
+          async (x, context) => runMethod(new code(context), method, x));
 
   await promisify(server.bindAsync).call(server, address, grpc.ServerCredentials.createInsecure())
     .catch(() => {

@@ -1,0 +1,105 @@
+"""Uses each feature of the SDK. books.ts does the same."""
+
+from books_pb2 import Ask, Told
+from books_troupe import BookBase, BookCalls, BookClient, DeskBase, LogBase
+from troupe import Failure, Rows, State
+
+
+class Book(BookBase):
+    notes = State(Told)
+    entries = Rows("entry", Told)
+
+    def Note(self, ask):
+        failed = self.failed_message
+        self.notes.words.extend([failed.method, failed.failure.code] if failed else ask.words)
+        return self.notes
+
+    def Read(self, ask):
+        return self.notes if self.exists else Told(words=["absent"])
+
+    Watch = Read
+
+    def Do(self, ask):
+        told = Told()
+        for step in ask.words:
+            verb, *rest = step.split()
+            if verb == "misreply":
+                return ask
+            told.words.extend(self.step(verb, *rest) or [])
+        return told
+
+    def step(self, verb, word="", number="0"):
+        note = Ask(name=self.key, words=[word])
+        match verb:
+            case "assign":
+                self.notes = Told(words=[word])
+            case "put":
+                self.entries.put(word, Told(words=[number] if int(number) else []))
+            case "drop":
+                self.entries.erase(word)
+            case "get":
+                return [str(x and "".join(x.words)) for x in self.entries.get_many(word)]
+            case "list":
+                return self.all_keys(word.strip("*"), int(number))
+            case "swallow" | "convert":
+                try:
+                    return self.entries.get(word).words
+                except BaseException:
+                    if verb == "convert":
+                        raise Failure("converted")
+                    return ["swallowed"]
+            case "fail":
+                raise Failure(word, "as asked")
+            case "throw":
+                raise ValueError("as asked")
+            case "send":
+                self.later(BookCalls.Note(Ask(name=word, words=[number])))
+            case "saga":
+                self.later(BookCalls.Do(Ask(name="other", words=[f"fail {word}"])),
+                           on_failure=BookCalls.Note(note))
+            case "timer":
+                self.later(BookCalls.Note(note), delay=int(number), name=word[0])
+            case "cancel":
+                self.cancel_timer(word)
+            case "publish":
+                self.publish(note)
+            case "erase":
+                self.erase()
+            case "expire":
+                self.set_expiry(int(word))
+            case "keep":
+                self.cancel_expiry()
+            case "call":
+                return getattr(BookClient(self.connection), word)(Ask(name="a")).words
+
+    def all_keys(self, prefix, count):
+        cursor = ""
+        while True:
+            page = self.entries.list(prefix, cursor, count)
+            assert len(page.items) <= count
+            yield from (key for key, _ in page.items)
+            if not (cursor := page.next):
+                return
+
+
+class Log(LogBase):
+    lines = State(Told)
+
+    def On(self, ask):
+        self.lines.words.extend([*ask.words, self.caller, self.attachments["lane"]])
+        return Told()
+
+    def Read(self, ask):
+        return self.lines
+
+
+class Desk(DeskBase):
+    def Forward(self, ask):
+        return BookClient(self.connection).Do(ask)
+
+    def Keys(self, ask):
+        books = BookClient(self.connection)
+        pages = [books.keys(count=2)]
+        while pages[-1].next:
+            pages.append(books.keys(pages[-1].next, 2))
+        return Told(words=sorted(x for page in pages for x in page.items))

@@ -1,0 +1,139 @@
+"""What each SDK must do. sdk_python_test.py and sdk_typescript_test.py run these cases."""
+
+import re
+import select
+import shutil
+import signal
+import socket
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from local_cluster import TIMEOUT, environment, troupe, wait_until
+from sdk_scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, PROTO, STEPS
+
+
+def relay_until_reply(listener, port, mark):
+    """Passes one connection on, and breaks it instead of the reply that contains `mark`."""
+    listener.settimeout(TIMEOUT)
+    with listener, listener.accept()[0] as client, \
+            socket.create_connection(("127.0.0.1", port)) as node:
+        while True:
+            source = select.select([client, node], [], [], TIMEOUT)[0][0]
+            data = source.recv(1 << 16)
+            if not data or source is node and mark in data:
+                return bool(data)
+            (client if source is node else node).sendall(data)
+
+
+class Cases:
+    def play(self, player, steps, patience=0):
+        for method, name, words, expected, *key in steps:
+            end = time.monotonic() + patience
+            while True:
+                reply = player.call(method, *key, name=name, words=words.split(","))
+                found = reply.get("failure") or reply.get("words", [])
+                if found == expected or time.monotonic() >= end:
+                    break
+                time.sleep(0.1)
+            with self.subTest(method=method, name=name, words=words):
+                if isinstance(expected, str):
+                    self.assertRegex(str(found), "^" + expected)
+                else:
+                    self.assertEqual(found, expected)
+
+    def test_the_scenario_without_a_node(self):
+        player = self.player(self.project, "books")
+        self.play(player, STEPS)
+        player.order(PAUSE_SECONDS)
+        self.play(player, AFTER_THE_PAUSE)
+        player.order(3600 - PAUSE_SECONDS - 0.001)
+        self.play(player, [("Book.Read", "timers", "", ["a2"])])
+        player.order(0.001)
+        self.play(player, [("Book.Read", "timers", "", ["a2", "d"])])
+        player.calls("Book.Note", [{"name": "busy", "words": ["x"]}] * 5)
+        self.play(player, [("Book.Read", "busy", "", ["x"] * 5)])
+
+    def test_the_scenario_on_a_node(self):
+        self.first_up(1)
+        worker = self.worker(self.project, "books")
+        player = self.player(self.project, "books", self.addresses())
+        self.play(player, [("Desk.Keys", "", "", "unauthorized.*troupe.keys")])
+        self.allow_listing("books.Book")
+        wait_until(lambda: "books.Log" in self.shell("subscriptions").stdout, "the subscription")
+        self.play(player, STEPS)
+        time.sleep(PAUSE_SECONDS)
+        self.play(player, AFTER_THE_PAUSE, patience=15)
+        self.assertRegex(self.shell("rows books.Book rows").stdout, r'entry/b .*"words":\["1"\]')
+        self.assertIn('"x"', self.shell("state books.Book a").stdout)
+        worker.send_signal(signal.SIGINT)
+        self.assertEqual(worker.wait(TIMEOUT), 0)
+
+    def test_a_lost_reply_doubles_no_call(self):
+        self.first_up(1)
+        self.worker(self.project, "books")
+        nodes = f"127.0.0.1:{self.base + 90},{self.addresses()}"
+        for step in (("Book.Note", "a", "1234567", ["1234567"]),
+                     ("Desk.Forward", "a", "put k 1234567,get k", "link_lost")):
+            listener = socket.create_server(("127.0.0.1", self.base + 90))
+            with ThreadPoolExecutor() as pool:
+                broken = pool.submit(relay_until_reply, listener, self.base + 201, b"1234567")
+                self.play(self.player(self.project, "books", nodes), [step])
+                self.assertTrue(broken.result())
+        # A call that the dead address has never got goes to the next one.
+        player = self.player(self.project, "books", nodes)
+        self.play(player, [("Desk.Forward", "a", "get k", ["1234567"])])
+        nobody = self.player(self.project, "books", nodes.split(",")[0])
+        self.assertRegex(nobody.call("Book.Note", timeout=0.3, name="a")["failure"], "^unreachable")
+
+    def test_keys_and_tls(self):
+        self.key = ("--key-file", self.folder / "key")
+        self.succeeds(troupe("key", "init", "--out", self.key[1]))
+        self.first_up(1, *self.key, env=environment(TROUPE_TLS_AUTOMATIC="true"))
+        ca = troupe("key", "ca", *self.key).stdout
+        key = troupe("key", "make", *self.key, "--name", "shop", "--role", "app").stdout
+        (self.folder / "ca").write_text(ca)
+        (self.folder / "shop").write_text(key)
+        self.worker(self.project, "books", "--ca-file", self.folder / "ca",
+                    "--access-key-file", self.folder / "shop")
+        for own, expected in (key, ["1"]), ("", "unauth.*needs a key"):
+            self.play(self.player(self.project, "books", self.addresses(), own, ca),
+                      [("Desk.Forward", "a", "put k 1,get k", expected)])
+
+    def test_the_example_is_short_and_its_types_are_checked(self):
+        project, source = self.project, self.project.source("tickets")
+        self.assertLessEqual(source.count("\n"), 70)
+        self.succeeds(project.check_types("tickets" + project.suffix))
+        for right, wrong in self.type_mistakes:
+            source = source.replace(right, wrong)
+        (project.folder / f"mistyped{project.suffix}").write_text(source)
+        errors = project.check_types("mistyped" + project.suffix).stdout
+        self.assertEqual(
+            {int(x) for x in re.findall(r"^mistyped\.\w+\W(\d+)", errors, re.MULTILINE)},
+            {source[:source.index(x)].count("\n") + 1 for _, x in self.type_mistakes}, errors)
+
+    def test_mistakes_are_explained(self):
+        project, source = self.project, self.project.source("books")
+        folder = project.folder / "wrong input"
+        folder.mkdir()
+        files = folder / "books.proto", folder / f"books{project.suffix}"
+        for tool in "node", "protoc":
+            (self.folder / tool).symlink_to(shutil.which(tool))
+
+        def refused(text, *flags, proto=PROTO, app=source, **variables):
+            for file, content in zip(files, (proto, app)):
+                file.write_text(content, "utf-8")
+            done = project.run(*project.command, "run", *files, "--connect",
+                               f"127.0.0.1:{self.base}", *flags, **variables)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertRegex(done.stderr, text)
+            self.assertNotRegex(done.stderr, r"Traceback|\n +at ")
+
+        refused("lacks the method Forward.*Forwrad", app=source.replace("Forward", "Forwrad"))
+        refused("no class implements books.More.*MoreBase", proto=PROTO + "service More {}")
+        refused(r"books.proto:\d+", proto=PROTO + "message {")
+        refused("needs a field 'string nome'", proto=PROTO.replace('"name"', '"nome"'))
+        refused("stores books.Told, but .* says Ask",
+                proto=PROTO.replace("rpc Do", 'option (troupe.options.state) = "Ask"; rpc Do'))
+        refused("has no service Book, only books.Book", "--service", "Book")
+        refused("no file 'missing'", "--ca-file", "missing")
+        refused("troupe is not in PATH", PATH=str(self.folder))

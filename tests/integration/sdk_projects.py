@@ -1,0 +1,152 @@
+"""Projects outside of the checkout, each with one SDK installed from its package."""
+
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, troupe, wait_until
+from node_packages import HERE, find, lack
+from sdk_scenario import PROTO
+
+ROOT = HERE.parents[1]
+ENVIRONMENT = environment(PATH=f"{Path(TROUPE).absolute().parent}:{os.environ['PATH']}")
+SERVICES = {"books": ("Book", "Log", "Desk"), "tickets": ("Seat", "Wallet", "Hall")}
+RULES = """[[rule]]
+name = "listing"
+service = "{}"
+methods = ["troupe.keys"]
+callers = ["anonymous"]
+"""
+
+
+def modules_of(project):
+    if not (modules := find(project)):
+        raise unittest.SkipTest(lack(project))
+    return modules
+
+
+class Project:
+    def __init__(self):
+        self.folder = Path(tempfile.mkdtemp(prefix="troupe sdk "))
+        unittest.addModuleCleanup(shutil.rmtree, self.folder)
+        example = ROOT / "examples/tickets"
+        for file in (example / "tickets.proto", example / self.language / f"tickets{self.suffix}",
+                     *(HERE / "sdk_app").glob(f"*{self.suffix}")):
+            shutil.copy(file, self.folder)
+        # As an editor on Windows saves them.
+        for name, text in ((".proto", PROTO), (self.suffix, self.source("books"))):
+            (self.folder / f"books{name}").write_text(text, "utf-8-sig", newline="\r\n")
+
+    def source(self, app):
+        return (self.folder / f"{app}{self.suffix}").read_text("utf-8")
+
+    def package(self):
+        return self.must(ROOT / "tools/sdk_packages.py", ".", "--only", self.language).strip()
+
+    def generate(self):
+        for name in "tickets.proto", "books.proto":
+            self.must(*self.command, "generate", name)
+
+    def run(self, *command, **variables):
+        return subprocess.run(command, cwd=self.folder, env=ENVIRONMENT | variables, text=True,
+                              capture_output=True, timeout=TIMEOUT, check=False)
+
+    def must(self, *command):
+        done = self.run(*command)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+
+class Python(Project):
+    language, suffix = "python", ".py"
+    command, player = ["env/bin/troupe-py"], ["env/bin/python", "player.py"]
+
+    def __init__(self):
+        super().__init__()
+        self.must("/usr/bin/python3", "-m", "venv", "--system-site-packages", "--without-pip",
+                  "env")
+        self.must("env/bin/python", "-m", "pip", "install", "--no-index", self.package())
+        self.generate()
+
+    def check_types(self, *what):
+        stubs = modules_of(HERE / "sdk_app") / "pyright/dist/typeshed-fallback/stubs/protobuf"
+        packages, = self.folder.glob("env/lib/*/site-packages")
+        shutil.copytree(stubs / "google", packages / "google-stubs", dirs_exist_ok=True)
+        return self.run("env/bin/python", "-m", "mypy", "--strict", *what)
+
+
+class TypeScript(Project):
+    language, suffix = "typescript", ".ts"
+    command, player = ["node_modules/.bin/troupe-ts"], ["node", "out/player.js"]
+
+    def __init__(self):
+        super().__init__()
+        modules = modules_of(ROOT / "sdk/typescript")
+        self.tsc = [modules / ".bin/tsc", "--strict", "--module", "nodenext", "--target", "es2022"]
+        # So npm needs no registry. It removes the packages that the SDK does not ask for.
+        shutil.copytree(modules, self.folder / "node_modules", symlinks=True)
+        (self.folder / "package.json").write_text('{"type": "module"}')
+        shutil.copy(ROOT / "sdk/typescript/package-lock.json", self.folder)
+        self.must("npm", "install", "--offline", "--no-audit", "--cache=cache", self.package())
+        self.generate()
+        self.must(*self.tsc, "--types", "node", "--outDir", "out", "books.ts", "tickets.ts",
+                  "player.ts")
+
+    def check_types(self, *what):
+        return self.run(*self.tsc, "--noEmit", *what)
+
+
+class Player:
+    """Makes calls through sdk_app/player.py or player.ts."""
+
+    def __init__(self, process):
+        self.process = process
+
+    def order(self, what):
+        print(json.dumps(what), file=self.process.stdin, flush=True)
+        return json.loads(self.process.stdout.readline())
+
+    def calls(self, method, requests, key="", timeout=60):
+        return self.order([[method, x, key, timeout] for x in requests])
+
+    def call(self, method, key="", timeout=60, **request):
+        return self.calls(method, [request], key, timeout)[0]
+
+
+class SdkTest(LocalClusterTest):
+    key = ()
+
+    def start(self, project, command, **options):
+        process = self.enterContext(subprocess.Popen(
+            command, cwd=project.folder, env=ENVIRONMENT, text=True, **options))
+        self.addCleanup(process.terminate)
+        return process
+
+    def player(self, project, *arguments):
+        return Player(self.start(project, [*project.player, *arguments], stdin=subprocess.PIPE,
+                                 stdout=subprocess.PIPE))
+
+    def addresses(self):
+        return ",".join(x["http"] for x in self.nodes())
+
+    def shell(self, command, node=-1):
+        return troupe("shell", "--connect", self.nodes()[node]["link"], *self.key, "-c", command)
+
+    def allow_listing(self, service):
+        (self.folder / "rules").write_text(RULES.format(service))
+        self.succeeds(self.shell(f"rules set '{self.folder}/rules'"))
+
+    def worker(self, project, app, *flags, node=0):
+        port = self.port = getattr(self, "port", self.base + 50) + 1
+        process = self.start(project, [
+            *project.command, "run", f"{app}.proto", app + project.suffix, "--port", str(port),
+            "--nodes", self.addresses(), "--connect", self.nodes()[node]["link"], *self.key,
+            "--stop-timeout", "2s", *flags])
+        for name in SERVICES[app]:
+            wait_until(lambda: self.assertIsNone(process.poll())
+                       or f":{port}" in self.shell(f"providers {app}.{name}").stdout, name)
+        return process

@@ -1,0 +1,76 @@
+"""One scenario for the app in sdk_app/. Nodes and the SDKs' clusters for tests must agree on it."""
+
+PROTO = """syntax = "proto3";
+package books;
+import "troupe/options.proto";
+service Book {
+  option (troupe.options.entity) = "name";
+  rpc Do(Ask) returns (Told);
+  rpc Note(Ask) returns (Told);
+  rpc Read(Ask) returns (Told) { option idempotency_level = NO_SIDE_EFFECTS; }
+  rpc Watch(Ask) returns (stream Told);
+}
+service Log {
+  option (troupe.options.entity) = "name";
+  rpc On(Ask) returns (Told) { option (troupe.options.event) = true; }
+  rpc Read(Ask) returns (Told) { option idempotency_level = NO_SIDE_EFFECTS; }
+}
+service Desk {
+  rpc Forward(Ask) returns (Told);
+  rpc Keys(Ask) returns (Told);
+}
+message Ask { string name = 1; repeated string words = 2; }
+message Told { repeated string words = 1; }
+"""
+
+# Each step has the method, the entity, the words, what must come back, and perhaps an idempotency
+# key. A list is a reply, and a text is the pattern of a failure.
+STEPS = [
+    ("Book.Read", "a", "", ["absent"]),
+    ("Book.Read", "", "", "invalid_argument"),
+    ("Book.Note", "a", "x", ["x"], "once"),
+    ("Book.Note", "a", "x", ["x"], "once"),
+    ("Book.Note", "a", "y", "key_reused", "once"),
+    ("Book.Do", "a", "assign lost,put z 1,send mail 9,fail sold_out", "sold_out: as asked"),
+    ("Book.Do", "a", "assign lost,throw", "internal.*as asked"),
+    ("Book.Do", "a", "get z", ["None"]),
+    ("Book.Do", "b", "misreply", "internal.*reply of books.Book.Do must be a books.Told"),
+    ("Book.Do", "b", "send", "internal.*lacks its entity's key"),
+    ("Book.Do", "c", "call Read", ["x"]),
+    ("Book.Do", "c", "call Note", "invalid_argument.*later"),
+    ("Book.Do", "c", ",".join(f"get {chr(200 + x)}" for x in range(31)), ["None"] * 31),
+    ("Book.Do", "c", ",".join(f"get {chr(200 + x)}" for x in range(32)), "internal.*32 runs"),
+    ("Desk.Forward", "c", "fail sold_out", "sold_out: as asked"),
+    ("Desk.Forward", "c", "fail not_found", "not_found: as asked"),
+    ("Book.Do", "rows", "put b 1,put d,put f 3,put h 4,put 😀 5,get b", ["1"]),
+    ("Book.Do", "rows", "get bdx,swallow f,convert h", ["1", "", "None", "3", "4"]),
+    ("Book.Do", "rows", "put a,put c,drop f,put ！,put ca,list * 2,get f",
+     ["a", "b", "c", "ca", "d", "h", "！", "😀", "None"]),
+    ("Book.Do", "rows", "list c 1,list x 5", ["c", "ca"]),
+    ("Book.Do", "erased", "assign x,put a 1,timer t 3", []),
+    ("Book.Do", "erased", "erase,put b 1,timer u 1,send heir 1", []),
+    ("Book.Do", "erased", "get ab", ["None", "None"]),
+    ("Book.Do", "sender", "send mail 1,send mail 2,send mail 3", []),
+    ("Book.Do", "saga", "saga sold_out", []),
+    ("Desk.Forward", "news", "publish hello", []),
+    ("Book.Do", "timers", "timer a1 3,timer b 3,timer c 1,cancel c,timer d 3600", []),
+    ("Book.Do", "timers", "cancel a,timer a2 3,cancel b", []),
+    ("Book.Read", "timers", "", []),
+    ("Book.Do", "kept", "assign x,expire 3", []),
+    ("Book.Do", "kept", "keep", []),
+    ("Book.Do", "expired", "assign x,expire 3", []),
+    ("Book.Read", "expired", "", ["x"]),
+]
+PAUSE_SECONDS = 4
+AFTER_THE_PAUSE = [
+    ("Book.Read", "mail", "", ["1", "2", "3"]),
+    ("Book.Read", "heir", "", ["1"]),
+    ("Book.Read", "saga", "", ["Do", "sold_out"]),
+    ("Log.Read", "news", "", ["hello", "books.Book", "gray"]),
+    ("Book.Read", "timers", "", ["a2"]),
+    ("Book.Read", "expired", "", ["absent"]),
+    ("Book.Read", "kept", "", ["x"]),
+    ("Book.Read", "erased", "", ["absent"]),
+    ("Book.Read", "sender", "", ["absent"]),
+    ("Desk.Keys", "", "", ["a", "heir", "kept", "mail", "rows", "saga", "timers"]),
+]

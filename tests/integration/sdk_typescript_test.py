@@ -1,0 +1,27 @@
+#!/usr/bin/env python3
+"""The SDK for TypeScript works from its tarball."""
+
+from local_cluster import main, port_is_free, wait_until
+from sdk_cases import Cases
+from sdk_projects import SdkTest, TypeScript
+
+
+class TypeScriptTest(Cases, SdkTest):
+    type_mistakes = [("booking.sold = ", "booking.solt = "), ("Sell(order)", "Sell(this.account)"),
+                     ("Read({ seat })", "Read(cursor)"),
+                     ("Read() { return this.account; }", "Read(x: Order) { return x; }")]
+
+    @classmethod
+    def setUpClass(cls):
+        cls.project = TypeScript()
+
+    def test_a_killed_launcher_leaves_no_worker(self):
+        self.first_up(1)
+        launcher = self.worker(self.project, "books")
+        launcher.kill()
+        launcher.wait()
+        wait_until(lambda: port_is_free(self.port), "the end of the worker")
+
+
+if __name__ == "__main__":
+    main()
