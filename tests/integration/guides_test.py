@@ -1,6 +1,7 @@
 """Each guide begins with an example that a test runs, and its examples work as they are written.
 
 A guide starts in a folder that has only a link to examples/, with the programs in its PATH.
+One that installs the SDK for Python also has its wheel.
 `guides_test.py -k redis_using` runs one guide."""
 
 import re
@@ -17,6 +18,8 @@ RUN_ELSEWHERE = re.compile(r"^<!-- (?:from|run by) (\S+) -->\n```", re.MULTILINE
 PRELUDE = (f"PATH={shlex.quote(str(Path(TROUPE).resolve().parent))}:$PATH; "
            f"mkdir /tmp/reader; cd /tmp/reader; export HOME=$PWD; "
            f"ln -s {shlex.quote(str(ROOT / 'examples'))} .")
+WHEEL = (f"; /usr/bin/python3 -B {shlex.quote(str(ROOT / 'tools/sdk_packages.py'))} "
+         "build/packages --only python")
 
 
 class Guides(unittest.TestCase):
@@ -26,7 +29,8 @@ class Guides(unittest.TestCase):
         elsewhere = RUN_ELSEWHERE.findall(opening)
         self.assertTrue(steps_of(opening) or elsewhere, "no example before the second section")
         self.assertEqual([x for x in elsewhere if not (ROOT / x).is_file()], [])
-        check_steps(self, steps_of(page), PRELUDE, seconds=240)
+        prelude = PRELUDE + (WHEEL if ".whl" in page else "")
+        check_steps(self, steps_of(page), prelude, seconds=240)
 
     def test_packages_and_images_are_named_with_this_version(self):
         for path in "docs/operate/install.md", "deploy/kubernetes/kustomization.yaml":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The providers and entities of examples/languages run as docs/services/languages.md says."""
+"""The providers and entities of examples/languages run as docs/services/entity-code.md says."""
 
 import contextlib
 import importlib
