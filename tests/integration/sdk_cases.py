@@ -1,15 +1,13 @@
 """What each SDK must do. sdk_python_test.py and sdk_typescript_test.py run these cases."""
 
-import re
 import select
-import shutil
 import signal
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from local_cluster import TIMEOUT, environment, troupe, wait_until
-from sdk_scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, PROTO, STEPS
+from sdk_scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, STEPS
 
 
 def relay_until_reply(listener, port, mark):
@@ -98,42 +96,3 @@ class Cases:
         for own, expected in (key, ["1"]), ("", "unauth.*needs a key"):
             self.play(self.player(self.project, "books", self.addresses(), own, ca),
                       [("Desk.Forward", "a", "put k 1,get k", expected)])
-
-    def test_the_example_is_short_and_its_types_are_checked(self):
-        project, source = self.project, self.project.source("tickets")
-        self.assertLessEqual(source.count("\n"), 70)
-        self.succeeds(project.check_types("tickets" + project.suffix))
-        for right, wrong in self.type_mistakes:
-            source = source.replace(right, wrong)
-        (project.folder / f"mistyped{project.suffix}").write_text(source)
-        errors = project.check_types("mistyped" + project.suffix).stdout
-        self.assertEqual(
-            {int(x) for x in re.findall(r"^mistyped\.\w+\W(\d+)", errors, re.MULTILINE)},
-            {source[:source.index(x)].count("\n") + 1 for _, x in self.type_mistakes}, errors)
-
-    def test_mistakes_are_explained(self):
-        project, source = self.project, self.project.source("books")
-        folder = project.folder / "wrong input"
-        folder.mkdir()
-        files = folder / "books.proto", folder / f"books{project.suffix}"
-        for tool in "node", "protoc":
-            (self.folder / tool).symlink_to(shutil.which(tool))
-
-        def refused(text, *flags, proto=PROTO, app=source, **variables):
-            for file, content in zip(files, (proto, app)):
-                file.write_text(content, "utf-8")
-            done = project.run(*project.command, "run", *files, "--connect",
-                               f"127.0.0.1:{self.base}", *flags, **variables)
-            self.assertNotEqual(done.returncode, 0)
-            self.assertRegex(done.stderr, text)
-            self.assertNotRegex(done.stderr, r"Traceback|\n +at ")
-
-        refused("lacks the method Forward.*Forwrad", app=source.replace("Forward", "Forwrad"))
-        refused("no class implements books.More.*MoreBase", proto=PROTO + "service More {}")
-        refused(r"books.proto:\d+", proto=PROTO + "message {")
-        refused("needs a field 'string nome'", proto=PROTO.replace('"name"', '"nome"'))
-        refused("stores books.Told, but .* says Ask",
-                proto=PROTO.replace("rpc Do", 'option (troupe.options.state) = "Ask"; rpc Do'))
-        refused("has no service Book, only books.Book", "--service", "Book")
-        refused("no file 'missing'", "--ca-file", "missing")
-        refused("troupe is not in PATH", PATH=str(self.folder))

@@ -14,7 +14,8 @@ from sdk_scenario import PROTO
 
 ROOT = HERE.parents[1]
 ENVIRONMENT = environment(PATH=f"{Path(TROUPE).absolute().parent}:{os.environ['PATH']}")
-SERVICES = {"books": ("Book", "Log", "Desk"), "tickets": ("Seat", "Wallet", "Hall")}
+SERVICES = {"books": ("Book", "Log", "Desk"), "tickets": ("Seat", "Wallet", "Hall"),
+            "mall": ("Inventory",)}
 RULES = """[[rule]]
 name = "listing"
 service = "{}"

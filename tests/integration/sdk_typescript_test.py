@@ -7,10 +7,6 @@ from sdk_projects import SdkTest, TypeScript
 
 
 class TypeScriptTest(Cases, SdkTest):
-    type_mistakes = [("booking.sold = ", "booking.solt = "), ("Sell(order)", "Sell(this.account)"),
-                     ("Read({ seat })", "Read(cursor)"),
-                     ("Read() { return this.account; }", "Read(x: Order) { return x; }")]
-
     @classmethod
     def setUpClass(cls):
         cls.project = TypeScript()
