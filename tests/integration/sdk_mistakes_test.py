@@ -48,12 +48,26 @@ class Cases:
         refused("has no service Book, only books.Book", "--service", "Book")
         refused("no file 'missing'", "--ca-file", "missing")
         refused("troupe is not in PATH", PATH=str(self.folder))
+        for name, wrong, text in self.name_mistakes:
+            refused(text, proto=PROTO.replace(name, wrong))
+        own = folder / f"books_troupe{project.suffix}"
+        own.write_text("mine")
+        refused("rename .*books_troupe")
+        self.assertEqual(own.read_text(), "mine")
+
+    def test_names_of_the_language_can_name_services(self):
+        project = self.project
+        (project.folder / "odd.proto").write_text(
+            PROTO.replace("Desk", "Object").replace("Log", "AskSchema").replace("Do", "ToString"))
+        project.must(*project.command, "generate", "odd.proto")
+        self.succeeds(project.check_types("odd_troupe" + project.suffix))
 
 
 class PythonTest(Cases, LocalClusterTest):
     type_mistakes = [("booking.sold = ", "booking.solt = "), ("Sell(order)", "Sell(Cursor())"),
                      ("Read(Order(seat=x))", "Read(cursor)"),
                      ("Refund(self, order: Order)", "Refund(self, order: Page)")]
+    name_mistakes = [("Told", "None", "rename books.None"), ("Note", "abc", "abc is reserved")]
 
     @classmethod
     def setUpClass(cls):
@@ -73,6 +87,7 @@ class TypeScriptTest(Cases, LocalClusterTest):
     type_mistakes = [("booking.sold = ", "booking.solt = "), ("Sell(order)", "Sell(this.account)"),
                      ("Read({ seat })", "Read(cursor)"),
                      ("Read() { return this.account; }", "Read(x: Order) { return x; }")]
+    name_mistakes = [("Note", "read", "takes it for Read"), ("Note", "then", "then is reserved")]
 
     @classmethod
     def setUpClass(cls):

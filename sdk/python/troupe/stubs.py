@@ -8,6 +8,11 @@ from .entity import Entity
 from .options_pb2 import entity, event
 
 
+def is_name(text: str) -> bool:
+    """Within a class, Python renames what begins with two underscores."""
+    return text.isidentifier() and not keyword.iskeyword(text) and not text.startswith("__")
+
+
 def module_of(proto: str, ending: str) -> str:
     """As protoc names it."""
     return proto.removesuffix(".proto").replace("-", "_").replace("/", ".") + ending
@@ -15,11 +20,13 @@ def module_of(proto: str, ending: str) -> str:
 
 def class_of(message: Any) -> str:
     name = message.full_name.removeprefix(message.file.package + ".")
+    if not all(map(is_name, name.split("."))):
+        raise UsageError(f"rename {message.full_name}: Python reserves that name")
     return f"{module_of(message.file.name, '_pb2')}.{name}"
 
 
 def method_text(method: Any, declared: Any, key: str) -> str:
-    if keyword.iskeyword(method.name) or method.name in ("keys", *dir(Entity)):
+    if not is_name(method.name) or method.name in ("keys", "abc", "troupe", *dir(Entity)):
         raise UsageError(f"the name of {method.full_name} is reserved; begin it with a capital")
     field = method.input_type.fields_by_name.get(key)
     if key and (field is None or field.type != field.TYPE_STRING):
