@@ -3,11 +3,25 @@
 import select
 import signal
 import socket
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from local_cluster import TIMEOUT, environment, troupe, wait_until
 from sdk_scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, STEPS
+
+# Prints its port. It loses a call, then does not know the service, and then replies.
+RESTARTING_NODE = """import concurrent.futures, grpc
+endings = [(grpc.StatusCode.INTERNAL, "Received RST_STREAM"), (grpc.StatusCode.UNIMPLEMENTED, "")]
+class Node(grpc.GenericRpcHandler):
+    def service(self, asked):
+        return grpc.unary_unary_rpc_method_handler(
+            lambda _, x: x.abort(*endings.pop(0)) if endings and "Note" in asked.method else b"")
+server = grpc.server(concurrent.futures.ThreadPoolExecutor(), [Node()])
+print(server.add_insecure_port("127.0.0.1:0"), flush=True)
+server.start()
+server.wait_for_termination()
+"""
 
 
 def relay_until_reply(listener, port, mark):
@@ -82,6 +96,12 @@ class Cases:
         self.play(player, [("Desk.Forward", "a", "get k", ["1234567"])])
         nobody = self.player(self.project, "books", nodes.split(",")[0])
         self.assertRegex(nobody.call("Book.Note", timeout=0.3, name="a")["failure"], "^unreachable")
+
+    def test_a_lost_call_is_repeated_until_a_node_knows_its_service(self):
+        node = self.start(self.project, ["/usr/bin/python3", "-c", RESTARTING_NODE],
+                          stdout=subprocess.PIPE)
+        player = self.player(self.project, "books", f"127.0.0.1:{int(node.stdout.readline())}")
+        self.assertEqual(player.call("Book.Note", name="a"), {})
 
     def test_keys_and_tls(self):
         self.key = ("--key-file", self.folder / "key")

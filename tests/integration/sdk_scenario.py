@@ -42,6 +42,7 @@ STEPS = [
     ("Book.Do", "c", ",".join(f"get {chr(200 + x)}" for x in range(32)), "internal.*32 runs"),
     ("Desk.Forward", "c", "fail sold_out", "sold_out: as asked"),
     ("Desk.Forward", "c", "fail not_found", "not_found: as asked"),
+    ("Desk.Forward", "c", "fail größe%41", "größe%41: as asked"),
     ("Book.Do", "rows", "put b 1,put d,put f 3,put h 4,put 😀 5,get b", ["1"]),
     ("Book.Do", "rows", "get bdx", ["1", "", "None"]),
     ("Book.Do", "rows", "swallow f", ["3"]),

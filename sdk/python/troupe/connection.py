@@ -5,6 +5,7 @@ import re
 import time
 import uuid
 from collections.abc import Sequence
+from urllib.parse import unquote
 
 import grpc
 
@@ -27,9 +28,10 @@ def is_metadata(name: str, value: str) -> bool:
 
 def failure_of(error: grpc.RpcError) -> Failure:
     status = error.code().name.lower()
-    is_lost = status in ("unavailable", "cancelled") or error.details() == "Stream removed"
-    code = dict(error.trailing_metadata() or ()).get("troupe-code")
-    return Failure(code or ("link_lost" if is_lost else status), error.details() or "")
+    text = error.details() or ""
+    is_lost = status in ("unavailable", "cancelled") or re.search("Stream removed|RST_STREAM", text)
+    code = unquote(dict(error.trailing_metadata() or ()).get("troupe-code", ""))
+    return Failure(code or ("link_lost" if is_lost else status), text)
 
 
 class Connection:
@@ -72,7 +74,10 @@ class Connection:
                     return bytes(method(call.request, deadline - time.monotonic(), metadata))
                 except grpc.RpcError as error:
                     failure = failure_of(error)
-                    refused = error.code().name == "UNAVAILABLE" and failure.code in NOT_EXECUTED
+                    status = error.code().name
+                # A node that has just started may not know the service of a lost call yet.
+                refused = (status == "UNAVAILABLE" and failure.code in NOT_EXECUTED
+                           or status == "UNIMPLEMENTED" and lost is not None)
                 if failure.code in ("link_lost", "deadline_exceeded"):
                     self._answering = None
                 if failure.code == "link_lost" and repeatable:

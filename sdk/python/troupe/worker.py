@@ -6,6 +6,7 @@ import traceback
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from urllib.parse import quote
 
 import grpc
 
@@ -44,7 +45,7 @@ def answer(run: Callable[[bytes, Context], bytes], transport: Transport | None, 
     status = STATUSES.get(failure.code, "FAILED_PRECONDITION")
     # The method has run, so its caller must not get a code that says otherwise.
     code = "link_lost" if status == "UNAVAILABLE" else failure.code
-    call.set_trailing_metadata([("troupe-code", code)])
+    call.set_trailing_metadata([("troupe-code", quote(code))])
     call.set_code(grpc.StatusCode[status])
     call.set_details(failure.message[:TEXT_LENGTH_MAX])
     return b""

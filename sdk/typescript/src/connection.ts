@@ -1,5 +1,6 @@
 // Sends calls to the gRPC ports of nodes, and repeats them where that is safe.
 import { randomUUID } from "node:crypto";
+import { unescape } from "node:querystring";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as grpc from "@grpc/grpc-js";
 import { type Call, Failure, notExecuted, UsageError } from "./calls.js";
@@ -30,7 +31,7 @@ export function isMetadata([name, value]: [string, string]): boolean {
 function failureOf(error: grpc.ServiceError): Failure {
   const status = grpc.status[error.code].toLowerCase();
   const isLost = ["unavailable", "cancelled"].includes(status) || /RST_STREAM/.test(error.details);
-  const code = error.metadata.get("troupe-code")[0]?.toString();
+  const code = unescape(error.metadata.get("troupe-code")[0]?.toString() ?? "");
   return new Failure(code || (isLost ? "link_lost" : status), error.details);
 }
 
@@ -70,8 +71,10 @@ export class Connection implements Transport {
         const result = await this.#attempt(node, path, deadline, call.request, metadata);
         if (result instanceof Uint8Array) return result;
         failure = failureOf(result);
+        // A node that has just started may not know the service of a lost call yet.
         const refused =
-          result.code === grpc.status.UNAVAILABLE && notExecuted.includes(failure.code);
+          (result.code === grpc.status.UNAVAILABLE && notExecuted.includes(failure.code))
+          || (result.code === grpc.status.UNIMPLEMENTED && lost !== undefined);
         if (["link_lost", "deadline_exceeded"].includes(failure.code)) this.#answering = undefined;
         if (failure.code === "link_lost" && repeatable) lost = failure;
         else if (!refused) throw failure;
