@@ -40,21 +40,22 @@ def by_service(classes: Iterable[type[Service]]) -> dict[str, type[Service]]:
     return found
 
 
-def run_method(service: Service, name: str, request: bytes, context: Context) -> bytes:
-    service._context = context
+def run_method(code: type[Service], name: str, request: bytes, context: Context,
+               run: Run | None = None) -> bytes:
+    service = code.__new__(code)
+    vars(service).update(_troupe_context=context, _troupe_run=run)  # For `__init__` too.
+    code.__init__(service)
     method = service._methods[name]
     reply = getattr(service, name)(method.request.FromString(request))
     return encode(reply, method.reply, f"the reply of {method.service}.{name}")
 
 
 def run_turn(code: type[Service], turn: Turn, context: Context) -> Effects:
-    entity = code()
-    assert isinstance(entity, Entity)
-    run = entity._run = Run(turn)
+    run = Run(turn)
     context = replace(context, now=turn.now_ms / 1000, caller=turn.caller,
                       attachments=dict(turn.attachments), in_entity=True)
     try:
-        reply = run_method(entity, turn.method, turn.request, context)
+        reply = run_method(code, turn.method, turn.request, context, run)
     except (Exception, RowsNeeded) as error:
         if run.needs:
             return run.needs

@@ -27,23 +27,23 @@ class Entity(Service):
 
     Its changes are stored together when it returns. Times are in seconds."""
 
-    _run: Run
+    _troupe_run: Run
 
     @property
     def key(self) -> str:
-        return self._run.turn.key
+        return self._troupe_run.turn.key
 
     @property
     def exists(self) -> bool:
         """Whether an earlier call has changed the entity, and none has erased it since."""
-        return self._run.turn.exists
+        return self._troupe_run.turn.exists
 
     @property
     def failed_message(self) -> FailedMessage | None:
         """In a call of `on_failure`, the message that was given up."""
-        if not self._run.turn.HasField("failed"):
+        if not self._troupe_run.turn.HasField("failed"):
             return None
-        x = self._run.turn.failed
+        x = self._troupe_run.turn.failed
         return FailedMessage(x.service, x.method, x.request,
                              Failure(x.failure.code, x.failure.message))
 
@@ -52,36 +52,36 @@ class Entity(Service):
         """Stores a message, or with a delay a timer, which replaces the one with its name."""
         if name and delay is None:
             raise ValueError("only a timer has a name; give it a delay")
-        message = self._message(call)
+        message = self.__message(call)
         message.name = name
         message.attachments.update(attachments or {})
         if delay is not None:
             message.delay_ms = round(delay * 1000)
         if on_failure is not None:
-            message.on_failure.CopyFrom(self._message(on_failure))
+            message.on_failure.CopyFrom(self.__message(on_failure))
         if name:
-            self._run.timers[name] = message
+            self._troupe_run.timers[name] = message
         else:
-            self._run.effects.messages.append(message)
+            self._troupe_run.effects.messages.append(message)
 
     def cancel_timer(self, name: str) -> None:
-        self._run.timers[name] = None
+        self._troupe_run.timers[name] = None
 
     def publish(self, event: Message) -> None:
-        self._run.effects.events.add(type=event.DESCRIPTOR.full_name,
-                                     content=event.SerializeToString())
+        self._troupe_run.effects.events.add(type=event.DESCRIPTOR.full_name,
+                                            content=event.SerializeToString())
 
     def erase(self) -> None:
         """Deletes the state, the rows and the timers when the method ends."""
-        self._run.effects.erase = True
+        self._troupe_run.effects.erase = True
 
     def set_expiry(self, delay: float) -> None:
-        self._run.effects.expire_after_ms = round(delay * 1000)
+        self._troupe_run.effects.expire_after_ms = round(delay * 1000)
 
     def cancel_expiry(self) -> None:
-        self._run.effects.cancel_expiry = True
+        self._troupe_run.effects.cancel_expiry = True
 
-    def _message(self, call: Call) -> Later:
+    def __message(self, call: Call) -> Later:
         if not isinstance(call, Call):
             raise TypeError("later() takes a call, such as SeatCalls.Sell(order)")
         if call.key == "" and self.key:
@@ -101,7 +101,7 @@ class State(Generic[Stored]):
     def __get__(self, entity: Entity, owner: object) -> Stored:
         if entity is None:
             return self
-        run = entity._run
+        run = entity._troupe_run
         if run.state is None:
             run.state = self.kind.FromString(run.turn.state)
             # Another language may have encoded the same value differently, which is no change.
@@ -111,4 +111,4 @@ class State(Generic[Stored]):
     def __set__(self, entity: Entity, value: Stored) -> None:
         encode(value, self.kind, "the state")
         self.__get__(entity, None)  # Notes the former value.
-        entity._run.state = value
+        entity._troupe_run.state = value

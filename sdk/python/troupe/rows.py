@@ -70,4 +70,4 @@ class Rows(Generic[Stored]):
     def __get__(self, entity: Entity, owner: object) -> BoundRows[Stored]:
         if entity is None:
             return self
-        return BoundRows(entity._run, self.name + "/", self.kind)
+        return BoundRows(entity._troupe_run, self.name + "/", self.kind)

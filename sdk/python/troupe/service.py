@@ -42,22 +42,22 @@ class Service(ABC):
 
     _service: ClassVar[str]
     _methods: ClassVar[Mapping[str, Method[Any, Any]]]
-    _context: Context
+    _troupe_context: Context  # Apps name their own members `_context`, `_run` and the like.
 
     @property
     def now(self) -> float:
         """When the call began, in seconds since 1970."""
-        return self._context.now
+        return self._troupe_context.now
 
     @property
     def caller(self) -> str:
-        return self._context.caller
+        return self._troupe_context.caller
 
     @property
     def attachments(self) -> Mapping[str, str]:
-        return self._context.attachments
+        return self._troupe_context.attachments
 
     @property
     def connection(self) -> Transport:
         """For clients. Their calls get the deadline and the attachments of this one."""
-        return self._context
+        return self._troupe_context

@@ -125,7 +125,7 @@ class Cluster:
         context = Context(self, self.now, math.inf, turn.caller, dict(turn.attachments))
         try:
             if key is None:
-                return run_method(code(), turn.method, turn.request, context)
+                return run_method(code, turn.method, turn.request, context)
             return self._run_entity(key, turn, context)
         except Failure:
             raise

@@ -57,9 +57,6 @@ def serve(classes: Mapping[str, type[Service]], address: str, transport: Transpo
         turn = Turn.FromString(request)
         return run_turn(classes[turn.service], turn, context).SerializeToString()
 
-    def run_plain(code: type[Service], name: str, request: bytes, context: Context) -> bytes:
-        return run_method(code(), name, request, context)
-
     def add(service: str, name: str, run: Callable[[bytes, Context], bytes]) -> None:
         handler = grpc.unary_unary_rpc_method_handler(partial(answer, run, transport))
         server.add_generic_rpc_handlers(
@@ -70,7 +67,7 @@ def serve(classes: Mapping[str, type[Service]], address: str, transport: Transpo
     for service, code in classes.items():
         if not issubclass(code, Entity):
             for name in code._methods:
-                add(service, name, partial(run_plain, code, name))
+                add(service, name, partial(run_method, code, name))
     try:
         server.add_insecure_port(address)
     except RuntimeError:

@@ -25,11 +25,15 @@ class Book(BookBase):
             verb, *rest = step.split()
             if verb == "misreply":
                 return ask
-            told.words.extend(self.step(verb, *rest) or [])
+            told.words.extend(self._run(verb, *rest) or [])
         return told
 
-    def step(self, verb, word="", number="0"):
-        note = Ask(name=self.key, words=[word])
+    # These names must be free for apps.
+    def _message(self, word):
+        return Ask(name=self.key, words=[word])
+
+    def _run(self, verb, word="", number="0"):
+        note = self._message(word)
         match verb:
             case "assign":
                 self.notes = Told(words=[word])
@@ -94,12 +98,14 @@ class Log(LogBase):
 
 
 class Desk(DeskBase):
+    def __init__(self):
+        self.books = BookClient(self.connection)
+
     def Forward(self, ask):
-        return BookClient(self.connection).Do(ask)
+        return self.books.Do(ask)
 
     def Keys(self, ask):
-        books = BookClient(self.connection)
-        pages = [books.keys(count=2)]
+        pages = [self.books.keys(count=2)]
         while pages[-1].next:
-            pages.append(books.keys(pages[-1].next, 2))
+            pages.append(self.books.keys(pages[-1].next, 2))
         return Told(words=sorted(x for page in pages for x in page.items))
