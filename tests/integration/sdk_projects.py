@@ -95,7 +95,7 @@ class TypeScript(Project):
         self.must("npm", "install", "--offline", "--no-audit", "--cache=cache", self.package())
         self.generate()
         self.must(*self.tsc, "--types", "node", "--outDir", "out", "books.ts", "tickets.ts",
-                  "player.ts")
+                  "player.ts", "checks.ts")
 
     def check_types(self, *what):
         return self.run(*self.tsc, "--noEmit", *what)

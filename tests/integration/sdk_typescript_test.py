@@ -11,6 +11,9 @@ class TypeScriptTest(Cases, SdkTest):
     def setUpClass(cls):
         cls.project = TypeScript()
 
+    def test_what_the_scenario_cannot_express(self):
+        self.project.must("node", "out/checks.js")
+
     def test_a_killed_launcher_leaves_no_worker(self):
         self.first_up(1)
         launcher = self.worker(self.project, "books")

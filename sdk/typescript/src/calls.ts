@@ -33,15 +33,30 @@ export type Reply<M extends pb.DescMethod> =
   | Promise<pb.MessageInitShape<M["output"]>>;
 export type Target = { group?: string; version?: string };
 
-/** Checks the type, because `create` drops the fields that it does not know. */
-export function encode(schema: pb.DescMessage, value: unknown, what: string): Uint8Array {
+/** `create` drops the fields that it does not know, and makes an empty message of a promise. */
+function check(schema: pb.DescMessage, value: unknown, what: string): void {
   const wrong = (found: string) => new TypeError(`${what} must be a ${schema.typeName}, ${found}`);
-  if (typeof value !== "object" || value === null) throw wrong(`not ${String(value)}`);
+  if (typeof value !== "object" || value === null || value instanceof Promise)
+    throw wrong(`not ${String(value)}`);
   if (isMessage(value) && value.$typeName !== schema.typeName)
     throw wrong(`not ${value.$typeName}`);
-  for (const name of Object.keys(value))
-    if (!name.startsWith("$") && !schema.members.some((x) => x.localName === name))
-      throw wrong(`which has no field ${name}`);
+  for (const [name, content] of Object.entries(value)) {
+    const member = schema.members.find((x) => x.localName === name);
+    if (!member && !name.startsWith("$")) throw wrong(`which has no field ${name}`);
+    const [field, inner] = member?.kind === "oneof"
+      ? [member.fields.find((x) => x.localName === content?.case), content?.value]
+      : [member, content];
+    // Some of Google's types are plain values here.
+    if (!inner || !field?.message || field.message.typeName.startsWith("google.protobuf."))
+      continue;
+    const isOne = field.fieldKind === "message" || inner instanceof Promise;
+    for (const x of isOne ? [inner] : Object.values(inner))
+      check(field.message, x, `${name} in ${what}`);
+  }
+}
+
+export function encode(schema: pb.DescMessage, value: unknown, what: string): Uint8Array {
+  check(schema, value, what);
   return toBinary(schema, create(schema, value as pb.Message));
 }
 

@@ -59,7 +59,11 @@ export async function runTurn(code: ServiceClass, turn: Turn, context: Context):
     const entity = new code({ ...context, nowMs: Number(turn.nowMs), caller, attachments, run });
     const field = stateField(entity, run);
     const reply = await runMethod(entity, methodOf(code, turn.method), turn.request);
-    if (run.state && field) run.state.value = Reflect.get(entity, field); // It may be assigned.
+    if (run.state && field) {
+      run.state.value = Reflect.get(entity, field); // It may be assigned.
+      const late = () => run.checked().state?.value;
+      Object.defineProperty(entity, field, { get: late, set: late });
+    }
     return run.needs ?? run.finish(reply);
   } catch (error) {
     if (run.needs) return run.needs;

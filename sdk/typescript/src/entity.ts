@@ -27,7 +27,9 @@ export interface FailedMessage {
  * Its changes are stored together when it returns.
  */
 export abstract class Entity extends Service {
-  readonly #run = this.$context.run!;
+  get #run() {
+    return this.$context.run!.checked();
+  }
 
   get key(): string {
     return this.#run.turn.key;

@@ -26,23 +26,24 @@ export class Rows<S extends DescMessage> {
   }
 
   getMany(keys: string[]): (MessageShape<S> | undefined)[] {
-    return this.run.read(keys.map((x) => this.family + x)).map((x) => x && this.#parse(x));
+    const names = keys.map((x) => this.family + x);
+    return this.run.checked().read(names).map((x) => x && this.#parse(x));
   }
 
   put(key: string, row: MessageInitShape<S>): void {
     const name = this.family + key;
-    this.run.written.set(name, encode(this.schema, row, `the row ${name}`));
+    this.run.checked().written.set(name, encode(this.schema, row, `the row ${name}`));
   }
 
   erase(key: string): void {
-    this.run.written.set(this.family + key, undefined);
+    this.run.checked().written.set(this.family + key, undefined);
   }
 
   /** Pairs of key and row, in the order of the keys. */
   list(prefix = "", cursor = "", count = 100): Page<[string, MessageShape<S>]> {
     count ||= 100;
     const [after, start] = parseCursor(cursor);
-    const page = this.run.page(this.family + prefix, start, count);
+    const page = this.run.checked().page(this.family + prefix, start, count);
     const last = [after, page.rows.at(-1)?.name ?? ""].sort(byBytes)[1];
     const rows =
       new Map([...page.rows.map((x) => [x.name, x.value] as const), ...this.run.written]);

@@ -17,10 +17,19 @@ export class Run {
   needs?: wire.Effects;
   readonly #stored: Map<string, Uint8Array | undefined>;
   readonly #pages: wire.Page[];
+  #finished = false;
 
   constructor(readonly turn: wire.Turn) {
     this.#stored = new Map(turn.rows.map((x) => [x.name, x.value]));
     this.#pages = [...turn.pages];
+  }
+
+  /** Only warns, because an exception in a callback would end the worker. */
+  checked(): this {
+    if (this.#finished)
+      process.emitWarning(`${this.turn.service}.${this.turn.method} uses its entity after it `
+        + "has returned, which stores nothing; await each promise");
+    return this;
   }
 
   read(names: string[]): (Uint8Array | undefined)[] {
@@ -43,8 +52,10 @@ export class Run {
   }
 
   finish(reply: Uint8Array): wire.Effects {
-    const { effects, state } = this;
-    effects.reply = reply;
+    this.#finished = true;
+    const { state, effects: { messages, events } } = this;
+    // A copy, or a promise that was not awaited could add a message without its change of state.
+    const effects = { ...this.effects, reply, messages: [...messages], events: [...events] };
     if (state) {
       const bytes = encode(state.schema, state.value, "the state");
       if (Buffer.compare(bytes, state.before) !== 0) effects.state = bytes;
