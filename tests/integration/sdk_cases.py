@@ -62,6 +62,8 @@ class Cases:
         self.play(player, [("Book.Read", "timers", "", ["a2"])])
         player.order(0.001)
         self.play(player, [("Book.Read", "timers", "", ["a2", "d"])])
+        self.play(player, [("Book.Note", "a", "x", ["x", "x"], "once"),  # The key has expired.
+                           ("Book.Note", "a", "x", ".*value in ASCII", "clé")])
         player.calls("Book.Note", [{"name": "busy", "words": ["x"]}] * 5)
         self.play(player, [("Book.Read", "busy", "", ["x"] * 5)])
 

@@ -26,11 +26,17 @@ message Told { repeated string words = 1; }
 # Each step has the method, the entity, the words, what must come back, and perhaps an idempotency
 # key. A list is a reply, and a text is the pattern of a failure.
 STEPS = [
-    ("Book.Read", "a", "", ["absent"]),
+    ("Book.Read", "a", "", ["absent"], "read"),
     ("Book.Read", "", "", "invalid_argument"),
     ("Book.Note", "a", "x", ["x"], "once"),
     ("Book.Note", "a", "x", ["x"], "once"),
     ("Book.Note", "a", "y", "key_reused", "once"),
+    ("Book.Read", "a", "", ["x"], "read"),
+    ("Book.Do", "a", "throw", "internal", "failed"),
+    ("Book.Do", "a", "fail sold_out", "sold_out", "failed"),
+    ("Book.Do", "a", "get z", "key_reused", "failed"),
+    ("Book.Do", "cycle", "cycle", "deadline_exceeded|unreachable"),
+    ("Desk.Forward", "", "busy", "link_lost"),
     ("Book.Do", "a", "assign lost,put z 1,send mail 9,fail sold_out", "sold_out: as asked"),
     ("Book.Do", "a", "assign lost,throw", "internal.*as asked"),
     ("Book.Do", "a", "get z", ["None"]),

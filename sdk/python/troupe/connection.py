@@ -26,6 +26,18 @@ def is_metadata(name: str, value: str) -> bool:
     return bool(re.fullmatch(r"[a-z0-9_.-]+(?<!-bin)", name) and re.fullmatch(r"[ -~]*", value))
 
 
+def metadata_of(call: Call, options: Options, access_key: str = "") -> list[tuple[str, str]]:
+    needs_key = call.key is not None and not call.idempotent
+    own = {"idempotency-key": options.idempotency_key or needs_key and uuid.uuid4().hex,
+           "authorization": access_key and f"Bearer {access_key}",
+           "tri-service-group": call.group, "tri-service-version": call.version}
+    fields = {**options.attachments, **{name: str(x) for name, x in own.items() if x}}
+    for name, value in fields.items():
+        if not is_metadata(name, value):
+            raise ValueError(f"{name!r} needs a name in lower case and a value in ASCII")
+    return list(fields.items())
+
+
 def failure_of(error: grpc.RpcError) -> Failure:
     status = error.code().name.lower()
     text = error.details() or ""
@@ -60,7 +72,7 @@ class Connection:
         self.close()
 
     def send(self, call: Call, options: Options) -> bytes:
-        metadata = self._metadata(call, options)
+        metadata = metadata_of(call, options, self._access_key)
         deadline = time.monotonic() + options.timeout
         last_start = time.monotonic() + min(options.timeout, REPEAT_SECONDS_MAX)
         repeatable = call.idempotent or call.key is not None
@@ -97,14 +109,3 @@ class Connection:
             return Failure("unreachable", f"no node answers: {error.details()}")
         self._answering = node
         return None
-
-    def _metadata(self, call: Call, options: Options) -> list[tuple[str, str]]:
-        needs_key = call.key is not None and not call.idempotent
-        own = {"idempotency-key": options.idempotency_key or needs_key and uuid.uuid4().hex,
-               "authorization": self._access_key and f"Bearer {self._access_key}",
-               "tri-service-group": call.group, "tri-service-version": call.version}
-        fields = {**options.attachments, **{name: str(x) for name, x in own.items() if x}}
-        for name, value in fields.items():
-            if not is_metadata(name, value):
-                raise ValueError(f"{name!r} needs a name in lower case and a value in ASCII")
-        return list(fields.items())

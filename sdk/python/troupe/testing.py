@@ -5,8 +5,9 @@ from collections import deque
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from .calls import TEMPORARY, Call, Failure, Page
+from .calls import NOT_EXECUTED, TEMPORARY, Call, Failure, Page
 from .clients import KEYS_METHOD, Options
+from .connection import metadata_of
 from .dispatch import by_service, run_method, run_turn
 from .entity import FailedMessage
 from .entity_code_pb2 import Effects, Later, Row, Turn
@@ -16,6 +17,8 @@ from .service import Context, Service
 RUNS_MAX = 32
 NEEDED_ROWS_MAX = 1000
 DELIVERIES_MAX = 100_000
+ENTITY_RETENTION_MS = 600_000
+SERVICE_RETENTION_MS = 120_000
 # A node repeats a message after these codes.
 REPEATED = TEMPORARY | {"internal", "unauthorized", "wrong_state", "too_large"}
 EXPIRY = object()  # The name of the timer that erases an entity.
@@ -25,6 +28,13 @@ EXPIRY = object()  # The name of the timer that erases an entity.
 class _Message:
     turn: Turn  # Without what its receiver has stored.
     on_failure: Turn | None = None
+
+
+@dataclass(frozen=True)
+class _Outcome:
+    request: bytes
+    result: bytes | Failure
+    until_ms: int
 
 
 @dataclass
@@ -48,7 +58,9 @@ class Cluster:
         self._now_ms = round(now * 1000)
         self._entities: dict[tuple[str, str], _Stored] = {}
         self._outbox: deque[_Message] = deque()
-        self._replies: dict[tuple[Call, str], tuple[bytes, bytes]] = {}
+        self._replies: dict[tuple[Call, str], _Outcome] = {}
+        self._changes = 0
+        self._running: set[tuple[str, str | None]] = set()
 
     @property
     def now(self) -> float:
@@ -73,21 +85,38 @@ class Cluster:
         raise RuntimeError("the messages cause each other without end")
 
     def send(self, call: Call, options: Options) -> bytes:
+        metadata_of(call, options)  # Refuses what a connection refuses.
         if call.method == KEYS_METHOD:
             asked = EntityKeysRequest.FromString(call.request)
             page = _page((key for service, key in self._entities if service == call.service),
                          asked.cursor.decode(), asked.count_max)
             keys = [x.encode() for x in page.items]
             return EntityKeysRequest.Reply(keys=keys, next=page.next).SerializeToString()
-        identity = (replace(call, request=b""), options.idempotency_key)
-        request, reply = self._replies.get(identity) or (call.request, self._execute(Turn(
-            service=call.service, method=call.method, request=call.request,
-            attachments=options.attachments)))
-        if request != call.request:
+        outcome = self._outcome(call, options)
+        if outcome.request != call.request:
             raise Failure("key_reused", "the idempotency key belongs to another request")
-        if options.idempotency_key:
-            self._replies[identity] = request, reply
-        return reply
+        if isinstance(outcome.result, Failure):
+            raise outcome.result
+        return outcome.result
+
+    def _outcome(self, call: Call, options: Options) -> _Outcome:
+        identity, changes = (replace(call, request=b""), options.idempotency_key), self._changes
+        if (known := self._replies.get(identity)) and self._now_ms < known.until_ms:
+            return known
+        result: bytes | Failure
+        try:
+            result = self._execute(Turn(service=call.service, method=call.method,
+                                        request=call.request, attachments=options.attachments))
+        except Failure as why:
+            if why.code in TEMPORARY or call.key and why.code == "internal":
+                raise
+            result = why
+        retention_ms = ENTITY_RETENTION_MS if call.key else SERVICE_RETENTION_MS
+        outcome = _Outcome(call.request, result, self._now_ms + retention_ms)
+        has_only_read = call.key and call.idempotent and changes == self._changes
+        if options.idempotency_key and not has_only_read:
+            self._replies[identity] = outcome
+        return outcome
 
     def _fire_timer(self, end_ms: int) -> bool:
         due = [(at_ms, address, name) for address, stored in self._entities.items()
@@ -122,15 +151,22 @@ class Cluster:
         key = method(method.request.FromString(turn.request)).key
         if key == "":
             raise Failure("invalid_argument", f"the request lacks the key '{method.key_field}'")
+        if (turn.service, key) in self._running:
+            raise Failure("deadline_exceeded", f"the entity '{key}' waits for itself")
         context = Context(self, self.now, math.inf, turn.caller, dict(turn.attachments))
         try:
             if key is None:
                 return run_method(code, turn.method, turn.request, context)
+            self._running.add((turn.service, key))
             return self._run_entity(key, turn, context)
-        except Failure:
+        except Failure as why:
+            if key is None and why.code in NOT_EXECUTED:  # As a worker reports it.
+                raise Failure("link_lost", why.message) from why
             raise
         except Exception as error:
             raise Failure("internal", f"{type(error).__name__}: {error}") from error
+        finally:
+            self._running.discard((turn.service, key))
 
     def _run_entity(self, key: str, call: Turn, context: Context) -> bytes:
         stored = self._entities.get((call.service, key), _Stored())
@@ -142,6 +178,7 @@ class Cluster:
             if effects.HasField("failure"):
                 raise Failure(effects.failure.code, effects.failure.message)
             if not (effects.needs or effects.listings):
+                self._changes += effects != Effects(reply=effects.reply)
                 self._store(turn, effects, stored)
                 self._post(turn, effects, stored)
                 return effects.reply

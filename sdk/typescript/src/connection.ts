@@ -28,6 +28,24 @@ export function isMetadata([name, value]: [string, string]): boolean {
   return /^[a-z0-9_.-]+(?<!-bin)$/.test(name) && /^[ -~]*$/.test(value);
 }
 
+/** @internal So apps need no types of gRPC. */
+export function metadataOf(call: Call, options: Options, accessKey = ""): grpc.Metadata {
+  const needsKey = call.key !== undefined && !call.idempotent;
+  const own = Object.entries({
+    "idempotency-key": options.idempotencyKey || (needsKey ? randomUUID() : ""),
+    "authorization": accessKey ? `Bearer ${accessKey}` : "",
+    "tri-service-group": call.target.group ?? "",
+    "tri-service-version": call.target.version ?? "",
+  }).filter(([, value]) => value);
+  const metadata = new grpc.Metadata();
+  for (const field of [...Object.entries(options.attachments ?? {}), ...own]) {
+    if (!isMetadata(field))
+      throw new TypeError(`'${field[0]}' needs a name in lower case and a value in ASCII`);
+    metadata.set(...field);
+  }
+  return metadata;
+}
+
 function failureOf(error: grpc.ServiceError): Failure {
   const status = grpc.status[error.code].toLowerCase();
   const isLost = ["unavailable", "cancelled"].includes(status) || /RST_STREAM/.test(error.details);
@@ -57,7 +75,7 @@ export class Connection implements Transport {
   }
 
   async send(call: Call, options: Options): Promise<Uint8Array> {
-    const metadata = this.#metadata(call, options);
+    const metadata = metadataOf(call, options, this.#accessKey);
     const path = `/${call.service}/${call.method}`;
     const deadline = Date.now() + (options.timeoutMs ?? defaultTimeoutMs);
     const lastStart = Math.min(deadline, Date.now() + repeatMsMax);
@@ -103,22 +121,5 @@ export class Connection implements Transport {
     return new Promise((resolve) => this.#channels[node].makeUnaryRequest(
       path, (x) => Buffer.from(x), (x) => x, request, metadata, { deadline },
       (error, reply) => resolve(error ?? reply!)));
-  }
-
-  #metadata(call: Call, options: Options): grpc.Metadata {
-    const needsKey = call.key !== undefined && !call.idempotent;
-    const own = Object.entries({
-      "idempotency-key": options.idempotencyKey || (needsKey ? randomUUID() : ""),
-      "authorization": this.#accessKey ? `Bearer ${this.#accessKey}` : "",
-      "tri-service-group": call.target.group ?? "",
-      "tri-service-version": call.target.version ?? "",
-    }).filter(([, value]) => value);
-    const metadata = new grpc.Metadata();
-    for (const field of [...Object.entries(options.attachments ?? {}), ...own]) {
-      if (!isMetadata(field))
-        throw new TypeError(`'${field[0]}' needs a name in lower case and a value in ASCII`);
-      metadata.set(...field);
-    }
-    return metadata;
   }
 }

@@ -1,7 +1,8 @@
 // Runs services and entities in a test, without nodes.
-import { create, fromBinary, getOption } from "@bufbuild/protobuf";
-import { type Call, encode, Failure, keyOf, temporary } from "./calls.js";
-import { keysMethod, type Options, type Transport } from "./clients.js";
+import { create, equals, fromBinary, getOption } from "@bufbuild/protobuf";
+import { type Call, encode, Failure, keyOf, notExecuted, temporary } from "./calls.js";
+import { defaultTimeoutMs, keysMethod, type Options, type Transport } from "./clients.js";
+import { metadataOf } from "./connection.js";
 import { byService, type Classes, methodOf, runMethod, runTurn } from "./dispatch.js";
 import type { FailedMessage } from "./entity.js";
 import { byBytes } from "./rows.js";
@@ -13,12 +14,15 @@ import { event as isEvent } from "./troupe/options_pb.js";
 const runsMax = 32;
 const neededRowsMax = 1000;
 const deliveriesMax = 100_000;
+const entityRetentionMs = 600_000;
+const serviceRetentionMs = 120_000;
 // A node repeats a message after these codes.
 const repeated = [...temporary, "internal", "unauthorized", "wrong_state", "too_large"];
 const expiry = Symbol("the timer that erases an entity");
 
 /** The turns lack what their receivers have stored. */
 type Message = { turn: wire.Turn; onFailure?: wire.Turn };
+type Outcome = { request: Uint8Array; reply: Promise<Uint8Array>; untilMs: number };
 
 class Stored {
   state: Uint8Array = new Uint8Array();
@@ -39,7 +43,9 @@ export class Cluster implements Transport {
   readonly #classes: Classes;
   readonly #entities = new Map<string, Stored>();
   readonly #outbox: Message[] = [];
-  readonly #replies = new Map<string, { request: Uint8Array; reply: Promise<Uint8Array> }>();
+  readonly #replies = new Map<string, Outcome>();
+  #changes = 0;
+  #advances = false;
   #nowMs: number;
   /** An entity runs one call at a time, so each waits for the one before it. */
   readonly #lastCalls = new Map<string, Promise<unknown>>();
@@ -59,7 +65,12 @@ export class Cluster implements Transport {
    */
   async advance(ms = 0): Promise<void> {
     if (ms < 0) throw new RangeError("the clock cannot go back");
-    const endMs = this.#nowMs + Math.round(ms);
+    if (this.#advances) throw new Error("advance() still runs; await it");
+    this.#advances = true;
+    await this.#advanceTo(this.#nowMs + Math.round(ms)).finally(() => this.#advances = false);
+  }
+
+  async #advanceTo(endMs: number): Promise<void> {
     for (let deliveries = 0; deliveries < deliveriesMax; ++deliveries) {
       const beforeMs = this.#nowMs;
       if (this.#outbox.length > 0) {
@@ -74,19 +85,35 @@ export class Cluster implements Transport {
     throw new Error("the messages cause each other without end");
   }
 
-  async send(call: Call, { idempotencyKey, attachments }: Options): Promise<Uint8Array> {
+  async send(call: Call, options: Options): Promise<Uint8Array> {
+    metadataOf(call, options); // Refuses what a connection refuses.
+    const { idempotencyKey, attachments } = options;
     const { service, method, request } = call;
     if (method === keysMethod) return this.#keys(`${service}/`, request);
     const turn = create(wire.TurnSchema, { service, method, request, attachments });
     if (!idempotencyKey) return this.#execute(turn);
     const identity = JSON.stringify([service, method, call.key, idempotencyKey]);
-    const first = this.#replies.get(identity) ?? { request, reply: this.#execute(turn) };
-    if (Buffer.compare(first.request, request) !== 0)
+    const known = this.#replies.get(identity);
+    if (known && this.#nowMs < known.untilMs) {
+      if (Buffer.compare(known.request, request) === 0) return known.reply;
       throw new Failure("key_reused", "the idempotency key belongs to another request");
-    this.#replies.set(identity, first);
-    first.reply.catch(() => this.#replies.delete(identity));
-    return first.reply;
+    }
+    const [changes, reply] = [this.#changes, this.#execute(turn)];
+    const untilMs = this.#nowMs + (call.key ? entityRetentionMs : serviceRetentionMs);
+    this.#replies.set(identity, { request, reply, untilMs });
+    const code = await reply.then(() => "", (x: Failure) => x.code);
+    const hasOnlyRead = call.idempotent && changes === this.#changes;
+    if (temporary.includes(code) || (call.key && (hasOnlyRead || code === "internal")))
+      this.#replies.delete(identity);
+    return reply;
   }
+
+  /** Without a deadline, entities that wait for each other would stop the test for ever. */
+  #sendFromEntity = (call: Call, options: Options) => new Promise<Uint8Array>((resolve, reject) => {
+    const late = new Failure("deadline_exceeded", "no reply; does an entity wait for itself?");
+    const timer = setTimeout(reject, options.timeoutMs ?? defaultTimeoutMs, late);
+    this.send(call, options).then(resolve, reject).finally(() => clearTimeout(timer));
+  });
 
   #keys(prefix: string, request: Uint8Array): Uint8Array {
     const { cursor, countMax } = fromBinary(EntityKeysRequestSchema, request);
@@ -126,17 +153,19 @@ export class Cluster implements Transport {
     const key = keyOf(method, fromBinary(method.input, turn.request));
     if (key === "") throw new Failure("invalid_argument", "the request lacks the entity's key");
     const { caller, attachments } = turn;
-    const context =
-      { transport: this, nowMs: this.#nowMs, deadline: Infinity, caller, attachments };
+    const transport = key ? { send: this.#sendFromEntity } : this;
+    const context = { transport, nowMs: this.#nowMs, deadline: Infinity, caller, attachments };
     try {
       if (key === undefined) return await runMethod(new code(context), method, turn.request);
       const own = { ...turn, key, nowMs: BigInt(this.#nowMs), rows: [], pages: [] };
       const run = () => this.#runEntity(code, own, context);
-      const result = this.#lastCalls.get(addressOf(own))?.then(run, run) ?? run();
+      const result = Promise.resolve(this.#lastCalls.get(addressOf(own))).then(run, run);
       this.#lastCalls.set(addressOf(own), result);
       return await result;
     } catch (cause) {
-      throw cause instanceof Failure ? cause : new Failure("internal", String(cause), { cause });
+      if (!(cause instanceof Failure)) throw new Failure("internal", String(cause), { cause });
+      const isLost = !key && notExecuted.includes(cause.code); // As a worker reports it.
+      throw isLost ? new Failure("link_lost", cause.message, { cause }) : cause;
     }
   }
 
@@ -149,6 +178,8 @@ export class Cluster implements Transport {
       const effects = await runTurn(code, turn, context);
       if (effects.failure) throw new Failure(effects.failure.code, effects.failure.message);
       if (effects.needs.length + effects.listings.length === 0) {
+        const onlyReply = create(wire.EffectsSchema, { reply: effects.reply });
+        if (!equals(wire.EffectsSchema, effects, onlyReply)) ++this.#changes;
         this.#post(turn, effects, stored);
         this.#store(turn, effects, stored);
         return effects.reply;

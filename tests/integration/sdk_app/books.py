@@ -73,6 +73,8 @@ class Book(BookBase):
                 self.set_expiry(int(word))
             case "keep":
                 self.cancel_expiry()
+            case "cycle":
+                return BookClient(self.connection).Read(note, timeout=0.2).words
             case "call":
                 return getattr(BookClient(self.connection), word)(Ask(name="a")).words
 
@@ -102,6 +104,8 @@ class Desk(DeskBase):
         self.books = BookClient(self.connection)
 
     def Forward(self, ask):
+        if not ask.name:
+            raise Failure(ask.words[0])
         return self.books.Do(ask)
 
     def Keys(self, ask):

@@ -56,6 +56,8 @@ export class Book extends BookBase {
       case "erase": return this.erase();
       case "expire": return this.setExpiry(+word * 1000);
       case "keep": return this.cancelExpiry();
+      case "cycle":
+        return (await new BookClient(this.connection).Read(note, { timeoutMs: 200 })).words;
       case "call":
         return (await new BookClient(this.connection)[word as "Read"]({ name: "a" })).words;
     }
@@ -84,7 +86,10 @@ export class Log extends LogBase {
 }
 
 export class Desk extends DeskBase {
-  Forward(ask: Ask) { return new BookClient(this.connection).Do(ask); }
+  Forward(ask: Ask) {
+    if (!ask.name) throw new Failure(ask.words[0]);
+    return new BookClient(this.connection).Do(ask);
+  }
 
   async Keys() {
     const books = new BookClient(this.connection);

@@ -42,5 +42,13 @@ async function lateChangesCountTogetherOrWarn() {
   assert.match(String(await warned), /Book.Do .*await each promise/);
 }
 
+async function twoAdvancesDoubleNoMessage() {
+  const cluster = new Cluster([Book]);
+  await new BookClient(cluster).Do({ name: "b", words: ["send a 1", "send a 2"] });
+  await Promise.all([cluster.advance(), assert.rejects(cluster.advance(), /await it/)]);
+  assert.deepEqual((await new BookClient(cluster).Read(ask)).words, ["1", "2"]);
+}
+
+await twoAdvancesDoubleNoMessage();
 await aPromiseIsNoMessage();
 await lateChangesCountTogetherOrWarn();

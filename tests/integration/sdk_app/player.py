@@ -23,7 +23,7 @@ def call(path, request, key, timeout):
     try:
         return MessageToDict(method(method.method.request(**request), timeout=timeout,
                                     idempotency_key=key, attachments={"lane": "gray"}))
-    except Failure as failure:
+    except (Failure, ValueError) as failure:
         return {"failure": str(failure)}
 
 

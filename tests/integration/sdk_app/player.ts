@@ -16,7 +16,7 @@ async function call([path, request, idempotencyKey, timeout]: [string, object, s
     const reply = await new stubs[`${service}Client`](transport)[name](request, options);
     return toJson(stubs[`${service}Base`].$service.method[name.toLowerCase()].output, reply);
   } catch (error) {
-    if (!(error instanceof Failure)) throw error;
+    if (!(error instanceof Failure)) return { failure: String(error) };
     return { failure: `${error.code}: ${error.message}` };
   }
 }
