@@ -6,6 +6,7 @@ import socket
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from local_cluster import TIMEOUT, environment, troupe, wait_until
 from sdk_scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, STEPS
@@ -66,6 +67,17 @@ class Cases:
                            ("Book.Note", "a", "x", ".*value in ASCII", "clé")])
         player.calls("Book.Note", [{"name": "busy", "words": ["x"]}] * 5)
         self.play(player, [("Book.Read", "busy", "", ["x"] * 5)])
+
+    def test_many_timers_fire_faster_than_they_are_set(self):
+        def ticks():  # Of the processor, so the load of the machine does not count.
+            return int(Path(f"/proc/{player.process.pid}/stat").read_text().split()[13])
+
+        player = self.player(self.project, "books")
+        player.calls("Book.Do", [{"name": str(x), "words": ["expire 1"]} for x in range(4000)])
+        for_setting = ticks()
+        player.order(1)
+        self.assertLess(ticks() - for_setting, for_setting)
+        self.play(player, [("Desk.Keys", "", "", [])])
 
     def test_the_scenario_on_a_node(self):
         self.first_up(1)

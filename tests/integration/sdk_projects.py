@@ -2,6 +2,7 @@
 
 import json
 import os
+import select
 import shutil
 import subprocess
 import tempfile
@@ -109,6 +110,7 @@ class Player:
 
     def order(self, what):
         print(json.dumps(what), file=self.process.stdin, flush=True)
+        assert select.select([self.process.stdout], [], [], 2 * TIMEOUT)[0], "the player hangs"
         return json.loads(self.process.stdout.readline())
 
     def calls(self, method, requests, key="", timeout=60):

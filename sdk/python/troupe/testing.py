@@ -1,5 +1,7 @@
 """Runs services and entities in a test, without nodes."""
 
+import heapq
+import itertools
 import math
 from collections import deque
 from collections.abc import Iterable, Mapping
@@ -41,7 +43,7 @@ class _Outcome:
 class _Stored:
     state: bytes = b""
     rows: dict[str, bytes] = field(default_factory=dict)
-    timers: dict[object, tuple[int, _Message | None]] = field(default_factory=dict)
+    timers: dict[object, int] = field(default_factory=dict)  # Their numbers, by name.
 
 
 def _page(names: Iterable[str], cursor: str, count: int) -> Page[str]:
@@ -59,6 +61,9 @@ class Cluster:
         self._entities: dict[tuple[str, str], _Stored] = {}
         self._outbox: deque[_Message] = deque()
         self._replies: dict[tuple[Call, str], _Outcome] = {}
+        # By time and number. Timers that were replaced or cancelled stay here until they are due.
+        self._agenda: list[tuple[int, int, tuple[str, str], object, _Message | None]] = []
+        self._numbers = itertools.count()
         self._changes = 0
         self._running: set[tuple[str, str | None]] = set()
 
@@ -76,12 +81,14 @@ class Cluster:
         while deliveries < DELIVERIES_MAX:
             before_ms = self._now_ms
             if self._outbox:
+                deliveries += 1
                 self._deliver(self._outbox[0])
                 self._outbox.popleft()
             elif not self._fire_timer(end_ms):
                 self._now_ms = end_ms
                 return
-            deliveries = deliveries + 1 if self._now_ms == before_ms else 0
+            if self._now_ms != before_ms:
+                deliveries = 0
         raise RuntimeError("the messages cause each other without end")
 
     def send(self, call: Call, options: Options) -> bytes:
@@ -118,13 +125,20 @@ class Cluster:
             self._replies[identity] = outcome
         return outcome
 
+    def _plan(self, turn: Turn, name: object, delay_ms: int, message: _Message | None) -> int:
+        at_ms, number = self._now_ms + max(delay_ms, 0), next(self._numbers)
+        heapq.heappush(self._agenda, (at_ms, number, (turn.service, turn.key), name, message))
+        return number
+
     def _fire_timer(self, end_ms: int) -> bool:
-        due = [(at_ms, address, name) for address, stored in self._entities.items()
-               for name, (at_ms, _) in stored.timers.items() if at_ms <= end_ms]
-        if not due:
+        if not self._agenda or self._agenda[0][0] > end_ms:
             return False
-        self._now_ms, address, name = min(due, key=lambda x: x[0])
-        if message := self._entities[address].timers.pop(name)[1]:
+        self._now_ms, number, address, name, message = heapq.heappop(self._agenda)
+        timers = self._entities.get(address, _Stored()).timers
+        if timers.get(name) != number:
+            return True
+        del timers[name]
+        if message:
             self._outbox.append(message)
         else:
             del self._entities[address]
@@ -203,7 +217,7 @@ class Cluster:
         for name in effects.cancel_timers:
             stored.timers.pop(name, None)
         if effects.HasField("expire_after_ms"):
-            stored.timers[EXPIRY] = self._now_ms + max(effects.expire_after_ms, 0), None
+            stored.timers[EXPIRY] = self._plan(turn, EXPIRY, effects.expire_after_ms, None)
         elif effects.cancel_expiry:
             stored.timers.pop(EXPIRY, None)
         if effects.erase:
@@ -226,6 +240,7 @@ class Cluster:
         for x in *effects.messages, *events:
             message = _Message(turn_of(x), turn_of(x.on_failure) if x.on_failure.method else None)
             if x.HasField("delay_ms"):
-                stored.timers[x.name or object()] = self._now_ms + max(x.delay_ms, 0), message
+                name = x.name or object()
+                stored.timers[name] = self._plan(turn, name, x.delay_ms, message)
             else:
                 self._outbox.append(message)

@@ -22,12 +22,13 @@ const expiry = Symbol("the timer that erases an entity");
 
 /** The turns lack what their receivers have stored. */
 type Message = { turn: wire.Turn; onFailure?: wire.Turn };
+type Timer = { atMs: number; address: string; name: string | symbol; message?: Message };
 type Outcome = { request: Uint8Array; reply: Promise<Uint8Array>; untilMs: number };
 
 class Stored {
   state: Uint8Array = new Uint8Array();
   readonly rows = new Map<string, Uint8Array>();
-  readonly timers = new Map<string | symbol, { atMs: number; message?: Message }>();
+  readonly timers = new Map<string | symbol, Timer>();
 }
 
 const addressOf = (turn: wire.Turn) => `${turn.service}/${turn.key}`;
@@ -44,6 +45,8 @@ export class Cluster implements Transport {
   readonly #entities = new Map<string, Stored>();
   readonly #outbox: Message[] = [];
   readonly #replies = new Map<string, Outcome>();
+  /** The last is due first. Timers that were replaced or cancelled stay here until they are due. */
+  readonly #agenda: Timer[] = [];
   #changes = 0;
   #advances = false;
   #nowMs: number;
@@ -71,9 +74,10 @@ export class Cluster implements Transport {
   }
 
   async #advanceTo(endMs: number): Promise<void> {
-    for (let deliveries = 0; deliveries < deliveriesMax; ++deliveries) {
+    for (let deliveries = 0; deliveries < deliveriesMax;) {
       const beforeMs = this.#nowMs;
       if (this.#outbox.length > 0) {
+        ++deliveries;
         await this.#deliver(this.#outbox[0]);
         this.#outbox.shift();
       } else if (!this.#fireTimer(endMs)) {
@@ -123,13 +127,13 @@ export class Cluster implements Transport {
   }
 
   #fireTimer(endMs: number): boolean {
-    const [first] = [...this.#entities]
-      .flatMap(([address, { timers }]) => [...timers].map(([name, x]) => ({ address, name, ...x })))
-      .filter((x) => x.atMs <= endMs)
-      .sort((a, b) => a.atMs - b.atMs);
-    if (!first) return false;
+    const first = this.#agenda.at(-1);
+    if (!first || first.atMs > endMs) return false;
+    this.#agenda.pop();
     this.#nowMs = first.atMs;
-    this.#entities.get(first.address)!.timers.delete(first.name);
+    const timers = this.#entities.get(first.address)?.timers;
+    if (timers?.get(first.name) !== first) return true;
+    timers.delete(first.name);
     if (first.message) this.#outbox.push(first.message);
     else this.#entities.delete(first.address);
     return true;
@@ -209,7 +213,7 @@ export class Cluster implements Transport {
     for (const x of [...effects.messages, ...events]) {
       const message = { turn: turnOf(x), onFailure: x.onFailure && turnOf(x.onFailure) };
       if (x.delayMs === undefined) this.#outbox.push(message);
-      else stored.timers.set(x.name || Symbol(), { atMs: this.#after(x.delayMs), message });
+      else this.#plan(turn, stored, x.name || Symbol(), x.delayMs, message);
     }
   }
 
@@ -220,14 +224,18 @@ export class Cluster implements Transport {
       else stored.rows.delete(name);
     for (const name of effects.cancelTimers) stored.timers.delete(name);
     if (effects.expiry.case === "expireAfterMs")
-      stored.timers.set(expiry, { atMs: this.#after(effects.expiry.value) });
+      this.#plan(turn, stored, expiry, effects.expiry.value);
     else if (effects.expiry.case === "cancelExpiry") stored.timers.delete(expiry);
     if (effects.erase) this.#entities.delete(addressOf(turn));
     else if (effects.state || effects.rows.length > 0 || stored.timers.size > 0)
       this.#entities.set(addressOf(turn), stored);
   }
 
-  #after(delayMs: bigint): number {
-    return this.#nowMs + Math.max(Number(delayMs), 0);
+  #plan(turn: wire.Turn, stored: Stored, name: Timer["name"], delayMs: bigint, message?: Message) {
+    const atMs = this.#nowMs + Math.max(Number(delayMs), 0);
+    const timer = { atMs, address: addressOf(turn), name, message };
+    stored.timers.set(name, timer);
+    const place = this.#agenda.findIndex((x) => x.atMs <= atMs);
+    this.#agenda.splice(place < 0 ? Infinity : place, 0, timer);
   }
 }
