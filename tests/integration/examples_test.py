@@ -210,8 +210,9 @@ class Examples(LocalClusterTest):
             self.build("shop")
 
     def test_tickets_is_short(self):
-        """The commands of the tutorial build and run it."""
-        lines = b"".join(files_of(EXAMPLES / "tickets").values()).splitlines()
+        """The commands of the tutorial build and run it. Its subfolders have other languages."""
+        files = [x for x in (EXAMPLES / "tickets").iterdir() if x.is_file()]
+        lines = b"".join(x.read_bytes() for x in files).splitlines()
         self.assertLessEqual(len(lines), 200)
 
     def test_the_examples_of_a_release_still_build(self):
