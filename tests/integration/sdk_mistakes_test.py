@@ -77,7 +77,7 @@ class PythonTest(Cases, LocalClusterTest):
         """`make form` checks them without the generated modules."""
         package, = self.project.folder.glob("env/lib/*/site-packages/troupe")
         shutil.copytree(package, self.folder / "troupe")
-        for stub in self.folder.glob("troupe/*.pyi"):
+        for stub in self.folder.glob("troupe/*.pyi"):  # The output of protoc is not strict.
             stub.write_text("# mypy: ignore-errors\n" + stub.read_text())
         self.succeeds(self.project.check_types(
             "--ignore-missing-imports", "--allow-untyped-calls", self.folder / "troupe"))

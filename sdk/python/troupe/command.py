@@ -51,7 +51,7 @@ def launch(flags: argparse.Namespace, others: list[str]) -> None:
         raise UsageError("troupe is not in PATH; install it, or add its folder")
     files = generate(flags.proto, flags.includes, flags.app.parent)
     services = describe(files, load(flags.app), flags.service)
-    # Workers of one app may provide different services.
+    # Each choice of --service gets its own file, because workers may share this folder.
     descriptors = flags.app.with_suffix(f".{zlib.crc32(' '.join(services).encode()):08x}.pb")
     write_at_once(descriptors, files.SerializeToString())
     os.execvp("troupe", [

@@ -87,7 +87,7 @@ class Connection:
                 except grpc.RpcError as error:
                     failure = failure_of(error)
                     status = error.code().name
-                # A node that has just started may not know the service of a lost call yet.
+                # On a repeat, UNIMPLEMENTED may come from a node that is still starting.
                 refused = (status == "UNAVAILABLE" and failure.code in NOT_EXECUTED
                            or status == "UNIMPLEMENTED" and lost is not None)
                 if failure.code in ("link_lost", "deadline_exceeded"):

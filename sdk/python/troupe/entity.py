@@ -87,7 +87,7 @@ class Entity(Service):
         if call.key == "" and self.key:
             raise ValueError(f"the request of {call.service}.{call.method} lacks its entity's key")
         to = f"{call.group}/{call.service}:{call.version}".strip("/:")
-        # Without a name, the call stays in the group and the version of this entity.
+        # An empty `service` means this entity's own service, group and version.
         return Later(service="" if to == self._service else to, method=call.method,
                      request=call.request)
 

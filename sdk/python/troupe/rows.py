@@ -11,7 +11,10 @@ from .turn import Run
 
 
 def parse_cursor(cursor: str) -> tuple[str, str]:
-    """The last name that was listed, and the node's cursor. The name places unsaved rows."""
+    """The last name that was listed, and the node's cursor.
+
+    The name decides on which page a row appears that the method has written but not yet stored.
+    """
     try:
         after, of_node = (cursor or ".").split(".", 1)
         return bytes.fromhex(after).decode(), of_node

@@ -38,7 +38,7 @@ async function launch(proto: string, app: string, others: string[], flags: Flags
   const files = generate(proto, flags.I ?? [], dirname(app));
   await compile(app);
   const services = describe(files, await load(app), flags.service);
-  // Workers of one app may provide different services.
+  // Each choice of --service gets its own file, because workers may share this folder.
   const digest = createHash("sha256").update(services.join()).digest("hex");
   const descriptors = `${app}.${digest.slice(0, 8)}.pb`;
   writeAtOnce(descriptors, toBinary(FileDescriptorSetSchema, files));

@@ -89,7 +89,7 @@ export class Connection implements Transport {
         const result = await this.#attempt(node, path, deadline, call.request, metadata);
         if (result instanceof Uint8Array) return result;
         failure = failureOf(result);
-        // A node that has just started may not know the service of a lost call yet.
+        // On a repeat, UNIMPLEMENTED may come from a node that is still starting.
         const refused =
           (result.code === grpc.status.UNAVAILABLE && notExecuted.includes(failure.code))
           || (result.code === grpc.status.UNIMPLEMENTED && lost !== undefined);

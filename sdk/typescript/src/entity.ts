@@ -101,7 +101,7 @@ export abstract class Entity extends Service {
       throw new TypeError(`the request of ${call.service}.${call.method} lacks its entity's key`);
     const { group, version } = call.target;
     const to = (group ? `${group}/` : "") + call.service + (version ? `:${version}` : "");
-    // Without a name, the call stays in the group and the version of this entity.
+    // An empty `service` means this entity's own service, group and version.
     const service = to === this.#run.turn.service ? "" : to;
     return create(LaterSchema, { service, method: call.method, request: call.request });
   }

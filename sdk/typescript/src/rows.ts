@@ -7,7 +7,8 @@ import type { Run } from "./turn.js";
 /** Nodes sort by UTF-8, and JavaScript by UTF-16. */
 export const byBytes = (a: string, b: string): number => Buffer.from(a).compare(Buffer.from(b));
 
-// A cursor has the last name that was listed, and the node's cursor. The name places unsaved rows.
+// A cursor has the last name that was listed, and the node's cursor. The name decides on which
+// page a row appears that the method has written but not yet stored.
 const cursorOf = (after: string, ofNode: string) =>
   `${Buffer.from(after).toString("hex")}.${ofNode}`;
 

@@ -1,4 +1,4 @@
-// The text of X_troupe.ts: the calls, the base class and the client of each service.
+// Generates X_troupe.ts: the calls, the base class and the client of each service.
 import { basename } from "node:path";
 import { getOption, ScalarType } from "@bufbuild/protobuf";
 import type { DescFile, DescMethod, DescService } from "@bufbuild/protobuf";
