@@ -218,4 +218,24 @@ std::string info_reply(
   return result;
 }
 
+std::string memory_stats_reply(
+  const port_facts& facts, const port_client& client, const info_statistics& statistics) {
+  auto key_count = std::uint64_t{0};
+  for (const auto& x : statistics.databases)
+    key_count += x.size.keys;
+  auto result = std::string{};
+  const auto put = [&result](std::string_view name, std::uint64_t number) {
+    put_bulk(result, name);
+    put_integer(result, static_cast<std::int64_t>(number));
+  };
+  // Nobody counts the bytes of the spread database.
+  put_map(result, client.origin.protocol, client.home ? 4 : 3);
+  put("peak.allocated", std::max(facts.memory_bytes, statistics.memory_peak_bytes));
+  put("total.allocated", facts.memory_bytes);
+  put("keys.count", key_count);
+  if (client.home)
+    put("dataset.bytes", info_source{facts, client, statistics}.selected().size.bytes);
+  return result;
+}
+
 } // namespace troupe::router

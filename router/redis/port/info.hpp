@@ -1,4 +1,4 @@
-/// Replies to INFO.
+/// Replies to INFO and MEMORY STATS.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -62,5 +62,9 @@ struct info_statistics {
 [[nodiscard]] std::string info_reply(
   request_arguments sections, const port_facts& facts, const port_client& client,
   const info_statistics& statistics = {});
+
+/// Has only those fields of Redis that a node measures.
+[[nodiscard]] std::string memory_stats_reply(
+  const port_facts& facts, const port_client& client, const info_statistics& statistics);
 
 } // namespace troupe::router

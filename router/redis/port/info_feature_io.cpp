@@ -112,7 +112,7 @@ void info_feature::reset() {
 }
 
 void info_feature::run(port_task task, task_done done) {
-  if (task.spec->id != command_id::info) {
+  if (task.spec->id == command_id::config_resetstat) {
     if (!actors::permits(task.client.who.rights, actors::right::write, "*"))
       return done(error_reply(
         "NOPERM this user has no permissions to run the 'config|resetstat' command"));
@@ -128,14 +128,18 @@ void info_feature::run(port_task task, task_done done) {
     return std::vector<std::string_view>{x.words.begin() + 1, x.words.end()};
   };
   const auto needs_databases
-    = databases_ != nullptr && info_needs_databases(sections_of(task));
+    = databases_ != nullptr
+      && (task.spec->id != command_id::info || info_needs_databases(sections_of(task)));
   const auto client = task.client;
   // The port may have closed when the report arrives, so this function uses nothing of it.
   auto answer = [sections_of, task = std::move(task), facts = std::move(facts),
                  statistics = std::move(statistics),
                  done = std::move(done)](keyspace_report databases) mutable {
     statistics.databases = std::move(databases);
-    done(info_reply(sections_of(task), facts, task.client, statistics));
+    done(
+      task.spec->id == command_id::info
+        ? info_reply(sections_of(task), facts, task.client, statistics)
+        : memory_stats_reply(facts, task.client, statistics));
   };
   if (needs_databases)
     databases_->report(client, std::move(answer));

@@ -1,4 +1,4 @@
-/// Serves INFO: collects the numbers of the port, the process and the databases.
+/// Serves INFO and MEMORY STATS: collects the numbers of the port, the process and the databases.
 #pragma once
 
 #include "router/redis/commands/keyspace_source.hpp"
@@ -17,7 +17,8 @@ public:
   info_feature(const resp_shared& shared, keyspace_source* databases);
 
   [[nodiscard]] bool serves(const command_spec& spec) const override {
-    return spec.id == command_id::info || spec.name == "config|resetstat";
+    return spec.id == command_id::info || spec.name == "config|resetstat"
+           || spec.name == "memory|stats";
   }
   void run(port_task task, task_done done) override;
 
