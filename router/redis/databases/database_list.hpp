@@ -37,6 +37,9 @@ struct database_place {
 inline constexpr auto followed_error
   = "READONLY this database follows another Redis; it takes writes when that has finished";
 
+/// The set that `resp.standalone_port` serves.
+inline constexpr auto standalone_set = std::string_view{"standalone"};
+
 class database_list {
 public:
   /// The name of the entry in the catalog.
