@@ -69,7 +69,9 @@ class RespDoor(LocalClusterTest):
                 (b"SET k\r\n", "-ERR wrong number of arguments for 'set' command"),
                 (b"MSET {x}a 1 {x}b\r\n", "-ERR wrong number of arguments for 'mset' command"),
                 (b"MSETNX a 1 b 2\r\n",
-                 "-CROSSSLOT Keys in request don't hash to the same slot"),
+                 "-CROSSSLOT Keys in request don't hash to the same slot; connect to port "
+                 f"{self.base + 156}, which is one plain Redis with data of its own, or give the "
+                 "keys the same {tag}"),
                 (b"SELECT 16\r\n", "-ERR DB index is out of range"),
                 (b"HELLO 4\r\n", "-NOPROTO unsupported protocol version")]:
             with self.subTest(data=data):

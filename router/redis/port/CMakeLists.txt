@@ -15,6 +15,7 @@ troupe_library(NAME router_redis_port
     command_stats.cpp
     config_commands.cpp
     connection_io.cpp
+    cross_slots.cpp
     direct_reader_io.cpp
     facts_io.cpp
     info.cpp

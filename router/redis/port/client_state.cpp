@@ -20,6 +20,11 @@ set_of_key(const actors::client_identity& who, const port_environment& in) {
   return in.databases->set_of(who.name);
 }
 
+/// On these ports, a key that is bound to a set gets that set.
+bool admits_all_sets(std::string_view set_of_port) {
+  return set_of_port.empty() || set_of_port == standalone_set;
+}
+
 /// A viewer sees the cluster, but no data, and changes nothing.
 bool is_for_viewers(const command_spec& x) {
   using id = command_id;
@@ -65,7 +70,8 @@ void find_database(client_state& client, const port_environment& in) {
   client.database_version = in.database_version;
   const auto of_key = set_of_key(client.who, in);
   const auto& of_port = client.terms.database_set;
-  client.database_set = of_port.empty() ? of_key.value_or("") : of_port;
+  const auto goes_by_key = admits_all_sets(of_port) && of_key && !of_key->empty();
+  client.database_set = goes_by_key ? *of_key : of_port;
   const auto place
     = in.databases != nullptr
         ? in.databases->find(client.database_set, client.database_number)
@@ -79,7 +85,7 @@ std::string refusal_of_set(
   const port_environment& in) {
   const auto& of_port = client.terms.database_set;
   const auto of_key = set_of_key(who, in).value_or("");
-  if (of_port.empty() || of_key.empty() || of_key == of_port)
+  if (admits_all_sets(of_port) || of_key.empty() || of_key == of_port)
     return {};
   return error_reply(
     "NOPERM this key is bound to other databases than those of this port");

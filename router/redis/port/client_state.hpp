@@ -19,6 +19,7 @@
 namespace troupe::router {
 
 class command_tally;
+class cross_slot_advisor;
 class database_directory;
 class near_rows;
 class pubsub_hub;
@@ -30,6 +31,7 @@ struct connection_terms {
   std::string database_set{};   ///< That of its port; empty for the common one.
   std::uint64_t lane_base = 0;  ///< Its id is added to this.
   time_point since{};
+  cross_slot_advisor* cross_slots = nullptr; ///< May be null.
 
   pubsub_hub* hub = nullptr; ///< Null: no command subscribes or blocks.
   /// Must make the connection call `woken` soon. See `pubsub_client`.

@@ -4,6 +4,7 @@
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/cluster_replies.hpp"
+#include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/split_job.hpp"
 #include "router/redis/port/transaction_jobs.hpp"
 
@@ -226,8 +227,7 @@ void command_runner::parse_and_execute(const context& c) {
         !refusal.empty())
       return refuse(refusal, c);
     if (is_redirected() || !can_split(c.spec))
-      return refuse(
-        error_reply("CROSSSLOT Keys in request don't hash to the same slot"), c);
+      return refuse(refuse_cross_slots(client_), c);
     count_call(c.spec, c.in);
     return begin_job(make_split_job(command.what, config_.limits.request_max.bytes), c);
   }
@@ -390,6 +390,8 @@ void command_runner::count_call(const command_spec& spec, const port_environment
 
 void command_runner::ended(
   std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out) {
+  if (outcome.reply.starts_with('-'))
+    advise_on_script_error(outcome.reply, client_);
   queue_.ended(ticket, std::move(outcome), out);
   is_stalled_ = false;
   awaits_all_ = awaits_all_ && !queue_.is_idle();

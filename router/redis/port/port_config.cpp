@@ -21,6 +21,12 @@ const std::vector<config_key>& resp_port_config::keys() {
       "The address that clients on other machines dial, when it differs from resp.listen. "
       "Empty means the same, but with the host of link.advertise in place of 0.0.0.0."),
     key(
+      "standalone_port", &c::standalone_port, {0, 65'535},
+      "The port for applications that expect one plain Redis, such as job queues, on the host of "
+      "resp.listen and resp.advertise. It has 16 databases of its own, the set 'standalone'. If it "
+      "is in use, the node warns and starts without it. 0 opens none. The commands up, init and "
+      "join choose the port of resp.listen plus 55."),
+    key(
       "cluster_port", &c::cluster_port, {0, 65'535},
       "A second port on the host of resp.listen and resp.advertise, for clients of Redis Cluster. "
       "The cluster's map names it, and it always redirects, so that these clients follow each "

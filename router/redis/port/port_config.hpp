@@ -15,9 +15,14 @@
 
 namespace troupe::router {
 
+/// `up`, `init` and `join` put the standalone port this far above that of `resp.listen`. It is no
+/// round number, because users put further nodes and clusters at round distances.
+inline constexpr auto standalone_port_offset = std::uint32_t{55};
+
 struct resp_port_config {
   actors::address listen{"127.0.0.1", 6400};
   actors::address advertise{};
+  std::uint32_t standalone_port = 0;
   std::uint32_t cluster_port = 0;
   std::uint32_t slave_port_offset = 0;
   std::chrono::milliseconds deadline{5'000};

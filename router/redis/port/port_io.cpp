@@ -5,6 +5,7 @@
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/client_list_io.hpp"
 #include "router/redis/port/clients_io.hpp"
+#include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/info_feature_io.hpp"
 
@@ -12,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 namespace troupe::router {
@@ -44,6 +46,10 @@ public:
 
   [[nodiscard]] std::uint16_t cluster_port() const override { return cluster_port_; }
 
+  [[nodiscard]] expected<std::uint16_t> standalone_port() const override {
+    return standalone_port_;
+  }
+
   error start(const actors::address& where) {
     if (auto why = listen(where, "resp.listen", {}))
       return why;
@@ -60,6 +66,7 @@ public:
         return why;
     if (auto why = listen_for_cluster_clients(where.host))
       return why;
+    listen_for_standalone_clients(where.host);
     server_.start(shared_.environment.is_held);
     return {};
   }
@@ -67,6 +74,7 @@ public:
 private:
   error
   listen(const actors::address& where, std::string_view setting, connection_terms terms) {
+    terms.cross_slots = &cross_slots_;
     auto result = server_.listen(where, setting);
     if (!result)
       shared_.listeners.push_back(std::move(terms));
@@ -92,6 +100,24 @@ private:
     return {};
   }
 
+  // The user has usually not chosen this port, so a conflict must not stop the node.
+  void listen_for_standalone_clients(const std::string& host) {
+    const auto port = static_cast<std::uint16_t>(shared_.settings.port.standalone_port);
+    if (port == 0)
+      return;
+    if (
+      auto why = listen(
+        {host, port}, "resp.standalone_port",
+        {.database_set = std::string{standalone_set}})) {
+      shared_.environment.log.warn(
+        "the node runs without its standalone Redis port", "why", why);
+      standalone_port_ = std::move(why);
+      return;
+    }
+    standalone_port_ = port;
+    cross_slots_.recommend(port);
+  }
+
   resp_clients& add_clients(actors::event_loop& loop) {
     auto& result
       = clients_.emplace_back(shared_, loop, shared_.environment.seed + clients_.size());
@@ -103,6 +129,9 @@ private:
   info_feature info_{shared_, shared_.environment.keyspace};
   client_list_feature client_list_;
   std::uint16_t cluster_port_ = 0;
+  expected<std::uint16_t> standalone_port_
+    = fail(ec::not_found, "resp.standalone_port is not set");
+  cross_slot_advisor cross_slots_{shared_.environment.log, shared_.metrics.cross_slots};
   std::deque<resp_clients> clients_; // One for each loop.
   actors::port_server server_;
 };

@@ -111,6 +111,9 @@ public:
 
   /// The port for clients of Redis Cluster; 0 if they use the normal one.
   [[nodiscard]] virtual std::uint16_t cluster_port() const = 0;
+
+  /// Returns `resp.standalone_port`, or why the node does not listen there.
+  [[nodiscard]] virtual expected<std::uint16_t> standalone_port() const = 0;
 };
 
 } // namespace troupe::router

@@ -161,6 +161,19 @@ void announce_cluster_port(parts::board& board, std::uint16_t port) {
   board.put(std::move(self));
 }
 
+v1::RedisUrlQuery::Reply
+standalone_url(const parts::environment& in, const expected<std::uint16_t>& port) {
+  auto result = v1::RedisUrlQuery::Reply{};
+  if (port)
+    result.set_url(
+      (in.config_of<client_tls_config>().is_on() ? "rediss://" : "redis://")
+      + to_string(
+        actors::address{in.config_of<resp_port_config>().advertise.host, *port}));
+  else
+    result.set_problem(troupe::sentence_of(port.error()));
+  return result;
+}
+
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   announce_cluster_port(*in.board, 0);
   if (in.board->get<cluster::member>().endpoints.resp.empty())
@@ -204,10 +217,20 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!opened)
     return opened.error();
   announce_cluster_port(*in.board, (*opened)->cluster_port());
+  in.board->put(standalone_url(in, (*opened)->standalone_port()));
   return {std::make_unique<resp_port_of_node>(std::move(*opened))};
 }
 
 // -- questions
+
+void tell_url(
+  const parts::asked& in, const v1::RedisUrlQuery&,
+  const parts::answer<v1::RedisUrlQuery>& to) {
+  auto reply = in.node->board->get<v1::RedisUrlQuery::Reply>();
+  if (reply.url().empty() && reply.problem().empty())
+    reply.set_problem("this node has no Redis port");
+  to(std::move(reply));
+}
 
 // Long enough for an election.
 constexpr auto data_deadline = duration{5s};
@@ -264,7 +287,10 @@ void execute(const parts::asked& in, const v1::DataCommand& x, const execute_ans
   }
   const auto in_slot = common_slot(command);
   if (!in_slot) {
-    reply_with(to, error_reply("CROSSSLOT Keys in request don't hash to the same slot"));
+    reply_with(
+      to,
+      error_reply(
+        "CROSSSLOT Keys in request don't hash to the same slot; give the keys the same {tag}"));
     return;
   }
   if (is_write(found.spec->id)) {
@@ -380,7 +406,8 @@ parts::part redis_part() {
     = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,
     .open_port = open_port,
-    .questions = {parts::using_services(parts::answering(execute))},
+    .questions
+    = {parts::using_services(parts::answering(execute)), parts::seeing(parts::answering(tell_url))},
     .commands = commands(),
   };
 }

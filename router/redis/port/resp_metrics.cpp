@@ -29,6 +29,9 @@ resp_metrics::resp_metrics(metrics_registry& registry)
         "Protocol errors, and unknown or malformed commands.")},
       redirects{registry.make_counter(
         "troupe_router_resp_redirects_total", "Commands that were answered with MOVED.")},
+      cross_slots{registry.make_counter(
+        "troupe_router_resp_cross_slot_total",
+        "Errors about keys of several slots, for clients that do not speak Redis Cluster.")},
       read_latency{registry.make_histogram(
         "troupe_router_resp_command_seconds",
         "Time from a command of a Redis client to its reply.", {{"kind", "read"}})},

@@ -31,6 +31,7 @@ struct resp_metrics {
   counter& commands;
   counter& rejected; ///< Protocol errors, unknown and malformed commands.
   counter& redirects;
+  counter& cross_slots;
   std::array<counter*, static_cast<std::size_t>(data_status::disk_full) + 1> failures{};
   histogram& read_latency;
   histogram& write_latency;

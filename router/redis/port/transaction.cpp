@@ -2,6 +2,7 @@
 
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/databases/directory.hpp"
+#include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/port_job.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/client.hpp"
@@ -14,12 +15,6 @@
 namespace troupe::router {
 
 namespace {
-
-std::string transaction_crosses_slots() {
-  return error_reply(
-    "CROSSSLOT Keys in request don't hash to the same slot; a transaction needs keys with the "
-    "same {tag}, or another database than 0");
-}
 
 std::string transaction_too_large() {
   return error_reply(
@@ -74,6 +69,28 @@ bool queued_transaction::count_in(request_arguments words, const resp_limits& li
   return true;
 }
 
+// Redis Cluster reports keys of several slots only at EXEC. But php-redis 5 takes any error of EXEC
+// for the head of an array, and waits for its elements. An error at this point makes it throw.
+std::string queued_transaction::check_keys(
+  const command_spec& spec, request_arguments request, const client_state& client) {
+  auto command = data_command{};
+  if (!parse_queued(spec, request, command).empty())
+    return {};
+  if (auto why = refusal_of_queued(command, client); !why.empty())
+    return why;
+  if (client.database.home || !cross_slot_error_.empty())
+    return {};
+  auto crosses = false;
+  command.for_each_key([&](std::string_view key) {
+    const auto of_key = key_slot(key);
+    queued_slot_ = queued_slot_.value_or(watched_slot_.value_or(of_key));
+    crosses = crosses || of_key != *queued_slot_;
+  });
+  if (crosses)
+    cross_slot_error_ = refuse_cross_slots(client);
+  return speaks_cluster(client) ? "" : cross_slot_error_;
+}
+
 std::string queued_transaction::add(
   const command_spec& spec, request_arguments request, const client_state& client,
   const port_environment& in, const resp_limits& limits) {
@@ -81,16 +98,14 @@ std::string queued_transaction::add(
     return error_reply("ERR Command not allowed inside a transaction");
   const auto is_in_record
     = spec.is_data() && (client.database.home || !is_keyspace_task(spec, in));
-  if (is_in_record && client.who.rights) {
-    auto command = data_command{};
-    if (parse_queued(spec, request, command).empty())
-      if (auto why = refusal_of_queued(command, client); !why.empty())
-        return why;
-  }
+  if (is_in_record && (client.who.rights || !client.database.home))
+    if (auto why = check_keys(spec, request, client); !why.empty())
+      return why;
   if (is_spoiled_)
     return {};
   if (!count_in(request, limits))
     return transaction_too_large();
+  has_unchecked_slots_ = has_unchecked_slots_ || client.database.home.has_value();
   commands_.push_back({&spec, {request.begin(), request.end()}, is_in_record});
   return {};
 }
@@ -104,7 +119,7 @@ std::string queued_transaction::begin_watch(
   if (!database.home && !std::ranges::all_of(keys, [in](auto x) {
         return key_slot(x) == in;
       }))
-    return transaction_crosses_slots();
+    return refuse_cross_slots(client);
   auto added = std::vector<std::string_view>{};
   for (const auto key : keys)
     if (!watched_.contains(key))
@@ -129,8 +144,12 @@ std::size_t queued_transaction::early_count() const {
 }
 
 std::string queued_transaction::refusal(const client_state& client) const {
+  if (!cross_slot_error_.empty())
+    return cross_slot_error_;
   if (is_spoiled_)
     return error_reply("EXECABORT Transaction discarded because of previous errors.");
+  if (has_unchecked_slots_ && !client.database.home) // Its key was unbound meanwhile.
+    return transaction_aborted("its database has changed");
   if (has_failed_watch_)
     return transaction_aborted("an earlier WATCH has failed");
   if (watched_slot_ && watched_database_ != client.database.terms.id)
@@ -150,7 +169,8 @@ std::string queued_transaction::refusal(const client_state& client) const {
 
 transaction_plan queued_transaction::plan(
   const client_state& client, const port_environment& in, std::uint64_t seed) const {
-  auto result = transaction_plan{.refusal = refusal(client), .of_keys = watched_slot_};
+  auto result = transaction_plan{
+    .refusal = refusal(client), .of_keys = queued_slot_ ? queued_slot_ : watched_slot_};
   auto parsed = std::vector<data_command>{};
   auto texts = std::forward_list<std::string>{};
   const auto by = port_client_of(client);
@@ -162,12 +182,6 @@ transaction_plan queued_transaction::plan(
     x.origin = by.origin;
     auto trouble = parse_queued(spec, views_of_words(commands_[i].words), x);
     trouble = trouble.empty() ? refusal_of_queued(x, client) : error_reply(trouble);
-    if (trouble.empty() && !by.home)
-      x.for_each_key([&](std::string_view key) {
-        const auto of_key = key_slot(key);
-        if (std::exchange(result.of_keys, of_key).value_or(of_key) != of_key)
-          result.refusal = transaction_crosses_slots();
-      });
     x.drop(data_flag::blocks);
     if (spec.is_random)
       x.number = static_cast<std::int64_t>(seed + (std::uint64_t{i} << 44));

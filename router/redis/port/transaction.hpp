@@ -79,11 +79,16 @@ public:
 
 private:
   [[nodiscard]] bool count_in(request_arguments words, const resp_limits& limits);
+  [[nodiscard]] std::string check_keys(
+    const command_spec& spec, request_arguments request, const client_state& client);
   [[nodiscard]] std::string refusal(const client_state& client) const;
 
   bool is_open_ = false;
   bool is_spoiled_ = false;
   std::vector<queued_command> commands_;
+  std::optional<slot> queued_slot_; // Of their keys, in the spread database.
+  bool has_unchecked_slots_ = false;
+  std::string cross_slot_error_;
 
   watched_keys watched_;
   std::optional<slot> watched_slot_;

@@ -7,6 +7,7 @@ troupe_test(RING unit
     command_replies_test.cpp
     command_runner_test.cpp
     command_watch_test.cpp
+    cross_slots_test.cpp
     info_test.cpp
     local_shards_test.cpp
     pipeline_batch_test.cpp

@@ -146,10 +146,13 @@ TEST_CASE_FIXTURE(
   CHECK(ask("SET a 1 FOO") == "-ERR syntax error\r\n");
   CHECK(ask("NOSUCH").starts_with("-ERR unknown command 'NOSUCH'"));
   CHECK(
-    ask("RENAME a b") == "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
+    ask("RENAME a b")
+    == "-CROSSSLOT Keys in request don't hash to the same slot; select another database than 0, "
+       "or give the keys the same {tag}\r\n");
   CHECK(
     ask("MSETNX {b}x 1 b 2 bar 3")
-    == "-CROSSSLOT Keys in request don't hash to the same slot\r\n");
+    == "-CROSSSLOT Keys in request don't hash to the same slot; select another database than 0, "
+       "or give the keys the same {tag}\r\n");
   CHECK(request_count() == 0);
   CHECK_FALSE(pipeline.finished());
   CHECK(ask("MSET {b}x 1 b 2").empty());

@@ -1,0 +1,59 @@
+/// The errors for keys of several slots in the spread database.
+///
+/// A client that does not speak Redis Cluster and gets one is usually at the wrong port. Libraries
+/// often hide the error, so the node logs it, too.
+#pragma once
+
+#include "actors/base/log.hpp"
+#include "actors/base/metrics.hpp"
+#include "actors/base/time.hpp"
+#include "router/redis/port/client_state.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace troupe::router {
+
+/// Tells the operator which clients get such errors. All loops of a port share one.
+class cross_slot_advisor {
+public:
+  /// The log names a client once in this time, and at most `clients_max` clients.
+  static constexpr auto quiet_time = std::chrono::minutes{10};
+  static constexpr auto clients_max = std::size_t{16};
+
+  cross_slot_advisor(logger log, counter& errors)
+      : log_{std::move(log)}, errors_{errors} {}
+
+  /// @pre no client is connected yet.
+  void recommend(std::uint16_t standalone_port) { standalone_port_ = standalone_port; }
+  [[nodiscard]] std::uint16_t standalone_port() const { return standalone_port_; }
+
+  /// Thread-safe.
+  void report(const client_state& client, std::string_view command);
+
+private:
+  logger log_;
+  counter& errors_;
+  std::uint16_t standalone_port_ = 0;
+  std::mutex mutex_; // Guards `logged_at_`.
+  std::map<std::string, time_point> logged_at_;
+};
+
+[[nodiscard]] inline bool speaks_cluster(const client_state& x) {
+  return x.terms.is_cluster_port || x.asked_for_map;
+}
+
+/// Returns CROSSSLOT with the remedy for this client, and reports its current command.
+[[nodiscard]] std::string refuse_cross_slots(const client_state& client);
+
+/// Does the same for the reply of a script that has used a key of another slot: its master does
+/// not know the ports of this node. Leaves other replies as they are.
+void advise_on_script_error(std::string& reply, const client_state& client);
+
+} // namespace troupe::router
