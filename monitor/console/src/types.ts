@@ -374,7 +374,7 @@ export interface StoredPage {
 export interface RedisDatabase {
   set: string;
   number: number;
-  keys: number;
+  keys: number | null;
   bytes: number | null;
   max_bytes: number | null;
   policy: string;

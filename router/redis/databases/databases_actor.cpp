@@ -254,8 +254,7 @@ private:
   void begin(database_work work, time_point deadline) {
     if (const auto* count = std::get_if<size_count>(&work))
       return count_sizes(
-        *count, count->without_spread ? std::optional{false} : std::nullopt, deadline,
-        [this, done = count->done](expected<database_sizes> x) {
+        *count, false, deadline, [this, done = count->done](expected<database_sizes> x) {
           done(std::move(x));
           task_ended();
         });
@@ -274,10 +273,9 @@ private:
 
   // -- sizes
 
-  /// @param spread counts only the spread database, or only the others; none: all
-  void count_sizes(
-    const size_count& what, std::optional<bool> spread, time_point deadline,
-    sizes_done done) {
+  /// @param spread counts only the spread database, or only the others
+  void
+  count_sizes(const size_count& what, bool spread, time_point deadline, sizes_done done) {
     const auto list = in_.directory->list();
     if (!list->find(what.set, 0))
       return done(fail(ec::not_found, "there is no set of databases '" + what.set + "'"));
@@ -305,7 +303,7 @@ private:
         [all, number](const expected<database_size>& x) {
           if (!x)
             all->state.why = x.error();
-          else if (x->keys > 0)
+          else
             all->state.sizes[number] = *x;
           all->one_less();
         });

@@ -113,6 +113,9 @@ void bind_key(
 }
 
 error apply_settings(database_list& list, const v1::ConfigureRedisDatabase& x) {
+  // The operator may come before the first client, which would create this set.
+  if (auto why = x.set() == standalone_set ? list.add_set(x.set()) : error{})
+    return why;
   for (const std::string_view setting : x.settings()) {
     const auto middle = setting.find('=');
     if (middle == std::string_view::npos)

@@ -37,6 +37,10 @@ std::string config_refusal(const std::string& name, const std::string& value) {
 
 } // namespace
 
+bool has_keys(const database_sizes& x) {
+  return std::ranges::any_of(x, [](const auto& each) { return each.second.keys > 0; });
+}
+
 void refuse(const database_work& x, const error& why) {
   if (const auto* change = std::get_if<list_change>(&x))
     change->done(why);
@@ -66,12 +70,8 @@ void database_directory::open(std::string set, std::function<void(std::string)> 
      }});
 }
 
-void database_directory::count_sizes(std::string set, sizes_done done) {
-  pass_on(size_count{std::move(set), false, false, std::move(done)});
-}
-
 void database_directory::one_slot_sizes(std::string set, sizes_done done) {
-  pass_on(size_count{std::move(set), false, false, std::move(done), true});
+  pass_on(size_count{std::move(set), false, false, std::move(done)});
 }
 
 void database_directory::recent_sizes(

@@ -21,9 +21,11 @@
 
 namespace troupe::router {
 
-/// The databases of a set that have keys, by their numbers. The spread one has no `bytes`.
+/// The databases of a set that were counted, by their numbers. The spread one has no `bytes`.
 using database_sizes = std::map<std::uint32_t, database_size>;
 using sizes_done = std::function<void(expected<database_sizes>)>;
+
+[[nodiscard]] bool has_keys(const database_sizes& x);
 
 /// Changes the list in the catalog. `apply` may be called several times.
 struct list_change {
@@ -36,7 +38,6 @@ struct size_count {
   bool own_shards_only = false;
   bool may_be_old = false; ///< See `database_directory::recent_sizes`.
   sizes_done done;
-  bool without_spread = false;
 };
 
 struct keyspace_command {
@@ -70,14 +71,11 @@ public:
   /// `done` gets the text of an error for a Redis client, or an empty one, on any thread.
   void open(std::string set, std::function<void(std::string)> done);
 
-  /// Counts the keys of a set. That reads all keys of the spread database.
-  void count_sizes(std::string set, sizes_done done);
-
-  /// Leaves the spread database out, and so reads only one row of each other one.
+  /// Counts the keys of a set without the spread database, and so reads one row of each other one.
   void one_slot_sizes(std::string set, sizes_done done);
 
-  /// Like `count_sizes`, for INFO: answers within a fraction of a second, and never fails. The counts may be
-  /// old, and lack the databases that could not be counted yet.
+  /// Includes the spread database, answers within a fraction of a second, and never fails. The
+  /// counts may be old, and lack the databases that could not be counted yet.
   void recent_sizes(
     std::string set, bool own_shards_only, std::function<void(database_sizes)> done);
 

@@ -1,5 +1,6 @@
 #include "router/redis/databases/recent_count.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace troupe::router {
@@ -25,9 +26,12 @@ bool recent_count::ask(time_point now, receiver to) {
 void recent_count::counted(time_point now, const expected<database_sizes>& result) {
   const auto took = now - counting_since_.value_or(now);
   counting_since_.reset();
-  next_count_at_
-    = now
-      + (result ? duration{pause_per_counting_time * took} : pause_after_failed_count);
+  auto pause
+    = result ? duration{pause_per_counting_time * took} : pause_after_failed_count;
+  // A slow count that has found nothing has usually waited for an election.
+  if (result && !has_keys(*result))
+    pause = std::min(pause, pause_after_failed_count);
+  next_count_at_ = now + pause;
   if (result)
     sizes_ = *result;
   answer_all();

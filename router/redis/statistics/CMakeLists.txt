@@ -8,4 +8,4 @@ troupe_library(NAME router_redis_statistics
     keyspace_actor.cpp
     statistics.proto
     statistics_part.cpp
-  DEPS troupe::router_redis_databases)
+  DEPS troupe::router_redis_port)

@@ -3,6 +3,7 @@
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/redis/databases/actions.hpp"
 #include "router/redis/databases/directory.hpp"
+#include "router/redis/port/admin.pb.h"
 #include "router/redis/statistics/database_metrics.hpp"
 #include "router/redis/statistics/key_questions.hpp"
 #include "router/redis/statistics/keyspace_actor.hpp"
@@ -90,7 +91,9 @@ struct databases_found {
 /// Leaves out a database that nobody has used, unless its number is 0.
 void add_database_row(
   v1::RedisDatabasesQuery::Reply& out, const std::string& set, std::uint32_t number,
-  const database_place& place, const database_size& size, const key_counts& counts) {
+  const database_place& place, const database_sizes& sizes, const key_counts& counts) {
+  const auto is_counted = sizes.contains(number);
+  const auto size = is_counted ? sizes.at(number) : database_size{};
   const auto is_used = size.keys > 0 || counts != key_counts{} || place.ack
                        || place.is_followed
                        || place.terms != database_terms{.id = place.terms.id};
@@ -99,8 +102,10 @@ void add_database_row(
   auto& row = *out.add_databases();
   row.set_set(set);
   row.set_number(number);
-  row.set_keys(size.keys);
-  row.set_expiring(size.expiring);
+  if (is_counted) {
+    row.set_keys(size.keys);
+    row.set_expiring(size.expiring);
+  }
   if (place.home) {
     row.set_slot(place.home->value());
     row.set_bytes(size.bytes);
@@ -117,6 +122,27 @@ void add_database_row(
   row.set_expired(counts.expired);
   row.set_evicted(counts.evicted);
   row.set_followed(place.is_followed);
+}
+
+/// After a start, no count may have ended yet, and zeros would look like lost data. Only the spread
+/// database can be missing in the result, because its count can take minutes.
+void find_sizes(
+  database_directory& directory, const std::string& set, const sizes_done& done) {
+  directory.recent_sizes(set, false, [&directory, set, done](database_sizes recent) {
+    if (recent.size() == databases_per_set && has_keys(recent))
+      return done(std::move(recent));
+    directory.one_slot_sizes(
+      set, [&directory, set, done](expected<database_sizes> exact) {
+        if (!exact)
+          return done(std::move(exact));
+        // The shards have masters now, so the count of the spread database may have ended.
+        directory.recent_sizes(
+          set, false, [all = std::move(*exact), done](database_sizes later) mutable {
+            all.merge(later);
+            done(std::move(all));
+          });
+      });
+  });
 }
 
 void list_databases(
@@ -140,7 +166,7 @@ void list_databases(
         for (auto number = std::uint32_t{0}; number < databases_per_set; ++number)
           if (const auto place = list->find(set, number))
             add_database_row(
-              found.reply, set, number, *place, (*sizes)[number],
+              found.reply, set, number, *place, *sizes,
               keyspace->book().total_of(place->terms.id));
       to(std::move(found.reply));
     });
@@ -159,13 +185,7 @@ void list_databases(
           *why = y.error();
         finished();
       };
-      keyspace->directory().recent_sizes(set, false, [=](database_sizes y) {
-        // Perhaps no count has ended yet. After an outage, zeros would look like lost data.
-        if (y.empty())
-          keyspace->directory().one_slot_sizes(set, counted);
-        else
-          counted(std::move(y));
-      });
+      find_sizes(keyspace->directory(), set, counted);
     };
     in.self->request(actor, in.deadline, outside_work{count})
       .then([=](caf::ok_atom) { *why ? failed(*why) : all->one_less(); }, failed);
@@ -213,7 +233,7 @@ view_databases(const v1::RedisDatabasesQuery::Reply& x, const parts::invocation&
       {row.set().empty() ? parts::table_cell{"(common)", parts::tone::faint}
                          : parts::table_cell{row.set()},
        {std::to_string(row.number())},
-       {number(row.keys())},
+       {row.has_keys() ? number(row.keys()) : "counting"},
        {row.has_bytes() ? bytes(row.bytes()) : ""},
        {row.has_max_bytes() ? bytes(row.max_bytes()) + ", " + row.policy() : ""},
        {row.has_hit_ratio() ? fixed(100 * row.hit_ratio(), 1) + " %" : ""},
@@ -231,12 +251,21 @@ view_databases(const v1::RedisDatabasesQuery::Reply& x, const parts::invocation&
   return {parts::to_json(x), std::move(text)};
 }
 
+expected<parts::shown>
+view_url(const v1::RedisUrlQuery::Reply& x, const parts::invocation&) {
+  if (x.url().empty())
+    return fail(ec::not_found, x.problem());
+  return parts::shown{parts::json_text(x.url()), {{{}}, {{{x.url()}}}, {}}};
+}
+
 const std::vector<redis_action>& all_redis_actions() {
   static const auto result = [] {
     auto all = std::vector<redis_action>{
       {"databases", databases_usage, "list the databases with size, budget and hit rate",
        parts::showing(ask_databases, view_databases)},
-      keys_action()};
+      keys_action(),
+      {"url", "url", "show the URL of this node for applications",
+       parts::showing<v1::RedisUrlQuery>(view_url)}};
     for (auto& x : database_actions())
       all.push_back(std::move(x));
     return all;

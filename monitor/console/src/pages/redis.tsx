@@ -30,10 +30,15 @@ const figure = (
 
 function RedisDatabaseList() {
   const { value, failure } = useFeed<RedisDatabases>("redis", ["databases"]);
+  const url = useFeed<string>("redis", ["url"]);
   return (
     <>
       <h1>Redis</h1>
       <p class="lead">The databases of the Redis port. Only operators can open them.</p>
+      <p>
+        URL for applications, with the databases of standalone:{" "}
+        {url.value ? <code>{url.value}</code> : url.failure}
+      </p>
       <section>
         {value ? (
           <>

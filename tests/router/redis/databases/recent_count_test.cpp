@@ -29,4 +29,12 @@ TEST_CASE("recent_count: a slow count is neither awaited nor repeated soon") {
   CHECK(answers == std::vector<std::size_t>{0, 0, 1, 1});
 }
 
+TEST_CASE("recent_count: a slow count that has found nothing is repeated soon") {
+  const auto t0 = time_point{};
+  auto count = recent_count{};
+  CHECK(count.ask(t0, [](const database_sizes&) {}));
+  count.counted(t0 + 3s, database_sizes{{0, {}}});
+  CHECK(count.ask(t0 + 4s, [](const database_sizes&) {}));
+}
+
 } // namespace troupe::router
