@@ -16,6 +16,6 @@ ENV PATH=/usr/bin
 USER 65532:65532
 WORKDIR /var/lib/troupe
 VOLUME /var/lib/troupe
-EXPOSE 6400/tcp 7400/tcp 8400/tcp
+EXPOSE 6400/tcp 6455/tcp 7400/tcp 8400/tcp
 ENTRYPOINT ["/usr/bin/troupe"]
 CMD ["--help"]

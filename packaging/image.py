@@ -149,7 +149,7 @@ def configuration(program: Program, layers: list[bytes]) -> bytes:
             "Env": ["PATH=/usr/bin"],
             "WorkingDir": data,
             "Volumes": {data: {}},
-            "ExposedPorts": {f"{port}/tcp": {} for port in (6400, 7400, 8400)},
+            "ExposedPorts": {f"{port}/tcp": {} for port in (6400, 6455, 7400, 8400)},
             "Labels": {"org.opencontainers.image.title": program.name,
                        "org.opencontainers.image.version": program.version,
                        "org.opencontainers.image.description": program.description}}})

@@ -10,6 +10,7 @@ troupe_library(NAME apps_local
     ports.cpp
     program_copies.cpp
     readiness.cpp
+    redis_url.cpp
     rolling.cpp
     runners.cpp
     start_node.cpp

@@ -4,6 +4,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_value.hpp"
 #include "apps/node/node_config.hpp"
+#include "router/redis/port/port_config.hpp"
 
 #include <cstdint>
 #include <string_view>
@@ -46,6 +47,9 @@ layout_of(const std::string& directory, const cluster_options& options) {
   auto result = std::vector<local_node>{};
   for (std::uint32_t i = 1; i <= options.node_count; ++i)
     result.push_back(node_at(directory, options.base_port, i));
+  if (resp_offset + router::standalone_port_offset + options.node_count <= http_offset)
+    for (auto& x : result)
+      x.standalone_port = x.resp.port + router::standalone_port_offset;
   return result;
 }
 

@@ -11,6 +11,7 @@
 #include "apps/local/options.hpp"
 #include "apps/node/config_settings.hpp"
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -30,10 +31,12 @@ struct local_node {
   std::string config_file;
   std::string log_file;
   std::string data_dir;
+  std::uint32_t standalone_port = 0; ///< 0: none.
 };
 
 /// The nodes of the cluster in `directory`. Node i, counted from 1, is named n<i>. Its
 /// link port is base + i, its RESP port base + 100 + i, its HTTP port base + 200 + i.
+/// Its standalone port is base + 155 + i, unless the cluster has too many nodes for that.
 [[nodiscard]] std::vector<local_node>
 layout_of(const std::string& directory, const cluster_options& options);
 

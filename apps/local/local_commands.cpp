@@ -97,6 +97,7 @@ app_command up_command() {
     .details
     = "Returns when all nodes are ready and see each other. The nodes keep running. Their\n"
       "output is in DIR/NAME/log, their addresses are in DIR/nodes.json.\n"
+      "The Redis URL that it prints is for applications that expect one plain Redis.\n"
       "With --rolling, each node finishes its calls before it is replaced. If a node is not\n"
       "ready in time, or if its calls fail more often than before, the former program\n"
       "returns, even if its file has been replaced."};

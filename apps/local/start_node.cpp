@@ -44,10 +44,13 @@ expected<started_node> start_node(
   const auto own = arguments_of(node);
   command.insert(command.end(), own.begin(), own.end());
   auto result = started_node{node, 0, size_of(node.log_file)};
+  auto environment = environment_without(settings);
+  environment.push_back(
+    std::string{standalone_port_variable} + "=" + std::to_string(node.standalone_port));
   const auto number = start_detached(
     {command.front(),
      {command.begin() + 1, command.end()},
-     environment_without(settings),
+     std::move(environment),
      node.folder,
      node.log_file});
   if (!number)

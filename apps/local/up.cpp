@@ -3,6 +3,7 @@
 #include "actors/os/system_error.hpp"
 #include "apps/local/cluster_directory.hpp"
 #include "apps/local/ports.hpp"
+#include "apps/local/redis_url.hpp"
 #include "apps/local/runners.hpp"
 #include "apps/local/start_node.hpp"
 #include "apps/local/wait_ready.hpp"
@@ -11,6 +12,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <iostream>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -119,12 +121,22 @@ expected<started_cluster> start(const up_request& request, const std::string& pr
   return result;
 }
 
-void tell(const started_cluster& cluster, std::ostream& out) {
+void tell(
+  const started_cluster& cluster, const local_redis_url& redis, std::ostream& out) {
+  for (const auto& note : redis.notes)
+    std::cerr << "note: " << note << '\n';
+  const auto url_line = redis.url.empty() ? "" : "Redis URL: " + redis.url + "\n";
+  // Scripts rely on the nodes in the first lines, and on the summary in the last one.
+  const auto is_for_person = ::isatty(STDOUT_FILENO) != 0;
+  if (is_for_person)
+    out << url_line;
   for (std::size_t i = 0; i < cluster.nodes.size(); ++i) {
     const auto& x = cluster.nodes[i];
     out << x.name << "  pid " << cluster.processes[i] << "  link " << x.link << "  resp "
         << x.resp << "  http " << x.http << '\n';
   }
+  if (!is_for_person)
+    out << url_line;
   out << cluster.nodes.size()
       << (cluster.nodes.size() == 1 ? " node is" : " nodes are one cluster and")
       << " ready; " << cluster.started.size() << " started now\n";
@@ -137,6 +149,7 @@ void tell(const started_cluster& cluster, std::ostream& out) {
 } // namespace
 
 error up(const up_request& request, const std::string& program, std::ostream& out) {
+  const auto is_new = !has_cluster(request.directory);
   const auto cluster = start(request, program);
   if (!cluster)
     return cluster.error();
@@ -144,7 +157,7 @@ error up(const up_request& request, const std::string& program, std::ostream& ou
     auto trouble
     = wait_ready(cluster->nodes, cluster->started, cluster->shard_count, request.timeout))
     return trouble;
-  tell(*cluster, out);
+  tell(*cluster, find_redis_url(cluster->nodes, is_new), out);
   out.flush();
   return {};
 }

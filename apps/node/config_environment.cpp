@@ -96,10 +96,15 @@ expected<config_settings> read_environment(const std::vector<std::string>& envir
     const auto value = entry.substr(std::min(equals + 1, entry.size()));
     if (has_value_of_link(name, value))
       continue;
-    if (const auto* key = find_variable(name))
+    if (const auto* key = find_variable(name)) {
       result.put(*key, value, "environment variable " + name);
-    else if (auto trouble = check_unknown(name))
+    } else if (name == standalone_port_variable) {
+      if (result.find("resp.standalone_port") == nullptr)
+        result.put(
+          *find_key("resp.standalone_port"), value, "environment variable " + name);
+    } else if (auto trouble = check_unknown(name)) {
       return trouble;
+    }
   }
   return result;
 }

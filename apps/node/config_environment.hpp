@@ -9,6 +9,10 @@
 
 namespace troupe::apps {
 
+/// How `up` sets `resp.standalone_port`. It also starts programs of earlier releases, which ignore
+/// this variable, but refuse a setting that they do not know. The setting's own variable wins.
+inline constexpr auto standalone_port_variable = "TROUPE_UP_STANDALONE_PORT";
+
 /// Returns the settings in `environment`, a list of `NAME=value`.
 ///
 /// Fails with ec::invalid_config for a variable that was probably meant to be a setting:

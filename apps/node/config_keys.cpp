@@ -63,11 +63,12 @@ bool is_common(const config_key& key) {
     "limits.memory", "limits.disk_reserve", "link.listen", "link.advertise",
     "membership.preset", "storage.shards", "storage.replicas", "storage.ack",
     "tls.certificates", "tls.automatic", "resp.listen", "resp.advertise",
+    "resp.standalone_port",
     "resp.database_ports", "backup.schedule", "backup.to", "backup.keep",
     "backup.key_file", "backup.s3_endpoint", "backup.s3_credentials_file", "http.listen",
     "alerts.webhook", "front.listen", "front.tls_listen", "front.routes",
     "front.access_log", "acme.agree_to_terms", "sql.listen", "sql.servers",
-    "sql.group", "sql.password_file", "zookeeper.listen"});
+    "sql.group", "sql.user", "sql.password_file", "zookeeper.listen"});
   // clang-format on
   return std::ranges::find(common, key.full()) != common.end();
 }

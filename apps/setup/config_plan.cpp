@@ -5,8 +5,11 @@
 #include "apps/node/node_config.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "cluster/link/link_config.hpp"
+#include "router/redis/port/port_config.hpp"
 
+#include <cstdint>
 #include <filesystem>
+#include <limits>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -49,6 +52,17 @@ void plan_port(
                       : means_all_interfaces(listen.host) && !follows)
     put_setting(
       to, section + ".advertise", to_string(actors::address{host, listen.port}));
+}
+
+void plan_standalone_port(config_settings& to) {
+  const auto port_of = [&to](const char* key) -> std::uint32_t {
+    return address_in(to, key).value_or(actors::address{}).port;
+  };
+  const auto port = port_of("resp.listen") + router::standalone_port_offset;
+  if (
+    port <= std::numeric_limits<std::uint16_t>::max() && port != port_of("link.listen")
+    && port != port_of("http.listen"))
+    put_setting(to, "resp.standalone_port", std::to_string(port));
 }
 
 } // namespace
@@ -94,6 +108,7 @@ config_settings plan_settings(
   put_setting(result, "tls.automatic", "true");
   for (const auto* section : {"link", "resp", "http"})
     plan_port(result, given, section, host);
+  plan_standalone_port(result);
   result.override_with(given);
   // The node has another working directory than this command.
   for (const auto* key : {"node.data_dir", "log.file"})

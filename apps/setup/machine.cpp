@@ -277,7 +277,9 @@ error write_client_files(const machine& x, const cluster::tls_keys& keys) {
     {.is_secret = false, .replaces = true});
 }
 
-void print_usage(const machine& x, const cluster::tls_keys& keys) {
+void print_usage(
+  const machine& x, const cluster::tls_keys& keys,
+  const expected<std::string>& redis_url) {
   const auto& tls = x.config.of<router::client_tls_config>();
   const auto has_tls = tls.automatic || !tls.certificates.empty();
   const auto has_own_root = has_tls && tls.certificates.empty();
@@ -293,11 +295,20 @@ void print_usage(const machine& x, const cluster::tls_keys& keys) {
               << ", whose fingerprint is\n          "
               << cluster::certificate_authority{keys.keys()->authority()}.fingerprint()
               << "\n";
-  if (x.config.of<node_config>().has(cluster::node_role::access))
-    std::cout << fmt::format(
-      "Redis:    REDISCLI_AUTH=$(cat {}) redis-cli{}{} -h {} -p {}\n", key,
-      has_tls ? " --tls" : "", has_own_root ? " --cacert " + root : "",
-      as_shell_word(redis.host), redis.port);
+  if (!x.config.of<node_config>().has(cluster::node_role::access))
+    return;
+  if (redis_url)
+    std::cout
+      << "Redis URL: " << *redis_url
+      << "\n          Give it to applications, with a key as the password. The port below has"
+         "\n          other data, and spreads database 0 over all shards, as Redis Cluster does.\n";
+  else
+    std::cerr << "note: this node has no standalone Redis port: "
+              << sentence_of(redis_url.error()) << '\n';
+  std::cout << fmt::format(
+    "Redis:    REDISCLI_AUTH=$(cat {}) redis-cli{}{} -h {} -p {}\n", key,
+    has_tls ? " --tls" : "", has_own_root ? " --cacert " + root : "",
+    as_shell_word(redis.host), redis.port);
 }
 
 } // namespace troupe::apps

@@ -46,6 +46,8 @@ struct machine {
 [[nodiscard]] error write_client_files(const machine& x, const cluster::tls_keys& keys);
 
 /// Says how to use the shell, the console and Redis.
-void print_usage(const machine& x, const cluster::tls_keys& keys);
+void print_usage(
+  const machine& x, const cluster::tls_keys& keys,
+  const expected<std::string>& redis_url);
 
 } // namespace troupe::apps

@@ -5,6 +5,7 @@
 #include "actors/os/process.hpp"
 #include "apps/local/log_excerpt.hpp"
 #include "apps/local/readiness.hpp"
+#include "apps/local/redis_url.hpp"
 #include "apps/node/config_environment.hpp"
 #include "apps/node/data_directory.hpp"
 #include "apps/node/node_config.hpp"
@@ -264,7 +265,7 @@ expected<std::unique_ptr<connection>> bring_up(const machine& x) {
   if (!process)
     return process.error();
   print_node(x, *process, await_shards(x, *client));
-  print_usage(x, **keys);
+  print_usage(x, **keys, ask_redis_url(*client));
   return {std::move(client)};
 }
 

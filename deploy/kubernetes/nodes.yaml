@@ -80,6 +80,8 @@ spec:
               value: 0.0.0.0:7400
             - name: TROUPE_RESP_LISTEN
               value: 0.0.0.0:6400
+            - name: TROUPE_RESP_STANDALONE_PORT
+              value: "6455"
             - name: TROUPE_RESP_CLUSTER_PORT
               value: "6401"
             - name: TROUPE_HTTP_LISTEN
@@ -96,6 +98,8 @@ spec:
           ports:
             - name: link
               containerPort: 7400
+            - name: redis
+              containerPort: 6455
             - name: resp
               containerPort: 6400
             - name: resp-cluster

@@ -34,6 +34,10 @@ spec:
     - name: resp
       port: 6400
       targetPort: resp
+    # For applications that expect one plain Redis.
+    - name: redis
+      port: 6455
+      targetPort: redis
     - name: resp-cluster
       port: 6401
       targetPort: resp-cluster

@@ -1,12 +1,13 @@
-"""18 common uses of Redis work with unchanged libraries, and so do the tools of Redis.
+"""Common uses of Redis work with unchanged libraries, and so do the tools of Redis.
 
 ALL_LIBRARIES=1 adds Celery, RQ and Sidekiq, which `tools/setup.sh test redis-clients` installs.
 AGAINST=redis runs the same against redis-server, which tells a fault of a test from one of troupe.
 
-A use has database 0 unless it needs transactions or scripts on keys of several slots."""
+Each use gets the URL that `up` prints. Those on single keys also get the spread database."""
 
 import operator
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -25,6 +26,9 @@ except ImportError:
 
 HERE = Path(__file__).parent / "redis_libraries"
 AGAINST_REDIS = os.environ.get("AGAINST") == "redis"
+NODE_USES_OF_SINGLE_KEYS = ("ioredis", "node-redis", "redlock", "rate-limiter-flexible",
+                            "connect-redis", "socket.io")
+NODE_USES = (*NODE_USES_OF_SINGLE_KEYS, "cache-manager", "bullmq", "bull")
 PHP = "session_id($argv[1]); session_start(); $_SESSION['n'] = ($_SESSION['n'] ?? 0) + 1;" \
       "echo $_SESSION['n'];"
 
@@ -37,33 +41,42 @@ class RedisLibraries(LocalClusterTest):
             self.addresses = [f"127.0.0.1:{self.base}"] * 2
             wait_until(lambda: self.cli("ping").stdout == "PONG\n", "redis-server")
         else:
-            self.first_up(3)
-            self.addresses = [node["resp"] for node in self.nodes()][:2]
+            printed = re.search(r"redis://(\S+)", self.first_up(3).stdout)[1]
+            self.addresses = [printed, f"127.0.0.1:{self.base + 157}"]
 
     def test_uses(self):
         """One cluster serves all, because its start takes longer than most uses."""
-        uses = [self.redis_py, self.redis_py_pipeline, self.redis_py_lock, self.django_cache,
-                self.django_sessions, self.php_sessions, self.php_sessions_with_locks]
+        on_single_keys = [self.redis_py, self.redis_py_pipeline, self.redis_py_lock,
+                          self.django_sessions, self.php_sessions, self.php_sessions_with_locks,
+                          self.command_line, self.benchmark]
+        uses = [self.redis_py_default_pipeline, self.django_cache]
         if os.environ.get("ALL_LIBRARIES") == "1":
             uses += [self.celery, self.rq, self.sidekiq]
-        for use in [*uses, self.command_line, self.benchmark]:
+        for use in [*uses, *on_single_keys]:
             with self.subTest(use.__name__):
                 use()
         with_packages = node_environment("redis_libraries")
-        databases = {"ioredis": 0, "node-redis": 0, "redlock": 0, "rate-limiter-flexible": 0,
-                     "connect-redis": 0, "socket.io": 0, "cache-manager": 6, "bullmq": 7}
-        for use, database in databases.items() if with_packages else ():
+        for use in NODE_USES if with_packages else ():
             with self.subTest(use):
-                self.is_done("node", HERE / "uses.js", use, *self.urls(database),
-                             env=with_packages)
+                self.is_done("node", HERE / "uses.js", use, *self.urls(), env=with_packages)
+        if AGAINST_REDIS:
+            return
+        self.addresses = [node["resp"] for node in self.nodes()][:2]
+        for use in [*on_single_keys, self.cluster_tool]:
+            with self.subTest(use.__name__, database="spread"):
+                use()
+        for use in NODE_USES_OF_SINGLE_KEYS if with_packages else ():
+            with self.subTest(use, database="spread"):
+                self.is_done("node", HERE / "uses.js", use, *self.urls(), env=with_packages)
 
     # -- helpers
 
-    def urls(self, database):
+    def urls(self, database=0):
         """Of two nodes."""
-        return [f"redis://{address}/{database}" for address in self.addresses]
+        path = f"/{database}" if database else ""
+        return [f"redis://{address}{path}" for address in self.addresses]
 
-    def clients(self, database):
+    def clients(self, database=0):
         made = [redis.from_url(url, socket_timeout=TIMEOUT) for url in self.urls(database)]
         for client in made:
             self.addCleanup(client.connection_pool.disconnect)
@@ -93,12 +106,12 @@ class RedisLibraries(LocalClusterTest):
     # -- Python
 
     def redis_py(self):
-        one, other = self.clients(0)
+        one, other = self.clients()
         self.assertTrue(one.set("greeting", b"\0\xff", ex=600))
         self.assertEqual(other.get("greeting"), b"\0\xff")
 
     def redis_py_pipeline(self):
-        one, other = self.clients(0)
+        one, other = self.clients()
         one.set("stock", 10)
         self.assertEqual(one.pipeline().decr("stock").expire("stock", 600).execute(), [9, True])
         with one.pipeline() as watching:
@@ -108,8 +121,13 @@ class RedisLibraries(LocalClusterTest):
             self.assertRaises(redis.WatchError, watching.set("stock", 0).execute)
         self.assertEqual(other.get("stock"), b"8")
 
+    def redis_py_default_pipeline(self):
+        one, other = self.clients()
+        self.assertEqual(one.pipeline().set("foo", 1).set("bar", 2).execute(), [True, True])
+        self.assertEqual(other.mget("foo", "bar"), [b"1", b"2"])
+
     def redis_py_lock(self):
-        one, other = (client.lock("lock", timeout=600) for client in self.clients(0))
+        one, other = (client.lock("lock", timeout=600) for client in self.clients())
         with one:
             self.assertFalse(other.acquire(blocking=False))
             self.assertTrue(one.extend(60))
@@ -119,13 +137,13 @@ class RedisLibraries(LocalClusterTest):
         self.assertFalse(one.locked())
 
     def django_cache(self):
-        self.is_done(sys.executable, "-B", HERE / "django_uses.py", "cache", *self.urls(1))
+        self.is_done(sys.executable, "-B", HERE / "django_uses.py", "cache", *self.urls())
 
     def django_sessions(self):
-        self.is_done(sys.executable, "-B", HERE / "django_uses.py", "sessions", *self.urls(0))
+        self.is_done(sys.executable, "-B", HERE / "django_uses.py", "sessions", *self.urls())
 
     def celery(self):
-        worker_url, url = self.urls(2)
+        worker_url, url = self.urls()
         common = {**os.environ, "PYTHONPATH": str(HERE), "PYTHONDONTWRITEBYTECODE": "1"}
         shown = self.start(sys.executable, "-m", "celery", "-A", "celery_tasks", "worker", "-c", 2,
                            env={**common, "REDIS_URL": worker_url})
@@ -141,9 +159,9 @@ class RedisLibraries(LocalClusterTest):
 
     def rq(self):
         import rq
-        queue = rq.Queue(connection=self.clients(3)[0])
+        queue = rq.Queue(connection=self.clients()[0])
         shown = self.start(sys.executable, "-c", "import rq.cli; rq.cli.main()", "worker",
-                           "--url", self.urls(3)[1])
+                           "--url", self.urls()[1])
         first = queue.enqueue(operator.add, 1, 2)
         second = queue.enqueue(operator.mul, 3, 4, depends_on=first)
         broken = queue.enqueue(operator.truediv, 1, 0)
@@ -154,12 +172,12 @@ class RedisLibraries(LocalClusterTest):
     # -- Ruby and PHP
 
     def sidekiq(self):
-        worker_url, url = self.urls(4)
+        worker_url, url = self.urls()
         jobs = HERE / "sidekiq_jobs.rb"
-        shown = self.start("sidekiq", "-r", jobs, "-c", 2,
+        shown = self.start("sidekiq", "-r", jobs, "-c", 2, "-q", "urgent", "-q", "default",
                            env={**os.environ, "REDIS_URL": worker_url})
         self.is_done("ruby", jobs, env={**os.environ, "REDIS_URL": url})
-        client = self.clients(4)[0]
+        client = self.clients()[0]
         wait_until(lambda: client.hlen("sums") == 3 and client.scard("processes") == 1,
                    "the jobs of Sidekiq")
         self.assertEqual(client.hgetall("sums"), {b"now": b"3", b"later": b"7", b"bulk": b"11"})
@@ -182,7 +200,7 @@ class RedisLibraries(LocalClusterTest):
                     for address in self.addresses * 3]
         counts = sorted(request.communicate(timeout=TIMEOUT)[0] for request in requests)
         self.assertEqual(counts, list("123456"))
-        self.assertEqual(self.clients(0)[0].keys("*_LOCK"), [])
+        self.assertEqual(self.clients()[0].keys("*_LOCK"), [])
 
     # -- the tools of Redis
 
@@ -196,9 +214,10 @@ class RedisLibraries(LocalClusterTest):
             self.assertEqual(set(listed.stdout.split()), set(names))
             self.assertRegex(self.succeeds(self.cli("-n", database, "--bigkeys")).stdout,
                              r"""Biggest +list found '"longest"' has 500 items""")
-        if not AGAINST_REDIS:  # It is no cluster.
-            shown = self.succeeds(self.cli("--cluster", "info", self.addresses[0])).stdout
-            self.assertRegex(shown, r"\[OK\] \d+ keys in \d masters")
+
+    def cluster_tool(self):
+        shown = self.succeeds(self.cli("--cluster", "info", self.addresses[0])).stdout
+        self.assertRegex(shown, r"\[OK\] \d+ keys in \d masters")
 
     def benchmark(self):
         host, port = self.addresses[0].split(":")

@@ -28,6 +28,7 @@ TEST_CASE("config_plan: all ports listen everywhere, and advertise the address")
   CHECK(planned_value(plan, "node.name") == "db");
   CHECK(planned_value(plan, "cluster.key_file") == "/a \"b\"/cluster/cluster.key");
   CHECK(planned_value(plan, "resp.listen") == "0.0.0.0:6400");
+  CHECK(planned_value(plan, "resp.standalone_port") == "6455");
   CHECK(planned_value(plan, "link.advertise") == "10.0.0.1:7400");
   CHECK(planned_value(plan, "http.advertise") == "none"); // It follows the link.
   CHECK(to_string(local_link_of(*config_of(plan))) == "127.0.0.1:7400");

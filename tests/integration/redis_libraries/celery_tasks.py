@@ -4,7 +4,8 @@ import os
 
 from celery import Celery
 
-app = Celery("celery_tasks", broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
+URL = os.environ["REDIS_URL"]
+app = Celery("celery_tasks", broker=URL, backend=f"{URL}/1")
 
 
 @app.task

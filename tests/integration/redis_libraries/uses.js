@@ -113,6 +113,25 @@ const uses = {
     assert.deepEqual(await once(browser, 'news'), ['hello']);
   },
 
+  async bull() {
+    const Queue = require('bull');
+    const queue = new Queue('video', url).on('error', fail);
+    new Queue('video', otherUrl).on('error', fail).process(async (job) => {
+      if (job.attemptsMade < job.data.failures) throw new Error('no luck');
+      return 2 * job.data.n;
+    });
+    const jobs = [
+      await queue.add({ n: 1 }),
+      await queue.add({ n: 2 }, { delay: 300 }),
+      await queue.add({ n: 3 }, { priority: 1 }),
+      await queue.add({ n: 4, failures: 1 }, { attempts: 2, backoff: 100 }),
+    ];
+    assert.deepEqual(await Promise.all(jobs.slice(0, 3).map((x) => x.finished())), [2, 4, 6]);
+    while (!(await jobs[3].isCompleted())) await promisify(setTimeout)(50);
+    await assert.rejects((await queue.add({ failures: 1 })).finished(), /no luck/);
+    assert.deepEqual([await queue.getCompletedCount(), await queue.getFailedCount()], [4, 1]);
+  },
+
   async bullmq() {
     const { FlowProducer, Queue, QueueEvents, Worker } = require('bullmq');
     const at = (to) => ({ connection: ioredis(to, { maxRetriesPerRequest: null }) });

@@ -1,0 +1,28 @@
+/// The URL of the standalone Redis port, as `up`, `init` and `join` print it.
+///
+/// Only the node knows whether it listens there. A URL made from the settings could lead to the
+/// server that has taken the port.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "apps/base/connection.hpp"
+#include "apps/local/layout.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::apps {
+
+/// Asks the connected node. The error says why it has no URL.
+[[nodiscard]] expected<std::string> ask_redis_url(connection& client);
+
+struct local_redis_url {
+  std::string url;                ///< Of the first node that has one; else empty.
+  std::vector<std::string> notes; ///< One for each node without its port.
+};
+
+/// @param is_new waits a moment until the shards can store the databases of that port
+[[nodiscard]] local_redis_url
+find_redis_url(const std::vector<local_node>& nodes, bool is_new);
+
+} // namespace troupe::apps
