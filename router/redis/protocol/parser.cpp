@@ -20,7 +20,7 @@ constexpr auto restricted_bulk_max = std::int64_t{16} << 10;
 constexpr std::size_t kept_place_count_max = 1'024;
 
 // The limits of Redis.
-constexpr std::int64_t redis_argument_count_max = 1'048'576;
+constexpr std::int64_t redis_argument_count_max = 2'147'483'647;
 constexpr std::int64_t redis_bulk_max = std::int64_t{512} << 20;
 
 std::string_view text_of(std::span<const char> bytes) {
@@ -168,14 +168,8 @@ resp_parser::begin_request(std::vector<std::string_view>& arguments) {
 std::optional<resp_parser::outcome>
 resp_parser::read_inline(std::vector<std::string_view>& arguments) {
   auto found = line{};
-  switch (find_line(found)) {
-    case line_state::partial:
-      return outcome::more;
-    case line_state::too_long:
-      return fail_with("too big inline request");
-    case line_state::whole:
-      break;
-  }
+  if (const auto stopped = find_line(found, "too big inline request"))
+    return stopped;
   if (!split_inline(found.text, arguments))
     return fail_with("unbalanced quotes in request");
   advance(found.bytes);
@@ -187,14 +181,8 @@ resp_parser::read_inline(std::vector<std::string_view>& arguments) {
 
 std::optional<resp_parser::outcome> resp_parser::read_count() {
   auto found = line{};
-  switch (find_line(found)) {
-    case line_state::partial:
-      return outcome::more;
-    case line_state::too_long:
-      return fail_with("too big mbulk count string");
-    case line_state::whole:
-      break;
-  }
+  if (const auto stopped = find_line(found, "too big mbulk count string"))
+    return stopped;
   auto count = parse_integer(text_of(found.text).substr(1));
   if (!found.returns || !count || *count > redis_argument_count_max)
     return fail_with("invalid multibulk length");
@@ -214,14 +202,8 @@ std::optional<resp_parser::outcome> resp_parser::read_count() {
 
 std::optional<resp_parser::outcome> resp_parser::read_length() {
   auto found = line{};
-  switch (find_line(found)) {
-    case line_state::partial:
-      return outcome::more;
-    case line_state::too_long:
-      return fail_with("too big bulk count string");
-    case line_state::whole:
-      break;
-  }
+  if (const auto stopped = find_line(found, "too big bulk count string"))
+    return stopped;
   auto text = text_of(found.text);
   if (!text.starts_with('$')) {
     auto got = text.empty() ? ' ' : text.front();
@@ -286,7 +268,8 @@ resp_parser::read_argument(std::vector<std::string_view>& arguments) {
   return outcome::request;
 }
 
-resp_parser::line_state resp_parser::find_line(line& result) {
+std::optional<resp_parser::outcome>
+resp_parser::find_line(line& result, std::string_view if_too_long) {
   auto bytes = unread();
   const auto* from = bytes.data() + scanned_;
   const auto* found
@@ -294,15 +277,16 @@ resp_parser::line_state resp_parser::find_line(line& result) {
   if (found == nullptr) {
     scanned_ = bytes.size();
     // The last byte may be the CR of a CR LF.
-    return scanned_ > limits_.inline_max.bytes + 1 ? line_state::too_long
-                                                   : line_state::partial;
+    return scanned_ > limits_.inline_max.bytes + 1 ? fail_with(if_too_long)
+                                                   : outcome::more;
   }
   auto length = static_cast<std::size_t>(found - bytes.data());
   result.bytes = length + 1;
   result.returns = length > 0 && bytes[length - 1] == '\r';
   result.text = bytes.first(result.returns ? length - 1 : length);
-  return result.text.size() > limits_.inline_max.bytes ? line_state::too_long
-                                                       : line_state::whole;
+  if (result.text.size() > limits_.inline_max.bytes)
+    return fail_with(if_too_long);
+  return std::nullopt;
 }
 
 void resp_parser::advance(std::size_t bytes) {

@@ -31,7 +31,7 @@
 namespace troupe::router {
 
 struct resp_limits {
-  /// Arguments of a request, including the command's name. Redis allows 1048576. Larger
+  /// Arguments of a request, including the command's name. Larger
   /// keeps a loop for longer, while the port reads the request.
   std::size_t argument_count_max = 262'144;
 
@@ -123,7 +123,6 @@ private:
     std::size_t offset;
     std::size_t length;
   };
-  enum class line_state : std::uint8_t { whole, partial, too_long };
   struct line {
     std::span<char> text;  // Without the line break.
     bool returns = false;  // The line break is CR LF, not LF.
@@ -145,8 +144,9 @@ private:
   /// The rest of the request is read, but not kept.
   void refuse_request(std::string why);
 
-  /// Finds the line that begins at `at_`.
-  [[nodiscard]] line_state find_line(line& result);
+  /// Finds the line that begins at `at_`. None means that it is whole.
+  [[nodiscard]] std::optional<outcome>
+  find_line(line& result, std::string_view if_too_long);
   void advance(std::size_t bytes);
   void finish_request();
   [[nodiscard]] outcome fail_with(std::string_view what);

@@ -130,7 +130,8 @@ TEST_CASE("resp_parser: names what breaks the protocol in Redis's words") {
   CHECK(trouble_of("*x\r\n") == with("invalid multibulk length"));
   CHECK(trouble_of("*01\r\n") == with("invalid multibulk length"));
   CHECK(trouble_of("*1\n") == with("invalid multibulk length"));
-  CHECK(trouble_of("*1048577\r\n") == with("invalid multibulk length"));
+  CHECK(trouble_of("*2147483647\r\n").empty());
+  CHECK(trouble_of("*2147483648\r\n") == with("invalid multibulk length"));
   CHECK(trouble_of("*99999999999999999999\r\n") == with("invalid multibulk length"));
   CHECK(trouble_of("*1\r\nPING\r\n") == with("expected '$', got 'P'"));
   CHECK(trouble_of("*1\r\n\r\n") == with("expected '$', got ' '"));
