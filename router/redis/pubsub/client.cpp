@@ -78,6 +78,7 @@ public:
   void subscribe(std::string_view command, request_arguments names, output& out);
   void unsubscribe(std::string_view command, request_arguments names, output& out);
   void publish(topic_kind kind, request_arguments words, output& out);
+  void monitor(output& out);
   void block(const data_command& x, slot in, output& out);
 
   /// Takes in signals, ends the command if it can, and adds messages.
@@ -105,6 +106,9 @@ private:
     return topics_.at(static_cast<std::size_t>(kind) - 1);
   }
   void add_confirmation(std::string_view command, const pubsub_topic* x);
+  /// Returns false if it has answered with an error.
+  [[nodiscard]] bool
+  begin_subscription(const std::vector<pubsub_topic>& topics, output& out);
   void end_command(output& out);
   void add_messages(std::size_t room_bytes, output& out);
   void advance_blocked(output& out);
@@ -115,6 +119,7 @@ private:
   std::array<std::set<pubsub_topic>, 3> topics_; // By kind.
   unsigned signals_ = 0; // Taken from the inbox, but not yet handled.
   bool has_messages_ = false;
+  std::optional<pubsub_topic> monitored_;
 
   pending pending_ = pending::none;
   std::string held_reply_;
@@ -150,21 +155,39 @@ void pubsub_client::state::subscribe(
   auto topics = std::vector<pubsub_topic>{};
   for (const auto name : names)
     topics.push_back(topic_of(kind, name));
+  if (!begin_subscription(topics, out))
+    return;
+  for (const auto& x : topics) {
+    topics_of(kind).insert(x);
+    add_confirmation(command, &x);
+  }
+  poll(0, out);
+}
+
+void pubsub_client::state::monitor(output& out) {
+  const auto topic = monitor_topic(caller_.database / databases_per_set);
+  // Redis does not answer a second MONITOR.
+  if (monitored_ || !begin_subscription({topic}, out))
+    return;
+  monitored_ = topic;
+  put_simple(held_reply_, "OK");
+  poll(0, out);
+}
+
+bool pubsub_client::state::begin_subscription(
+  const std::vector<pubsub_topic>& topics, output& out) {
   auto limit = std::string_view{};
   hub_.use([&](pubsub_hub::access in) {
     limit = in.core.subscribe(id_, topics);
     if (limit.empty())
       in.core.confirm(id_, in.now, in.out);
   });
-  if (!limit.empty())
-    return put_error(
+  if (limit.empty())
+    pending_ = pending::subscribe;
+  else
+    put_error(
       out.replies, fmt::format("ERR too many subscriptions on this node ({})", limit));
-  for (const auto& x : topics) {
-    topics_of(kind).insert(x);
-    add_confirmation(command, &x);
-  }
-  pending_ = pending::subscribe;
-  poll(0, out);
+  return limit.empty();
 }
 
 void pubsub_client::state::unsubscribe(
@@ -236,7 +259,13 @@ void pubsub_client::state::add_messages(std::size_t room_bytes, output& out) {
   has_messages_ = mail.has_more;
   out.closes = out.closes || mail.has(pubsub_signal::lost);
   for (const auto& x : mail.messages)
-    if (may_receive(*x.what, caller_.rights))
+    if (
+      x.what->to == monitored_
+      && monitored_->scope != caller_.database / databases_per_set)
+      out.closes = true; // Its key belongs to another set by now.
+    else if (x.what->to == monitored_)
+      put_simple(out.replies, x.what->text);
+    else if (may_receive(*x.what, caller_.rights))
       put_message(out.replies, x, caller_.protocol);
 }
 
@@ -317,6 +346,13 @@ void pubsub_client::execute(
   else
     state_->subscribe(spec.name, words, out);
 }
+
+void pubsub_client::monitor(const pubsub_caller& by, output& out) {
+  state_->caller_ = by;
+  state_->monitor(out);
+}
+
+bool pubsub_client::is_monitor() const { return state_->monitored_.has_value(); }
 
 void pubsub_client::block(const data_command& x, slot in, output& out) {
   state_->block(x, in, out);

@@ -68,6 +68,10 @@ public:
     const command_spec& spec, request_arguments request, const pubsub_caller& by,
     output& out);
 
+  /// Executes MONITOR. The caller has checked the rights.
+  void monitor(const pubsub_caller& by, output& out);
+  [[nodiscard]] bool is_monitor() const;
+
   /// Executes a command that has `data_flag::blocks`, from its first attempt on.
   /// @pre its origin is set, and the client has the rights for it.
   void block(const data_command& x, slot in, output& out);

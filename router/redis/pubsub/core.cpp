@@ -144,6 +144,19 @@ std::int64_t pubsub_core::publish(const letter_ptr& x, time_point now, output& o
   return result;
 }
 
+void pubsub_core::show(std::uint32_t set, std::string line, output& out) {
+  const auto x = std::make_shared<const pubsub_letter>(
+    pubsub_letter{monitor_topic(set), std::move(line)});
+  const auto* monitors = facts_.interests.find(x->to);
+  if (monitors == nullptr)
+    return;
+  for (const auto& by : *monitors)
+    if (const auto peer = peers_.find(by.node); peer == peers_.end())
+      deliver(x, {&x->to, monitors}, out);
+    else if (!peer->second.exchange.has_room() || !peer->second.exchange.add(x))
+      lose(by.node, x->to, out);
+}
+
 void pubsub_core::deliver(
   const letter_ptr& x, const interest_table::match& to, output& out) {
   const auto found = local_.find(*to.of);

@@ -83,6 +83,10 @@ public:
   /// Returns the number of receivers.
   std::int64_t publish(const letter_ptr& x, time_point now, output& out);
 
+  /// Publishes a line of MONITOR. If the queue to a node is half full, the monitors lose the line,
+  /// so that they displace no messages.
+  void show(std::uint32_t set, std::string line, output& out);
+
   /// Joins lines, as far as the limits allow. A lower `since_us` is woken earlier.
   void wait(listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us);
   void leave_lines(listener_id who);

@@ -139,6 +139,7 @@ void pubsub_hub::perform(pubsub_core::output& out, std::unique_lock<std::mutex>&
   metrics_.subscriptions.set(static_cast<double>(core_.subscription_count()));
   metrics_.buffered_bytes.set(static_cast<double>(inboxes_.bytes()));
   wanted_events_ = core_.wanted_events();
+  monitored_sets_ = core_.interests().monitored_sets();
   has_waiters_ = core_.interests().has_keys();
   if (core_.wake_at() < next_turn_)
     call_actor();

@@ -67,6 +67,11 @@ public:
   void take(std::string_view notes) override;
   void dropped(std::string_view notes) override;
 
+  /// Whether a client of any node may have sent MONITOR for this set. Takes no lock.
+  [[nodiscard]] bool is_monitored(std::uint32_t set) const {
+    return ((monitored_sets_ >> (set % 64)) & 1U) != 0;
+  }
+
   /// Calls `event(access)`, and performs its output. It must not call the hub.
   template <class Event>
   void use(Event event) {
@@ -119,6 +124,7 @@ private:
 
   // Copies of the core's, so that masters need no lock while nobody listens.
   std::atomic<std::uint16_t> wanted_events_ = 0;
+  std::atomic<std::uint64_t> monitored_sets_ = 0;
   std::atomic<bool> has_waiters_ = false;
 
   mutable std::mutex mutex_; // Guards all members below.

@@ -1,5 +1,6 @@
 #include "router/redis/pubsub/interest_table.hpp"
 
+#include "router/redis/values/database.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
@@ -44,6 +45,8 @@ void interest_table::set(const node_id& node, const pubsub_topic& of, topic_inte
     by.push_back({node, to});
   if (by.empty())
     entries_.erase(entry);
+  if (of == monitor_topic(of.scope))
+    find_monitored_sets();
 }
 
 void interest_table::drop(const node_id& node) {
@@ -51,6 +54,14 @@ void interest_table::drop(const node_id& node) {
     std::erase_if(i->second, [&](const holder& x) { return x.node == node; });
     i = i->second.empty() ? entries_.erase(i) : std::next(i);
   }
+  find_monitored_sets();
+}
+
+void interest_table::find_monitored_sets() {
+  monitored_sets_ = 0;
+  for (auto set = std::uint32_t{0}; set < database_sets_max; ++set)
+    if (entries_.contains(monitor_topic(set)))
+      monitored_sets_ |= std::uint64_t{1} << (set % 64);
 }
 
 const interest_table::holders* interest_table::find(const pubsub_topic& x) const {
@@ -106,7 +117,8 @@ interest_table::list(topic_kind kind, std::optional<std::uint32_t> scope) const 
        i != entries_.end() && i->first.kind == kind; ++i) {
     if (scope && i->first.scope != *scope)
       break;
-    result.push_back({i->first, clients_of(i->second), i->second.size()});
+    if (i->first != monitor_topic(i->first.scope))
+      result.push_back({i->first, clients_of(i->second), i->second.size()});
   }
   return result;
 }

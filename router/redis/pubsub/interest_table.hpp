@@ -54,7 +54,7 @@ public:
   [[nodiscard]] std::vector<match>
   matches(const pubsub_topic& x, std::size_t& steps_left) const;
 
-  /// Ascending.
+  /// Ascending, and without `monitor_topic`.
   /// @param scope none: all
   [[nodiscard]] std::vector<total>
   list(topic_kind kind, std::optional<std::uint32_t> scope) const;
@@ -63,8 +63,14 @@ public:
     return !entries_.empty() && entries_.rbegin()->first.kind == topic_kind::key;
   }
 
+  /// Has the bit `set % 64` of each set whose `monitor_topic` a node has.
+  [[nodiscard]] std::uint64_t monitored_sets() const { return monitored_sets_; }
+
 private:
+  void find_monitored_sets();
+
   std::map<pubsub_topic, holders> entries_;
+  std::uint64_t monitored_sets_ = 0;
 };
 
 } // namespace troupe::router

@@ -31,6 +31,12 @@ struct pubsub_topic {
 /// The line of clients that take nothing away. Each change of the key wakes all of them.
 inline constexpr auto line_of_readers = std::string_view{"*"};
 
+/// Carries the lines of MONITOR for a set of databases. It is a shard channel, which nodes of 0.3
+/// accept and no subscribed pattern matches. Of all rights, only `*` covers its name.
+[[nodiscard]] inline pubsub_topic monitor_topic(std::uint32_t set) {
+  return {topic_kind::shard_channel, set, "\x01\x02\x03"};
+}
+
 /// The clients of one node that have a topic.
 struct topic_interest {
   std::uint32_t count = 0;

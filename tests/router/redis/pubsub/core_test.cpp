@@ -350,6 +350,19 @@ TEST_CASE(
   CHECK_FALSE(net.take(2, pubsub_signal::lost));
 }
 
+TEST_CASE("pubsub_core: the lines of a monitor displace no message") {
+  auto net = core_network{{.queue_max = kib(64)}};
+  net.subscribed(0, 1, monitor_topic(2));
+  net.subscribed(0, 2, channel_named("a"));
+  CHECK(net.at(1).interests().monitored_sets() == 0b100);
+  for (auto i = 0; i < 3; ++i)
+    net.at(1).show(2, std::string(40'000, 'x'), net.out);
+  net.publish(1, "a", "x");
+  net.settle();
+  CHECK(net.take(1, pubsub_signal::lost));
+  CHECK(net.heard_by(2) == "a=x");
+}
+
 TEST_CASE_FIXTURE(
   core_network, "pubsub_core: a large table arrives before the confirmation") {
   auto topics = std::vector<pubsub_topic>{};
