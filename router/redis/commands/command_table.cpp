@@ -135,9 +135,11 @@ find_in(std::span<const command_spec> specs, std::string_view name, std::size_t 
 constexpr std::size_t quoted_bytes_max = 128;
 
 std::string unknown_command(request_arguments request) {
-  auto text = "ERR unknown command '"
-              + std::string{request[0].substr(0, quoted_bytes_max)}
-              + "', with args beginning with: ";
+  const auto text
+    = "ERR unknown command '" + std::string{request[0].substr(0, quoted_bytes_max)};
+  for (const auto* x : {"bgrewriteaof", "bgsave", "migrate", "psync", "save", "sync"})
+    if (equals_ignoring_case(request[0], x))
+      return text + "'; " + export_remedy;
   auto quoted = std::string{};
   for (const auto& x : request.subspan(1)) {
     if (quoted.size() >= quoted_bytes_max)
@@ -146,7 +148,7 @@ std::string unknown_command(request_arguments request) {
     quoted += x.substr(0, quoted_bytes_max - (quoted.size() - 1));
     quoted += "' ";
   }
-  return text + quoted;
+  return text + "', with args beginning with: " + quoted;
 }
 
 std::string unknown_subcommand(const command_spec& container, std::string_view name) {

@@ -79,6 +79,12 @@ enum class command_id : std::uint16_t {
   time,
   unwatch,
   watch,
+  acl,
+  acl_whoami,
+  client_unblock,
+  lastsave,
+  memory_stats,
+  monitor,
 };
 
 /// Further commands that the port answers have the numbers from 1024 on. No command has this number or a higher one.
@@ -178,6 +184,9 @@ struct command_spec {
 /// Returns null if there is none.
 [[nodiscard]] const command_spec*
 find_subcommand(const command_spec& container, std::string_view name);
+
+/// For the errors of commands with which users try to get their data out.
+inline constexpr auto export_remedy = "'troupe redis export FILE' writes an RDB file";
 
 struct command_lookup {
   const command_spec* spec = nullptr;

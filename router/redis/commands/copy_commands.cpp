@@ -118,7 +118,9 @@ std::string copy_key(const data_command& x, live_rows& rows, const limits& most)
   const auto from = x.arguments[0];
   const auto to = x.arguments[1];
   if (x.number != 0 && x.number - 1 != rows.database().id % databases_per_set)
-    return error_reply("ERR Copying to another database is not allowed in cluster mode");
+    return error_reply(
+      "ERR Copying to another database is not supported, because databases may be on "
+      "different shards; use DUMP and RESTORE");
   if (from == to)
     return error_reply("ERR source and destination objects are the same");
   const auto found = rows.find(from);
@@ -159,7 +161,9 @@ void dump_key(
     [&writer](const value_item& each) { writer.add(each); });
   const auto result = fits && !rows.lacks_rows() ? writer.finish() : std::string{};
   if (result.empty() || result.size() > most.value_max.bytes)
-    return put_error(out, too_large_to_copy("RESTORE", most.value_max, "resp.bulk_max"));
+    return put_error(
+      out, too_large_to_copy("RESTORE", most.value_max, "resp.bulk_max") + "; "
+             + export_remedy);
   put_bulk(out, result);
 }
 

@@ -233,6 +233,16 @@ constexpr auto memory_subcommands = std::to_array<command_spec>({
   data_spec(
     "memory|help", 373, 2, "loading stale", {}, "server", "4.0.0", "List the subcommands",
     container_help),
+  {"memory|stats",
+   command_id::memory_stats,
+   2,
+   "",
+   {},
+   command_kind::server,
+   "server",
+   "4.0.0",
+   "Get the memory of this node, and the size of the data",
+   {}},
   data_spec(
     "memory|usage", 374, -3, "readonly", object_key, "server", "4.0.0",
     "Estimate the bytes that a key and its value take", memory_usage, read_memory_usage,

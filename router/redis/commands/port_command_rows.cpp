@@ -27,6 +27,12 @@ constexpr auto admin_flags = std::string_view{"admin noscript loading stale"};
 constexpr auto transaction_flags
   = std::string_view{"noscript loading stale fast allow_busy"};
 
+constexpr auto acl_subcommands = std::array{
+  spec(
+    "acl|whoami", id::acl_whoami, 2, connection_flags, no_keys, kind::connection,
+    "server", "6.0.0", "Return the name of the connection's key, or default"),
+};
+
 constexpr auto client_subcommands = std::array{
   spec(
     "client|getname", id::client_getname, 2, connection_flags, no_keys, kind::connection,
@@ -48,7 +54,7 @@ constexpr auto client_subcommands = std::array{
     "connection", "7.0.0", "Accepted for tools; has no effect"),
   spec(
     "client|reply", id::client_reply, 3, connection_flags, no_keys, kind::connection,
-    "connection", "3.2.0", "Accepts only ON"),
+    "connection", "3.2.0", "Switch replies off or on, or skip the next one"),
   spec(
     "client|setinfo", id::client_setinfo, 4, connection_flags, no_keys, kind::connection,
     "connection", "7.2.0", "Set client or connection specific info"),
@@ -57,7 +63,11 @@ constexpr auto client_subcommands = std::array{
     "connection", "2.6.9", "Set the current connection name"),
   spec(
     "client|tracking", id::client_tracking, -3, connection_flags, no_keys,
-    kind::connection, "connection", "6.0.0", "Accepts only OFF"),
+    kind::connection, "connection", "6.0.0",
+    "Accepts only OFF: there is no client-side caching"),
+  spec(
+    "client|unblock", id::client_unblock, -3, admin_flags, no_keys, kind::connection,
+    "connection", "5.0.0", "End the blocked command of a connection to any node"),
 };
 
 constexpr auto cluster_subcommands = std::array{
@@ -147,6 +157,9 @@ constexpr auto slowlog_subcommands = std::array{
 
 constexpr auto port_rows = std::array{
   spec(
+    "acl", id::acl, -2, "", no_keys, kind::server, "server", "6.0.0",
+    "A container for commands about users", acl_subcommands),
+  spec(
     "asking", id::asking, 1, "fast", no_keys, kind::connection, "cluster", "3.0.0",
     "Accepted for cluster clients; has no effect"),
   spec(
@@ -184,8 +197,14 @@ constexpr auto port_rows = std::array{
     "info", id::info, -1, "loading stale", no_keys, kind::server, "server", "1.0.0",
     "Get information and statistics about the server"),
   spec(
+    "lastsave", id::lastsave, 1, "loading stale fast", no_keys, kind::server, "server",
+    "1.0.0", "Return the present time, because every acknowledged write is on disk"),
+  spec(
     "latency", id::latency, -2, "", no_keys, kind::server, "server", "2.8.13",
     "A container for latency commands", latency_subcommands),
+  spec(
+    "monitor", id::monitor, 1, admin_flags, no_keys, kind::server, "server", "1.0.0",
+    "Receive the commands that clients send to any node"),
   spec(
     "multi", id::multi, 1, transaction_flags, no_keys, kind::connection, "transactions",
     "1.2.0", "Begin a transaction"),

@@ -21,6 +21,7 @@ troupe_library(NAME router_redis_port
     info_feature_io.cpp
     local_shards.cpp
     mailbox_io.cpp
+    monitor_line.cpp
     outcome_reply.cpp
     pipeline.cpp
     pipeline_config.cpp

@@ -81,8 +81,7 @@ bool client_filter::matches(
     return false;
   return !(skips_itself_ && x.id == by_.id) && (ids_.empty() || ids_.contains(x.id))
          && (!type_ || *type_ == (activity.is_subscribed() ? "pubsub" : "normal"))
-         && (!address_ || *address_ == x.peer)
-         && (!user_ || *user_ == (x.who.name.empty() ? "default" : x.who.name));
+         && (!address_ || *address_ == x.peer) && (!user_ || *user_ == x.user());
 }
 
 std::string client_filter::reply(std::size_t count, const std::string& lines) const {

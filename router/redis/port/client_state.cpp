@@ -26,10 +26,12 @@ bool is_for_viewers(const command_spec& x) {
   constexpr auto others = std::array{
     id::call,
     id::client_kill,
+    id::client_unblock,
     id::cluster_countkeysinslot,
     id::cluster_getkeysinslot,
     id::config_resetstat,
     id::config_set,
+    id::monitor,
     id::wait,
     id::watch};
   return !x.is_data() && !x.has_flag("write") && x.group != "pubsub"
@@ -38,6 +40,7 @@ bool is_for_viewers(const command_spec& x) {
 
 std::string client_flags(const client_state& x, const client_activity& activity) {
   auto result = std::string{};
+  result += activity.is_monitor ? "O" : "";
   result += activity.is_subscribed() ? "P" : "";
   result += activity.queued_count ? "x" : "";
   result += activity.is_blocked ? "b" : "";
@@ -106,7 +109,10 @@ refusal_of(const command_spec& spec, client_state& client, const port_environmen
   check_key_again(client, in);
   if (client.who.role == key_role::none)
     return error_reply("NOAUTH Authentication required.");
-  if (client.who.role == key_role::viewer && !is_for_viewers(spec))
+  // A monitor sees all keys, and only the pattern `*` covers the empty one.
+  if (
+    (client.who.role == key_role::viewer && !is_for_viewers(spec))
+    || (spec.id == id::monitor && !actors::permits(client.who.rights, actors::right::read, "")))
     return error_reply(
       "NOPERM this user has no permissions to run the '" + std::string{spec.name}
       + "' command");
@@ -140,9 +146,8 @@ client_line(const client_state& x, const client_activity& activity, time_point n
     activity.pattern_count, activity.shard_channel_count,
     activity.queued_count ? static_cast<std::int64_t>(*activity.queued_count) : -1,
     activity.reply_bytes, activity.held_bytes,
-    x.last_command != nullptr ? x.last_command->name : "NULL",
-    x.who.name.empty() ? "default" : x.who.name, static_cast<int>(x.protocol), x.library,
-    x.library_version);
+    x.last_command != nullptr ? x.last_command->name : "NULL", x.user(),
+    static_cast<int>(x.protocol), x.library, x.library_version);
 }
 
 } // namespace troupe::router

@@ -28,7 +28,6 @@ struct connection_terms {
   bool readonly = false;        ///< It begins as after READONLY.
   bool is_cluster_port = false; ///< It is always redirected.
   std::string database_set{};   ///< That of its port; empty for the common one.
-  std::uint64_t lane_base = 0;  ///< Its id is added to this.
   time_point since{};
 
   pubsub_hub* hub = nullptr; ///< Null: no command subscribes or blocks.
@@ -37,7 +36,7 @@ struct connection_terms {
 };
 
 struct client_state {
-  std::uint64_t id = 0; ///< Unique within an incarnation of the node.
+  std::uint64_t id = 0; ///< Each process counts from a random number.
   std::string peer;     ///< "host:port"
   connection_terms terms{};
   std::string name;    ///< Empty if the client has set none.
@@ -66,8 +65,11 @@ struct client_state {
   [[nodiscard]] bool is_standalone() const {
     return database.home.has_value() || !database_set.empty();
   }
+  [[nodiscard]] std::string_view user() const {
+    return who.name.empty() ? std::string_view{"default"} : who.name;
+  }
   [[nodiscard]] command_origin origin() const {
-    return {protocol, database.terms, database.home ? terms.lane_base + id : 0};
+    return {protocol, database.terms, database.home ? id : 0};
   }
 };
 
@@ -80,6 +82,7 @@ struct client_activity {
   bool is_blocked = false;
   std::size_t reply_bytes = 0;
   std::size_t held_bytes = 0;
+  bool is_monitor = false;
 
   [[nodiscard]] bool is_subscribed() const {
     return channel_count + pattern_count + shard_channel_count > 0;

@@ -96,12 +96,13 @@ void resp_clients::serve(tcp::socket socket, std::size_t listener) {
   metrics.connections.add(1);
   const auto peer = peer_of(socket);
   auto terms = shared_.listeners.at(listener);
-  // Random, so that the connections of different nodes have different lanes.
-  terms.lane_base = (shared_.environment.seed * 0x9e37'79b9'7f4a'7c15U) >> 16U;
+  // Random, because lanes and CLIENT UNBLOCK need different ids on all nodes. It has 48 bits, so
+  // that a double holds it exactly.
+  const auto first_id = (shared_.environment.seed * 0x9e37'79b9'7f4a'7c15U) >> 16U;
   terms.since = recent();
   terms.hub = shared_.environment.hub;
   auto connection = std::make_shared<resp_connection>(
-    *this, ++shared_.last_client_id, peer, std::move(terms));
+    *this, first_id + ++shared_.last_client_id, peer, std::move(terms));
   connections_.emplace(connection.get(), connection);
   connection->start(std::move(socket));
 }

@@ -112,6 +112,25 @@ command_runner::command_runner(
 
 void command_runner::execute(
   request_arguments request, const port_environment& in, pipeline_output& out) {
+  apply_reply_mode();
+  look_up_and_execute(request, in, out);
+}
+
+void command_runner::refuse_input(
+  std::string_view why, const port_environment& in, pipeline_output& out) {
+  apply_reply_mode();
+  refuse(nullptr, error_reply(why), in, out);
+}
+
+// The queue stays muted until the next command begins, because a job answers later.
+void command_runner::apply_reply_mode() {
+  queue_.mute(reply_mode_ != reply_mode::on);
+  if (reply_mode_ == reply_mode::skip_next)
+    reply_mode_ = reply_mode::on;
+}
+
+void command_runner::look_up_and_execute(
+  request_arguments request, const port_environment& in, pipeline_output& out) {
   if (is_http(request[0])) {
     has_quit_ = true;
     return;
@@ -134,18 +153,30 @@ void command_runner::execute(
   if (const auto reply = only_subscribes() ? answer_subscriber(spec, request) : "";
       !reply.empty())
     return answer(reply, c);
+  if (spec.is_data() && is_monitor())
+    return refuse(error_reply("ERR Replica can't interact with the keyspace"), c);
   if (!client_.has_database && !reach_database(c))
     return;
   if (awaits_earlier_messages(c))
     return;
   if (transaction_.is_open() && !runs_inside_multi(spec))
     queue_in_transaction(c);
-  else if (spec.is_data() && !is_keyspace_task(spec, in) && !is_pubsub_command(spec))
+  else
+    dispatch(c);
+}
+
+void command_runner::dispatch(const context& c) {
+  const auto refused_before = c.out.rejected_count + c.out.redirect_count;
+  if (c.spec.is_data() && !is_keyspace_task(c.spec, c.in) && !is_pubsub_command(c.spec))
     parse_and_execute(c);
   else if (!queue_.is_idle() && needs_idle_queue(c))
     hold(c);
   else
     execute_at_port(c);
+  if (
+    is_monitored() && held_.empty()
+    && c.out.rejected_count + c.out.redirect_count == refused_before)
+    show_to_monitors(c);
 }
 
 bool command_runner::try_parsed(
@@ -420,7 +451,7 @@ void command_runner::execute_held(const port_environment& in, pipeline_output& o
       opening_reply_ = std::move(x.bytes);
   const auto words = std::exchange(held_, {});
   held_bytes_ = 0;
-  execute(views_of_words(words), in, out);
+  look_up_and_execute(views_of_words(words), in, out);
   if (held_.empty()) {
     opening_reply_.reset();
     has_run_task_ = false;
@@ -474,7 +505,8 @@ client_activity command_runner::activity() const {
     transaction_.is_open() ? std::optional{transaction_.commands().size()} : std::nullopt,
     is_blocked(),
     queue_.reply_bytes(),
-    held_bytes()};
+    held_bytes(),
+    is_monitor()};
 }
 
 } // namespace troupe::router

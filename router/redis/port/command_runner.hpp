@@ -29,8 +29,6 @@ public:
     const resp_pipeline_config& config, std::uint64_t id, std::string peer,
     connection_terms terms);
 
-  void begin_readonly() { client_.readonly = client_.terms.readonly = true; }
-
   /// @pre not `is_busy()`, and `go_on` has seen this environment.
   void
   execute(request_arguments request, const port_environment& in, pipeline_output& out);
@@ -41,11 +39,9 @@ public:
   [[nodiscard]] bool
   try_parsed(parsed_command& x, const port_environment& in, pipeline_output& out);
 
-  /// Answers with an error for a command that is not executed.
-  /// @param spec null if it is unknown
-  void refuse(
-    const command_spec* spec, std::string_view reply, const port_environment& in,
-    pipeline_output& out);
+  /// Answers a request that the parser has refused.
+  void
+  refuse_input(std::string_view why, const port_environment& in, pipeline_output& out);
 
   /// Call `go_on` after these three.
   void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
@@ -71,7 +67,8 @@ public:
   }
 
   [[nodiscard]] bool takes_batches() const {
-    return client_.has_database && !transaction_.is_open() && !only_subscribes();
+    return client_.has_database && !transaction_.is_open() && !only_subscribes()
+           && !queue_.is_muted() && !is_monitored();
   }
   [[nodiscard]] bool has_quit() const { return has_quit_; }
   [[nodiscard]] bool is_blocked() const { return pubsub_ && pubsub_->is_blocked(); }
@@ -91,6 +88,7 @@ public:
 private:
   class steps;
   enum class progress : std::uint8_t { taken, must_wait, needs_task };
+  enum class reply_mode : std::uint8_t { on, off, skip_next };
 
   /// Where the messages of a command begin: PUBLISH, or a script or transaction.
   enum class message_source : std::uint8_t { none, this_node, master };
@@ -105,6 +103,10 @@ private:
   };
 
   // command_runner.cpp: the choice of the way, commands on data, and what is under way.
+  void apply_reply_mode();
+  void look_up_and_execute(
+    request_arguments request, const port_environment& in, pipeline_output& out);
+  void dispatch(const context& c);
   [[nodiscard]] bool admit(const context& c);
   [[nodiscard]] bool reach_database(const context& c);
   void parse_and_execute(const context& c);
@@ -119,6 +121,11 @@ private:
   [[nodiscard]] std::uint64_t next_seed() { return (client_.id << 32) + ++seed_count_; }
 
   void answer(std::string_view reply, const context& c);
+  /// Answers with an error for a command that is not executed.
+  /// @param spec null if it is unknown
+  void refuse(
+    const command_spec* spec, std::string_view reply, const port_environment& in,
+    pipeline_output& out);
   void refuse(std::string_view reply, const context& c) {
     refuse(&c.spec, reply, c.in, c.out);
   }
@@ -136,6 +143,7 @@ private:
   [[nodiscard]] std::function<void(task_done)> task_for(const context& c) const;
   void execute_wait(const context& c);
   void execute_call(const context& c);
+  void set_reply_mode(const context& c);
   void reset(const context& c);
   void queue_in_transaction(const context& c);
   void execute_in_transaction_group(const context& c);
@@ -153,6 +161,11 @@ private:
   void execute_pubsub(const context& c);
   void serve_pubsub(const port_environment& in, pipeline_output& out);
   void perform(pubsub_client::output&& x, pipeline_output& out);
+  void push_only_messages(std::string_view replies);
+
+  [[nodiscard]] bool is_monitor() const { return pubsub_ && pubsub_->is_monitor(); }
+  [[nodiscard]] bool is_monitored() const;
+  void show_to_monitors(const context& c) const;
 
   resp_pipeline_config config_;
   client_state client_;
@@ -163,6 +176,7 @@ private:
   bool is_stalled_ = false; // The next command waits until another has ended.
   bool awaits_all_ = false; // It waits until all have ended.
   bool has_quit_ = false;
+  reply_mode reply_mode_ = reply_mode::on;
 
   std::vector<std::string> held_; // A command that has not begun.
   std::size_t held_bytes_ = 0;

@@ -1,10 +1,13 @@
 /// The commands that are not on data, as far as they need more than a `client_state`.
+#include "actors/base/letter_case.hpp"
 #include "router/redis/port/call_options.hpp"
 #include "router/redis/port/command_runner.hpp"
 #include "router/redis/port/config_commands.hpp"
+#include "router/redis/port/monitor_line.hpp"
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/port/transaction_jobs.hpp"
 #include "router/redis/protocol/integer.hpp"
+#include "router/redis/protocol/reply_parts.hpp"
 #include "router/redis/pubsub/hub.hpp"
 
 #include <algorithm>
@@ -31,8 +34,8 @@ bool command_runner::needs_idle_queue(const context& c) const {
   using id = command_id;
   return c.spec.id == id::auth || c.spec.id == id::hello || c.spec.id == id::call
          || c.spec.id == id::reset || c.spec.id == id::select || c.spec.id == id::wait
-         || c.in.feature_of(c.spec) != nullptr || is_pubsub_command(c.spec)
-         || (c.spec.id == id::quit && pubsub_);
+         || c.spec.id == id::monitor || c.in.feature_of(c.spec) != nullptr
+         || is_pubsub_command(c.spec) || (c.spec.id == id::quit && pubsub_);
 }
 
 void command_runner::execute_at_port(const context& c) {
@@ -44,7 +47,7 @@ void command_runner::execute_at_port(const context& c) {
     answer(error_reply("ERR This instance has cluster support disabled"), c);
   } else if (c.in.feature_of(c.spec) != nullptr) {
     start(task_for(c), c.to, c.out);
-  } else if (is_pubsub_command(c.spec)) {
+  } else if (is_pubsub_command(c.spec) || c.spec.id == id::monitor) {
     execute_pubsub(c);
   } else if (c.spec.group == "transactions") {
     execute_in_transaction_group(c);
@@ -52,6 +55,8 @@ void command_runner::execute_at_port(const context& c) {
     execute_wait(c);
   } else if (c.spec.id == id::call) {
     execute_call(c);
+  } else if (c.spec.id == id::client_reply) {
+    set_reply_mode(c);
   } else if (c.spec.id == id::reset) {
     reset(c);
   } else if (c.spec.id == id::config_set) {
@@ -117,7 +122,24 @@ void command_runner::execute_call(const context& c) {
   c.out.calls.push_back(std::move(call));
 }
 
+/// CLIENT REPLY ON | OFF | SKIP
+void command_runner::set_reply_mode(const context& c) {
+  const auto word = lower_case(c.request[2]);
+  if (word != "on" && word != "off" && word != "skip")
+    return answer(error_reply("ERR syntax error"), c);
+  if (word != "on" && c.to == reply_route::inner)
+    return answer(error_reply("ERR Command not allowed inside a transaction"), c);
+  if (word != "skip")
+    reply_mode_ = word == "on" ? reply_mode::on : reply_mode::off;
+  else if (reply_mode_ == reply_mode::on)
+    reply_mode_ = reply_mode::skip_next;
+  queue_.mute(word != "on");
+  answer(simple_reply("OK"), c);
+}
+
 void command_runner::reset(const context& c) {
+  if (std::exchange(reply_mode_, reply_mode::on) == reply_mode::off)
+    queue_.mute(false);
   transaction_ = {};
   pubsub_.reset();
   client_.name.clear();
@@ -199,6 +221,9 @@ void command_runner::execute_exec(const context& c) {
     return answer(plan.refusal, c);
   for (const auto index : plan.in_record)
     count_call(*ended.commands()[index].spec, c.in);
+  if (is_monitored())
+    for (const auto& x : ended.commands())
+      show_to_monitors({*x.spec, views_of_words(x.words), c.in, c.out});
   if (is_one_request)
     send_write(*std::move(plan.record), in, c);
   else
@@ -257,8 +282,13 @@ bool command_runner::awaits_earlier_messages(const context& c) {
 void command_runner::execute_pubsub(const context& c) {
   if (client_.terms.hub == nullptr)
     return answer(error_reply("ERR this port has no channels"), c);
+  if (c.spec.id == command_id::monitor && c.to == reply_route::inner)
+    return answer(error_reply("ERR MONITOR isn't allowed for DENY BLOCKING client"), c);
   auto begun = pubsub_client::output{};
-  pubsub().execute(c.spec, c.request, caller(), begun);
+  if (c.spec.id == command_id::monitor)
+    pubsub().monitor(caller(), begun);
+  else
+    pubsub().execute(c.spec, c.request, caller(), begun);
   perform(std::move(begun), c.out);
 }
 
@@ -270,6 +300,8 @@ void command_runner::serve_pubsub(const port_environment& in, pipeline_output& o
     if (pubsub_->is_blocked())
       pubsub_->unblock("NOAUTH Authentication required.", next);
   }
+  if (is_monitor() && !refusal_of(*find_command("monitor"), client_, in).empty())
+    out.closes = true;
   if (!may_block_ && pubsub_->is_blocked())
     pubsub_->unblock("", next);
   if (pubsub_->is_busy())
@@ -283,7 +315,10 @@ void command_runner::serve_pubsub(const port_environment& in, pipeline_output& o
 }
 
 void command_runner::perform(pubsub_client::output&& x, pipeline_output& out) {
-  queue_.push(x.replies);
+  if (queue_.is_muted())
+    push_only_messages(x.replies);
+  else
+    queue_.push(x.replies);
   out.closes = out.closes || x.closes;
   if (!x.attempt)
     return;
@@ -295,6 +330,42 @@ void command_runner::perform(pubsub_client::output&& x, pipeline_output& out) {
      .keys = std::move(attempt.keys),
      .ack = client_.database.ack},
     attempt.writes ? order_class::take : order_class::read, reply_route::inner, out);
+}
+
+// CLIENT REPLY does not silence subscriptions. In RESP2 their messages are arrays, as the replies
+// of blocked commands are, but a subscriber cannot block.
+void command_runner::push_only_messages(std::string_view replies) {
+  const auto has_arrays = only_subscribes() || !client_.last_command->is_data();
+  const auto has_lines = reply_mode_ != reply_mode::off; // Of MONITOR.
+  while (const auto size = size_of_first_reply(replies)) {
+    const auto x = replies.substr(0, size);
+    if (
+      x[0] == '>' || (x[0] == '*' && has_arrays)
+      || (x[0] == '+' && has_lines && x != "+OK\r\n"))
+      queue_.push(x);
+    replies.remove_prefix(size);
+  }
+}
+
+// -- monitors
+
+bool command_runner::is_monitored() const {
+  const auto* hub = client_.terms.hub;
+  return hub != nullptr
+         && hub->is_monitored(client_.database.terms.id / databases_per_set);
+}
+
+// Until a client has logged in and has its database, it may belong to another set.
+void command_runner::show_to_monitors(const context& c) const {
+  if (
+    c.spec.has_flag("admin") || !client_.has_database
+    || (c.in.keys != nullptr && client_.who.role == actors::key_role::none))
+    return;
+  auto& hub = *client_.terms.hub;
+  auto line = monitor_line(c.spec, c.request, client_, hub.clock().wall_time());
+  hub.use([&](pubsub_hub::access in) {
+    in.core.show(client_.database.terms.id / databases_per_set, std::move(line), in.out);
+  });
 }
 
 } // namespace troupe::router

@@ -103,17 +103,14 @@ bool resp_pipeline::take(
 bool resp_pipeline::take_next(const port_environment& in, output& out) {
   const auto found = parser_.next(arguments_);
   if (found == resp_parser::outcome::broken) {
-    runner_.refuse(nullptr, error_reply(parser_.trouble()), in, out);
+    runner_.refuse_input(parser_.trouble(), in, out);
     closing_ = true;
     return false;
   }
   if (found == resp_parser::outcome::skipped) {
     ++taken_count_;
-    runner_.refuse(nullptr, error_reply(parser_.trouble()), in, out);
-    closing_ = closing_ || last_command_ == taken_count_;
-    return true;
-  }
-  if (found == resp_parser::outcome::request) {
+    runner_.refuse_input(parser_.trouble(), in, out);
+  } else if (found == resp_parser::outcome::request) {
     ++out.command_count;
     ++taken_count_;
     runner_.execute(arguments_, in, out);
@@ -126,7 +123,7 @@ bool resp_pipeline::take_next(const port_environment& in, output& out) {
   }
   closing_ = closing_ || last_command_ == taken_count_;
   free_input();
-  return found == resp_parser::outcome::request;
+  return found != resp_parser::outcome::more;
 }
 
 // Empty buffers of many connections would use up the node's budget.

@@ -45,9 +45,6 @@ public:
     const resp_pipeline_config& config, std::uint64_t id, std::string peer,
     connection_terms terms = {});
 
-  /// Begins as if the client had sent READONLY.
-  void begin_readonly() { runner_.begin_readonly(); }
-
   /// Returns a buffer for up to `bytes` of input.
   /// @pre `wants_input()`.
   [[nodiscard]] std::span<char> space(std::size_t bytes) {

@@ -76,25 +76,26 @@ set_info(std::string_view attribute, std::string_view value, client_state& clien
   return simple_reply(ok);
 }
 
-/// CLIENT NO-EVICT, REPLY and TRACKING
+/// CLIENT NO-EVICT and TRACKING
 std::string switch_of_client(const command_spec& spec, std::string_view word) {
   const auto value = lower_case(word);
-  if (value != "on" && value != "off" && (value != "skip" || spec.id != id::client_reply))
+  if (value != "on" && value != "off")
     return error_reply("ERR syntax error");
-  if (spec.id == id::client_reply && value != "on")
-    return error_reply("ERR CLIENT REPLY OFF and SKIP are not supported");
   if (spec.id == id::client_tracking && value == "on")
     return error_reply(
       "ERR CLIENT TRACKING is not supported; turn client-side caching off in the library");
   return simple_reply(ok);
 }
 
+/// TIME and LASTSAVE
 std::string time_of_day(const command_spec& spec, const port_environment& in) {
   if (in.wall_time == nullptr)
     return not_served(spec);
   const auto since_1970 = (*in.wall_time)().time_since_epoch();
   const auto microseconds
     = std::chrono::duration_cast<std::chrono::microseconds>(since_1970).count();
+  if (spec.id == id::lastsave)
+    return integer_reply(microseconds / 1'000'000);
   auto out = std::string{};
   put_array(out, 2);
   put_bulk(out, to_string(microseconds / 1'000'000));
@@ -257,6 +258,7 @@ std::string answer_for_server(
       return info_reply(request.subspan(1), in.facts, port_client_of(client));
     case id::role:
       return "*3\r\n" + bulk_reply("master") + ":0\r\n*0\r\n"; // It has no single offset.
+    case id::lastsave:
     case id::time:
       return time_of_day(spec, in);
     default:
@@ -276,6 +278,8 @@ std::string answer_at_port(
   if (spec.kind == command_kind::server)
     return answer_for_server(spec, request, client, in);
   switch (spec.id) {
+    case id::acl_whoami:
+      return bulk_reply(client.user());
     case id::auth:
       return auth(request, client, in);
     case id::ping:
@@ -302,7 +306,6 @@ std::string answer_at_port(
       return out;
     }
     case id::client_no_evict:
-    case id::client_reply:
     case id::client_tracking:
       return switch_of_client(spec, request[2]);
     case id::asking: // A node never answers -ASK.

@@ -36,7 +36,7 @@ void reply_queue::send(
   x.ticket = first_ticket_ + waiting_.size();
   auto& added = waiting_.emplace_back();
   added.what = what;
-  added.to = to;
+  added.to = actual(to);
   added.in = x.in;
   added.bytes = bytes_of_request(x);
   if (x.for_slaves)
@@ -49,11 +49,13 @@ void reply_queue::send(
 }
 
 std::uint64_t reply_queue::add_other(reply_route to) {
-  waiting_.emplace_back().to = to;
+  waiting_.emplace_back().to = actual(to);
   return first_ticket_ + waiting_.size() - 1;
 }
 
 void reply_queue::answer_now(std::string_view reply, reply_route to) {
+  if (actual(to) == reply_route::nobody)
+    return;
   if (to == reply_route::inner) {
     inner_.push_back({data_status::done, std::string{reply}});
   } else if (waiting_.empty()) {
@@ -67,7 +69,7 @@ void reply_queue::answer_now(std::string_view reply, reply_route to) {
 std::string_view reply_queue::read_near(
   const parsed_command& x, bool by_slave, near_rows& rows, reply_route to) {
   const auto is_inner = to == reply_route::inner;
-  if (!waiting_.empty() && (is_inner || !may_overtake(x.in, by_slave)))
+  if (is_muted() || (!waiting_.empty() && (is_inner || !may_overtake(x.in, by_slave))))
     return {};
   auto& buffer = is_inner           ? inner_.emplace_back().bytes
                  : waiting_.empty() ? ready_
@@ -177,9 +179,9 @@ void reply_queue::pass_on_answered(pipeline_output& out) {
     held_reply_bytes_ -= x.reply->size() + x.after.size();
     if (x.to == reply_route::inner)
       inner_.push_back({x.status, *std::move(x.reply)});
-    else if (ready_.empty())
+    else if (x.to == reply_route::client && ready_.empty())
       ready_ = *std::move(x.reply);
-    else
+    else if (x.to == reply_route::client)
       ready_ += *x.reply;
     ready_ += x.after;
     waiting_.pop_front();

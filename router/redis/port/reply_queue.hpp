@@ -31,7 +31,7 @@
 
 namespace troupe::router {
 
-enum class reply_route : std::uint8_t { client, inner };
+enum class reply_route : std::uint8_t { client, inner, nobody };
 
 struct inner_reply {
   data_status status = data_status::done;
@@ -41,6 +41,10 @@ struct inner_reply {
 class reply_queue {
 public:
   explicit reply_queue(const resp_pipeline_config& config);
+
+  /// Whether to drop the client's replies to the commands that are added from now on.
+  void mute(bool x) { client_route_ = x ? reply_route::nobody : reply_route::client; }
+  [[nodiscard]] bool is_muted() const { return client_route_ == reply_route::nobody; }
 
   /// Gives the request its ticket, and adds it to `out`.
   void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
@@ -120,6 +124,9 @@ private:
     [[nodiscard]] bool writes() const { return what && what != order_class::read; }
   };
 
+  [[nodiscard]] reply_route actual(reply_route x) const {
+    return x == reply_route::client ? client_route_ : x;
+  }
   [[nodiscard]] bool may_overtake(slot in, bool by_slave) const;
   void note_written(const seen_record& x);
   void take_reply(slot_of_reply& to, std::string&& reply);
@@ -140,6 +147,7 @@ private:
 
   std::vector<std::pair<shard_id, storage::position>> written_;
   seen_records seen_;
+  reply_route client_route_ = reply_route::client;
   std::string ready_;
   std::vector<inner_reply> inner_;
 };

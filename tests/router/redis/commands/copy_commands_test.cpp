@@ -128,7 +128,8 @@ TEST_CASE_FIXTURE(copy_fixture, "copy: errors are those of Redis, in its order")
   CHECK(reply_to("RESTORE b 0 y FREQ 256").starts_with("-ERR Invalid FREQ"));
   CHECK(reply_to("COPY n n") == "-ERR source and destination objects are the same\r\n");
   CHECK(reply_to("COPY a b DB 16") == "-ERR DB index is out of range\r\n");
-  CHECK(reply_to("COPY a b DB 4").starts_with("-ERR Copying to another database"));
+  CHECK(reply_to("COPY a b DB 4")
+          .starts_with("-ERR Copying to another database is not supported"));
   CHECK(reply_to("COPY a b DB 3") == ":1\r\n");
 }
 

@@ -9,6 +9,7 @@ troupe_test(RING unit
     command_watch_test.cpp
     info_test.cpp
     local_shards_test.cpp
+    monitor_test.cpp
     pipeline_batch_test.cpp
     pipeline_call_test.cpp
     pipeline_near_rows_test.cpp
@@ -17,6 +18,7 @@ troupe_test(RING unit
     pipeline_unfinished_test.cpp
     port_commands_test.cpp
     port_config_test.cpp
+    reply_mode_test.cpp
     resp_metrics_test.cpp
     split_job_test.cpp
     transaction_test.cpp

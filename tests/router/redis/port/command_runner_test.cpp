@@ -31,13 +31,11 @@ constexpr auto get_in_batch = "*2\r\n$3\r\nGET\r\n$1\r\na\r\n";
 } // namespace
 
 TEST_CASE_FIXTURE(pipeline_fixture, "command_runner: each request carries its origin") {
-  restart({.lane_base = 1'000});
   receive(std::string{"HELLO 3\r\nSELECT 2\r\nMGET a b\r\n"} + get_in_batch);
   REQUIRE(request_count() == 2);
   for (const auto& x : out.requests) {
     CHECK(x.in == slot_of_database(2));
-    CHECK(
-      origin_of(x.what.bytes) == command_origin{resp_version::three, {.id = 2}, 1'017});
+    CHECK(origin_of(x.what.bytes) == command_origin{resp_version::three, {.id = 2}, 17});
   }
 }
 
@@ -105,7 +103,8 @@ TEST_CASE_FIXTURE(
   CHECK(talk("AUTH viewer,TIME").starts_with("+OK\r\n*2"));
   for (const auto* line :
        {"FLUSHALL", "KEYS *", "CONFIG SET a b", "CONFIG RESETSTAT", "SUBSCRIBE a",
-        "WATCH a", "SCRIPT FLUSH", "CLIENT KILL ID 1", "CLUSTER GETKEYSINSLOT 1 1"})
+        "WATCH a", "SCRIPT FLUSH", "CLIENT KILL ID 1", "CLIENT UNBLOCK 1",
+        "CLUSTER GETKEYSINSLOT 1 1"})
     CHECK_MESSAGE(talk(line).starts_with("-NOPERM"), line);
 }
 

@@ -168,5 +168,7 @@ TEST_CASE_FIXTURE(
   CHECK(ask("CLIENT NO-EVICT on") == "+OK\r\n");
   CHECK(ask("CLIENT TRACKING off") == "+OK\r\n");
   CHECK(ask("CLIENT TRACKING on").starts_with("-ERR CLIENT TRACKING is not supported"));
-  CHECK(ask("CLIENT REPLY SKIP").starts_with("-ERR CLIENT REPLY OFF and SKIP"));
+  CHECK(ask("ACL WHOAMI") == bulk_reply("default"));
+  CHECK(ask("LASTSAVE") == ":1700000000\r\n");
+  CHECK(ask("BGSAVE").starts_with("-ERR unknown command 'BGSAVE'; 'troupe redis export"));
 }
