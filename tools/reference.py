@@ -29,6 +29,9 @@ from typing import Any, BinaryIO
 
 ROOT = Path(__file__).resolve().parents[1]
 NOTES = Path(__file__).with_suffix(".toml")
+REDIS_COMMAND_LIST = Path(__file__).with_name("redis-7.0-commands.txt")
+# How the summary of a command begins that is known, but does not do what it does in Redis.
+RESTRICTED = ("Accepted for", "Accepts only", "Always", "Fails", "Not supported")
 HOST = "127.0.0.1"
 DEADLINE_SECONDS = 60
 GENERATED = "This page is generated; `make docs` updates it."
@@ -167,6 +170,27 @@ def commands_page(commands: list[Json], notes: Json) -> str:
         *(command_section(x, notes[x["name"]]) for x in commands))
 
 
+def absent_section(commands: Json) -> str:
+    listed = REDIS_COMMAND_LIST.read_text(encoding="utf-8").upper().split()
+    containers = {x.partition("|")[0] for x in listed if "|" in x}
+    names = [x.replace("|", " ") for x in listed if x not in containers]
+    rows: dict[str, list[str]] = {}
+    for name in names:
+        first = name.split()[0]
+        known = commands.get(name) or commands.get(first)
+        if not known:
+            what = f"Unknown subcommand of `{first}`" if first != name else "Unknown command"
+            rows.setdefault(what, []).append(name)
+        elif known["summary"].startswith(RESTRICTED):
+            rows.setdefault(known["summary"].rstrip("."), []).append(name)
+    return page("## What is absent",
+                f"Of the {len(names)} commands and subcommands of Redis 7.0, these "
+                f"{sum(map(len, rows.values()))} are unknown, are refused, or have no effect.",
+                table(["commands", "in troupe"],
+                      ([", ".join(f"`{x}`" for x in each), what]
+                       for what, each in sorted(rows.items(), reverse=True))))
+
+
 def redis_page(commands: Json, notes: Json) -> str:
     refuse_notes(notes.keys() - commands.keys(), "describes Redis commands that the program lacks")
     sections = [
@@ -176,8 +200,9 @@ def redis_page(commands: Json, notes: Json) -> str:
                     for name, x in sorted(commands.items()) if x["group"] == group)))
         for group in sorted({x["group"] for x in commands.values()})]
     return page("# Redis commands",
-                "All commands of the RESP port. [redis/using.md](../redis/using.md) has the "
-                f"differences from Redis. {GENERATED}", *sections)
+                "All commands of the RESP port, and [what is absent](#what-is-absent). Another "
+                f"page has the [differences from Redis](redis-differences.md). {GENERATED}",
+                *sections, absent_section(commands))
 
 
 def faults_page(listed: str) -> str:
