@@ -10,6 +10,7 @@ troupe_test(RING unit
     cross_slots_test.cpp
     info_test.cpp
     local_shards_test.cpp
+    monitor_test.cpp
     pipeline_batch_test.cpp
     pipeline_call_test.cpp
     pipeline_near_rows_test.cpp
@@ -18,6 +19,7 @@ troupe_test(RING unit
     pipeline_unfinished_test.cpp
     port_commands_test.cpp
     port_config_test.cpp
+    reply_mode_test.cpp
     resp_metrics_test.cpp
     split_job_test.cpp
     transaction_test.cpp
