@@ -20,16 +20,23 @@ set_of_key(const actors::client_identity& who, const port_environment& in) {
   return in.databases->set_of(who.name);
 }
 
+/// On these ports, a key that is bound to a set gets that set.
+bool admits_all_sets(std::string_view set_of_port) {
+  return set_of_port.empty() || set_of_port == standalone_set;
+}
+
 /// A viewer sees the cluster, but no data, and changes nothing.
 bool is_for_viewers(const command_spec& x) {
   using id = command_id;
   constexpr auto others = std::array{
     id::call,
     id::client_kill,
+    id::client_unblock,
     id::cluster_countkeysinslot,
     id::cluster_getkeysinslot,
     id::config_resetstat,
     id::config_set,
+    id::monitor,
     id::wait,
     id::watch};
   return !x.is_data() && !x.has_flag("write") && x.group != "pubsub"
@@ -38,6 +45,7 @@ bool is_for_viewers(const command_spec& x) {
 
 std::string client_flags(const client_state& x, const client_activity& activity) {
   auto result = std::string{};
+  result += activity.is_monitor ? "O" : "";
   result += activity.is_subscribed() ? "P" : "";
   result += activity.queued_count ? "x" : "";
   result += activity.is_blocked ? "b" : "";
@@ -65,7 +73,8 @@ void find_database(client_state& client, const port_environment& in) {
   client.database_version = in.database_version;
   const auto of_key = set_of_key(client.who, in);
   const auto& of_port = client.terms.database_set;
-  client.database_set = of_port.empty() ? of_key.value_or("") : of_port;
+  const auto goes_by_key = admits_all_sets(of_port) && of_key && !of_key->empty();
+  client.database_set = goes_by_key ? *of_key : of_port;
   const auto place
     = in.databases != nullptr
         ? in.databases->find(client.database_set, client.database_number)
@@ -79,7 +88,7 @@ std::string refusal_of_set(
   const port_environment& in) {
   const auto& of_port = client.terms.database_set;
   const auto of_key = set_of_key(who, in).value_or("");
-  if (of_port.empty() || of_key.empty() || of_key == of_port)
+  if (admits_all_sets(of_port) || of_key.empty() || of_key == of_port)
     return {};
   return error_reply(
     "NOPERM this key is bound to other databases than those of this port");
@@ -106,7 +115,10 @@ refusal_of(const command_spec& spec, client_state& client, const port_environmen
   check_key_again(client, in);
   if (client.who.role == key_role::none)
     return error_reply("NOAUTH Authentication required.");
-  if (client.who.role == key_role::viewer && !is_for_viewers(spec))
+  // A monitor sees all keys, and only the pattern `*` covers the empty one.
+  if (
+    (client.who.role == key_role::viewer && !is_for_viewers(spec))
+    || (spec.id == id::monitor && !actors::permits(client.who.rights, actors::right::read, "")))
     return error_reply(
       "NOPERM this user has no permissions to run the '" + std::string{spec.name}
       + "' command");
@@ -140,9 +152,8 @@ client_line(const client_state& x, const client_activity& activity, time_point n
     activity.pattern_count, activity.shard_channel_count,
     activity.queued_count ? static_cast<std::int64_t>(*activity.queued_count) : -1,
     activity.reply_bytes, activity.held_bytes,
-    x.last_command != nullptr ? x.last_command->name : "NULL",
-    x.who.name.empty() ? "default" : x.who.name, static_cast<int>(x.protocol), x.library,
-    x.library_version);
+    x.last_command != nullptr ? x.last_command->name : "NULL", x.user(),
+    static_cast<int>(x.protocol), x.library, x.library_version);
 }
 
 } // namespace troupe::router

@@ -4,6 +4,7 @@
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/cluster_replies.hpp"
+#include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/split_job.hpp"
 #include "router/redis/port/transaction_jobs.hpp"
 
@@ -112,6 +113,25 @@ command_runner::command_runner(
 
 void command_runner::execute(
   request_arguments request, const port_environment& in, pipeline_output& out) {
+  apply_reply_mode();
+  look_up_and_execute(request, in, out);
+}
+
+void command_runner::refuse_input(
+  std::string_view why, const port_environment& in, pipeline_output& out) {
+  apply_reply_mode();
+  refuse(nullptr, error_reply(why), in, out);
+}
+
+// The queue stays muted until the next command begins, because a job answers later.
+void command_runner::apply_reply_mode() {
+  queue_.mute(reply_mode_ != reply_mode::on);
+  if (reply_mode_ == reply_mode::skip_next)
+    reply_mode_ = reply_mode::on;
+}
+
+void command_runner::look_up_and_execute(
+  request_arguments request, const port_environment& in, pipeline_output& out) {
   if (is_http(request[0])) {
     has_quit_ = true;
     return;
@@ -134,18 +154,30 @@ void command_runner::execute(
   if (const auto reply = only_subscribes() ? answer_subscriber(spec, request) : "";
       !reply.empty())
     return answer(reply, c);
+  if (spec.is_data() && is_monitor())
+    return refuse(error_reply("ERR Replica can't interact with the keyspace"), c);
   if (!client_.has_database && !reach_database(c))
     return;
   if (awaits_earlier_messages(c))
     return;
   if (transaction_.is_open() && !runs_inside_multi(spec))
     queue_in_transaction(c);
-  else if (spec.is_data() && !is_keyspace_task(spec, in) && !is_pubsub_command(spec))
+  else
+    dispatch(c);
+}
+
+void command_runner::dispatch(const context& c) {
+  const auto refused_before = c.out.rejected_count + c.out.redirect_count;
+  if (c.spec.is_data() && !is_keyspace_task(c.spec, c.in) && !is_pubsub_command(c.spec))
     parse_and_execute(c);
   else if (!queue_.is_idle() && needs_idle_queue(c))
     hold(c);
   else
     execute_at_port(c);
+  if (
+    is_monitored() && held_.empty()
+    && c.out.rejected_count + c.out.redirect_count == refused_before)
+    show_to_monitors(c);
 }
 
 bool command_runner::try_parsed(
@@ -226,8 +258,7 @@ void command_runner::parse_and_execute(const context& c) {
         !refusal.empty())
       return refuse(refusal, c);
     if (is_redirected() || !can_split(c.spec))
-      return refuse(
-        error_reply("CROSSSLOT Keys in request don't hash to the same slot"), c);
+      return refuse(refuse_cross_slots(client_), c);
     count_call(c.spec, c.in);
     return begin_job(make_split_job(command.what, config_.limits.request_max.bytes), c);
   }
@@ -390,6 +421,8 @@ void command_runner::count_call(const command_spec& spec, const port_environment
 
 void command_runner::ended(
   std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out) {
+  if (outcome.reply.starts_with('-'))
+    advise_on_script_error(outcome.reply, client_);
   queue_.ended(ticket, std::move(outcome), out);
   is_stalled_ = false;
   awaits_all_ = awaits_all_ && !queue_.is_idle();
@@ -420,7 +453,7 @@ void command_runner::execute_held(const port_environment& in, pipeline_output& o
       opening_reply_ = std::move(x.bytes);
   const auto words = std::exchange(held_, {});
   held_bytes_ = 0;
-  execute(views_of_words(words), in, out);
+  look_up_and_execute(views_of_words(words), in, out);
   if (held_.empty()) {
     opening_reply_.reset();
     has_run_task_ = false;
@@ -474,7 +507,8 @@ client_activity command_runner::activity() const {
     transaction_.is_open() ? std::optional{transaction_.commands().size()} : std::nullopt,
     is_blocked(),
     queue_.reply_bytes(),
-    held_bytes()};
+    held_bytes(),
+    is_monitor()};
 }
 
 } // namespace troupe::router
