@@ -197,7 +197,7 @@ flush_database(const data_command& x, live_rows& rows, const string_evaluator_co
 std::string
 refuse_flushall(const data_command&, live_rows&, const string_evaluator_config&) {
   return error_reply(
-    "ERR databases are on different shards, so a transaction or script cannot use FLUSHALL; use "
+    "ERR databases may be on different shards, so a transaction or script cannot use FLUSHALL; use "
     "FLUSHDB");
 }
 
@@ -227,7 +227,7 @@ refuse_move(const data_command& x, live_rows& rows, const string_evaluator_confi
   if (!rows.find(x.arguments[0]))
     return integer_reply(0);
   return error_reply(
-    "ERR MOVE is not supported, because databases are on different shards; use DUMP and RESTORE");
+    "ERR MOVE is not supported, because databases may be on different shards; use DUMP and RESTORE");
 }
 
 std::string
@@ -242,7 +242,7 @@ refuse_swapdb(const data_command& x, live_rows&, const string_evaluator_config&)
   if (*first == *second)
     return simple_reply("OK");
   return error_reply(
-    "ERR SWAPDB is not supported, because databases are on different shards");
+    "ERR SWAPDB is not supported, because databases may be on different shards");
 }
 
 std::string expire_stored_rows(
@@ -319,7 +319,7 @@ constexpr auto database_command_rows = std::array{
     "", "", only_make_room),
   data_spec(
     "move", 742, 3, "write fast", one_key, "generic", "1.0.0",
-    "Fails if the key exists: databases are on different shards.", refuse_move),
+    "Fails if the key exists: databases may be on different shards.", refuse_move),
   with_seed_for_database(data_spec(
     "randomkey", database_command_number(randomkey_id), 1, "readonly", {}, "generic",
     "1.0.0", "Returns a random key of the database.", database_random_key)),
@@ -329,7 +329,7 @@ constexpr auto database_command_rows = std::array{
     read_database_scan),
   data_spec(
     "swapdb", 743, 3, "write fast", {}, "server", "4.0.0",
-    "Fails for two different databases: they are on different shards.", refuse_swapdb),
+    "Fails for two different databases: they may be on different shards.", refuse_swapdb),
 };
 
 } // namespace
