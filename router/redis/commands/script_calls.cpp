@@ -128,9 +128,11 @@ void script_calls::answer_without_rows(
   } else if (spec.id == command_id::ping || spec.id == command_id::echo) {
     put_bulk(out, request[1]);
   } else if (spec.id == command_id::time) {
+    if (!time_)
+      time_ = limits_.script_time->next(std::chrono::milliseconds{rows_.wall_ms()});
     put_array(out, 2);
-    put_bulk(out, std::to_string(rows_.wall_ms() / 1'000));
-    put_bulk(out, std::to_string(rows_.wall_ms() % 1'000 * 1'000));
+    put_bulk(out, std::to_string(time_->count() / 1'000'000));
+    put_bulk(out, std::to_string(time_->count() % 1'000'000));
   } else if (spec.id != command_id::select) {
     put_error(out, script_not_allowed);
   } else if (const auto number = parse_integer(request[1]); !number) {

@@ -10,6 +10,7 @@
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/values/live_rows.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -54,7 +55,8 @@ private:
 
   data_command command_; // A member to reuse its memory.
   std::uint64_t call_count_ = 0;
-  std::optional<std::uint64_t> last_call_; // From the first cold row on.
+  std::optional<std::uint64_t> last_call_;        // From the first cold row on.
+  std::optional<std::chrono::microseconds> time_; // From the first TIME on.
   std::vector<std::pair<int, std::string>> lines_;
 };
 

@@ -2,12 +2,14 @@
 ///
 /// Bytes that are not a valid command get an error reply.
 /// One instance serves all shards of a node, from any thread. Its only state are statistics,
-/// the uses of keys by which evictions choose, and the absent keys that are watched.
+/// the uses of keys by which evictions choose, the absent keys that are watched, and the time
+/// of the last script.
 /// Source: Redis 7.0, t_string.c, expire.c, db.c.
 #pragma once
 
 #include "actors/base/config.hpp"
 #include "router/redis/commands/absent_watches.hpp"
+#include "router/redis/commands/script_clock.hpp"
 #include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/notes.hpp"
 #include "router/redis/values/recent_uses.hpp"
@@ -16,11 +18,13 @@
 #include "storage/model/removals.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace troupe::router {
 
@@ -60,8 +64,9 @@ struct string_evaluator_config {
   /// Gets the lines of redis.log. May be null; must outlive the evaluator.
   script_log* script_lines = nullptr;
 
-  /// The evaluator sets this.
+  /// The evaluator sets these.
   absent_watches* watches = nullptr;
+  script_clock* script_time = nullptr;
 
   /// None, or ec::invalid_config naming key, value and range.
   [[nodiscard]] error validate() const;
@@ -69,7 +74,12 @@ struct string_evaluator_config {
 
 class string_evaluator final : public storage::evaluator, public storage::removal_judge {
 public:
-  explicit string_evaluator(string_evaluator_config config = {}) : config_{config} {
+  /// @param wall_time for TIME in scripts; any thread calls it
+  explicit string_evaluator(
+    string_evaluator_config config = {}, std::function<wall_point()> wall_time = {})
+      : config_{config}, script_time_{
+                           std::make_unique<script_clock>(std::move(wall_time))} {
+    config_.script_time = script_time_.get();
     config_.watches = watches_.get();
   }
 
@@ -112,6 +122,7 @@ public:
 
 private:
   string_evaluator_config config_;
+  std::unique_ptr<script_clock> script_time_;
   std::unique_ptr<database_statistics> statistics_
     = std::make_unique<database_statistics>();
   std::unique_ptr<recent_uses> uses_ = std::make_unique<recent_uses>();

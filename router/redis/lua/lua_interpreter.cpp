@@ -1,3 +1,4 @@
+#include "actors/base/random.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/lua_libraries.hpp"
 #include "router/redis/lua/script_text.hpp"
@@ -66,8 +67,10 @@ public:
     order_ = &what;
     reply_ = &result.reply;
     digest_ = what.digest;
-    heap_.run
-      = run_state{.host = host, .order = &what, .random = random_source{what.seed}};
+    heap_.run = run_state{
+      .host = host,
+      .order = &what,
+      .random = random_source{what.seed}.below(std::uint64_t{1} << 48U)};
     count_instructions(heap_.main);
     lua_rawgeti(heap_.main, LUA_REGISTRYINDEX, entry_);
     const auto status = lua_pcall(heap_.main, 0, 0, 0);

@@ -3,7 +3,6 @@
 /// Lua is compiled as C++, so its errors are exceptions, and destructors run.
 #pragma once
 
-#include "actors/base/random.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/posix_ticks.hpp"
 
@@ -48,7 +47,7 @@ struct run_state {
   bool has_large_values = false;
   coarse_ticks ticks{};
   resp_version protocol = resp_version::two; ///< Of `redis.call`.
-  random_source random{0};
+  std::uint64_t random = 0;                  ///< The state of `math.random`.
   json_settings json{};
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <cstdint>
 
 #include <fmt/format.h>
 
@@ -217,9 +218,16 @@ int used_kilobytes(lua_State* in) {
   return 1;
 }
 
+/// The generator is lrand48 of POSIX, so that a seed gives the same numbers as in Redis.
+double next_fraction(std::uint64_t& state) {
+  constexpr auto most = std::uint64_t{0x7fff'ffff};
+  state = state * 0x5'deec'e66dU + 11;
+  return static_cast<double>((state >> 17U & most) % most) / static_cast<double>(most);
+}
+
 int draw_random(lua_State* in) {
   const auto count = lua_gettop(in);
-  const auto fraction = run_of(in).random.uniform();
+  const auto fraction = next_fraction(run_of(in).random);
   if (count > 2)
     fail_with(in, "wrong number of arguments");
   if (count == 0) {
@@ -234,7 +242,7 @@ int draw_random(lua_State* in) {
 }
 
 int seed_random(lua_State* in) {
-  run_of(in).random = random_source{static_cast<std::uint64_t>(luaL_checkint(in, 1))};
+  run_of(in).random = static_cast<std::uint64_t>(luaL_checkint(in, 1)) << 16U | 0x330eU;
   return 0;
 }
 

@@ -487,7 +487,7 @@ TEST_CASE_FIXTURE(
   CHECK(reply_to("SWAPDB 3 3") == database_ok);
   CHECK(reply_to("SWAPDB 3 x") == "-ERR invalid second DB index\r\n");
   CHECK(reply_to("SWAPDB 3 1").starts_with("-ERR SWAPDB is not supported"));
-  CHECK(reply_to("FLUSHALL").starts_with("-ERR databases are on different shards"));
+  CHECK(reply_to("FLUSHALL").starts_with("-ERR databases may be on different shards"));
   CHECK(reply_to("DBSIZE") == ":1\r\n");
 }
 

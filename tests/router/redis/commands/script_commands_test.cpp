@@ -1,3 +1,4 @@
+#include "router/redis/commands/script_clock.hpp"
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
@@ -6,6 +7,7 @@
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 #include "tests/support/source_path.hpp"
 
+#include <chrono>
 #include <deque>
 #include <fstream>
 #include <optional>
@@ -216,6 +218,27 @@ TEST_CASE_FIXTURE(
   CHECK(eval(draw) != first);
   CHECK(
     eval("return redis.call('time')") == "*2\r\n$10\r\n1795785762\r\n$6\r\n104000\r\n");
+}
+
+TEST_CASE_FIXTURE(
+  script_fixture, "scripts: the time advances between scripts, and not within one") {
+  const auto* text = "redis.call('time') return tonumber(redis.call('time')[2])";
+  CHECK(eval(text) == ":104000\r\n");
+  CHECK(send({"eval_ro", text, "0"}) == ":104001\r\n");
+  const auto both = std::vector(2, prepared({"eval", text, "0"}));
+  CHECK(write(encode_transaction({}, both, origin)) == "*2\r\n:104002\r\n:104003\r\n");
+}
+
+TEST_CASE(
+  "scripts: the time follows a clock that is set back only if the step is large") {
+  using namespace std::chrono_literals;
+  auto now = wall_point{2h + 7us};
+  auto clock = script_clock{[&now] { return now; }};
+  CHECK(clock.next({}) == 2h + 7us);
+  now -= 1s;
+  CHECK(clock.next({}) == 2h + 8us);
+  now = wall_point{1h};
+  CHECK(clock.next({}) == 1h);
 }
 
 TEST_CASE_FIXTURE(
