@@ -107,6 +107,8 @@ struct slot_lock {
   std::shared_ptr<const long_job> job; ///< Null once its record is appended.
   lsn needed;                          ///< The job begins when the store has this record.
   bool has_begun = false;
+  time_point begins_at
+    = time_point::min(); ///< Later if the workers have refused the job.
   std::optional<row_table::partial_record> adding;
   time_point since;
   time_point due; ///< The deadline of the job, or the time for the next part of `adding`.
@@ -190,6 +192,21 @@ struct spared_records {
   time_point awaited_until = time_point::min();
 };
 
+/// Where this master has put the replies that are not short (`reply_rows.hpp`).
+struct placed_replies {
+  struct own_row {
+    slot in;
+    time_point expires_at;
+  };
+
+  std::deque<std::pair<lsn, std::size_t>>
+    unapplied; ///< Sizes of those that the table will get.
+  std::size_t unapplied_bytes = 0;
+  std::map<request_id, std::size_t> sizes; ///< Of the larger ones for the table.
+  std::map<request_id, own_row> rows;
+  time_point sweep_at = time_point::min();
+};
+
 struct mastership {
   mastership(const row_view& store, std::size_t row_bytes_max, std::uint64_t seed)
       : rows{store, row_bytes_max, seed} {}
@@ -216,6 +233,7 @@ struct mastership {
   spared_records sparing;
   record_buffer records;
   pending_requests requests;
+  placed_replies replies;
   row_table rows;
   /// The newest record that changes the outbox or deletes expired rows. A batch with such a
   /// record waits for one interval only: the outbox keeps such records in memory until they are

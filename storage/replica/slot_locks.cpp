@@ -22,6 +22,7 @@ using namespace std::chrono_literals;
 constexpr auto lock_time_max = 60s;
 
 constexpr auto pause_between_parts = 1ms;
+constexpr auto pause_after_refusal = 20ms;
 
 /// Reads have no ids. But only a repetition comes much later without a later deadline.
 bool repeats_read(const turn& t, const slot_lock& lock, const client_request& x) {
@@ -102,8 +103,12 @@ void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result
     return;
   const auto in = slot_of(job.what);
   if (!result) {
-    refuse(t, ticket_of(job.what), answer_status::busy);
-  } else if (!result->is_write) {
+    auto& lock = t.s.master->locks.at(in);
+    lock.has_begun = false;
+    lock.begins_at = t.now + pause_after_refusal;
+    return;
+  }
+  if (!result->is_write) {
     take_reply(t, std::get<read_request>(job.what), std::move(result->done.reply));
   } else if (auto made = append_result(t, job.what, *std::move(result))) {
     auto& lock = t.s.master->locks.at(in);
@@ -127,7 +132,9 @@ time_point advance_locks(turn& t) {
     advance_commit(t);
   auto result = time_point::max();
   for (auto& [in, lock] : locks) {
-    if (t.s.applied >= lock.needed && !std::exchange(lock.has_begun, true))
+    if (t.now < lock.begins_at)
+      result = std::min(result, lock.begins_at);
+    else if (t.s.applied >= lock.needed && !std::exchange(lock.has_begun, true))
       t.out.jobs.push_back(lock.job);
     result = std::min(result, lock.due);
   }

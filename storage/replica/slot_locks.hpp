@@ -35,7 +35,8 @@ void lock_slot(turn& t, client_request&& request);
 /// @pre its slot is locked.
 void wait_for_lock(turn& t, client_request&& request);
 
-/// `result` is empty if no worker has finished the job. The request is then refused as busy.
+/// `result` is empty if the workers have refused the job. It keeps its lock and is offered again,
+/// so that no later request overtakes it.
 void on_job_ended(turn& t, const long_job& job, std::optional<job_result> result);
 
 /// Takes the next step of each lock. Returns when that is due again without another event.

@@ -208,3 +208,17 @@ TEST_CASE(
   CHECK(x.out.answers.at(0).reply == "a");
   CHECK(x.appended() == appended_replies{"ab"});
 }
+
+TEST_CASE_FIXTURE(
+  locking_master, "slot locks: a job that the workers refuse is not overtaken") {
+  send(1, "slow k a");
+  send(2, "append k b");
+  out = core.job_ended(*job, std::nullopt, now);
+  CHECK(out.answers.empty());
+  CHECK(out.jobs.empty());
+  now = out.wake_at;
+  tick();
+  CHECK(out.jobs.size() == 1);
+  finish();
+  CHECK(appended() == appended_replies{"a", "ab"});
+}
