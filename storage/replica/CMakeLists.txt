@@ -23,6 +23,7 @@ troupe_library(NAME storage_replica
     replica.proto
     replica_invariants.cpp
     replica_wire.cpp
+    reply_rows.cpp
     rests.cpp
     resync.cpp
     row_block.cpp

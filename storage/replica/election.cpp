@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 #include "storage/replica/beats.hpp"
 #include "storage/replica/commit.hpp"
+#include "storage/replica/reply_rows.hpp"
 #include "storage/replica/writes.hpp"
 
 #include <algorithm>
@@ -39,7 +40,7 @@ void become_master(turn& t) {
     if (x.replica != t.s.id())
       m.peers.emplace(x.replica, peer{});
   }
-  append_own(t, epoch_start_record{t.s.self.dedup.replies});
+  append_own(t, epoch_start_record{limits_for_log(t.s.self.dedup.replies)});
   send_beats(t, false);
 }
 

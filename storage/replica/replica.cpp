@@ -146,6 +146,7 @@ replica_output replica::tick(time_point now) {
       return;
     }
     expire_clients(t);
+    delete_reply_rows(t);
     master_tick(t);
     if (t.s.master)
       end_rest(t);

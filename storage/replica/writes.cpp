@@ -7,6 +7,7 @@
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/group_commit.hpp"
 #include "storage/replica/reads.hpp"
+#include "storage/replica/reply_rows.hpp"
 #include "storage/replica/rests.hpp"
 #include "storage/replica/row_loads.hpp"
 #include "storage/replica/slave_reads.hpp"
@@ -114,6 +115,8 @@ record_ptr append_to_log(turn& t, record_payload&& payload) {
 }
 
 record_ptr append_write(turn& t, const write_request& request, evaluation& done) {
+  if (done.reply.size() > short_reply_bytes)
+    place_reply(t, request, done);
   const auto version = next_version(t.s, request.in);
   for (auto& e : done.effects) {
     if (e.value)
@@ -173,8 +176,22 @@ void execute_own(turn& t, write_request write, const row_view& rows) {
     execute(t, write, rows);
 }
 
-/// If the request was executed before, answers it with the first reply.
-bool is_new_request(turn& t, const write_request& request) {
+void answer_again(turn& t, ticket to, std::string&& reply) {
+  t.out.answers.push_back(
+    {to, answer_status::ok, std::move(reply), {}, {}, t.s.log.position_of(t.s.applying)});
+}
+
+void answer_from_row(turn& t, const write_request& request, const row_view& rows) {
+  if (!owns(t.s, request.in))
+    return refuse(t, request.from, answer_status::moved);
+  if (auto found = rows.get({request.in, space::app}, reply_row_key(request.request)))
+    answer_again(t, request.from, std::move(found->bytes));
+  else if (!rows.lacks_rows())
+    refuse(t, request.from, answer_status::too_large);
+}
+
+/// If the request was executed before, answers it with the first reply, unless `rows` lack that.
+bool is_new_request(turn& t, const write_request& request, const row_view& rows) {
   using verdict = dedup_table::verdict;
   if (auto seq = t.s.master->requests.find(request.request); seq > lsn{0}) {
     wait_for(t, request, seq);
@@ -186,13 +203,10 @@ bool is_new_request(turn& t, const write_request& request) {
     case verdict::fresh:
       break;
     case verdict::stored:
-      t.out.answers.push_back(
-        {request.from,
-         answer_status::ok,
-         std::move(found.reply),
-         {},
-         {},
-         t.s.log.position_of(t.s.applying)});
+      if (found.reply == reply_row_mark)
+        answer_from_row(t, request, rows);
+      else
+        answer_again(t, request.from, std::move(found.reply));
       return false;
     case verdict::dropped:
       refuse(t, request.from, answer_status::too_large);
@@ -342,7 +356,7 @@ bool attempt(turn& t, const client_request& request, const rows_at_hand& rows) {
     take_read(t, std::get<read_request>(request), rows);
   else if (write->from == no_client)
     execute_own(t, *write, rows);
-  else if (is_new_request(t, *write) && is_admitted(t, *write))
+  else if (is_new_request(t, *write, rows) && is_admitted(t, *write))
     execute(t, *write, rows);
   rest_if_late(t);
   return !rows.lacks_rows();
@@ -352,6 +366,8 @@ record_ptr append_result(turn& t, const client_request& request, job_result&& re
   auto write = write_request{};
   write.from = ticket_of(request);
   write.in = slot_of(request);
+  write.what = command{};
+  write.wall_ms = std::visit([](const auto& x) { return x.wall_ms; }, request);
   write.mode
     = ack_mode::quorum; // Until the commit, direct reads may find the former rows.
   write.deadline = deadline_of(request);
@@ -359,8 +375,11 @@ record_ptr append_result(turn& t, const client_request& request, job_result&& re
   if (asked != nullptr && write.from != no_client) {
     write.request = asked->request;
     write.answered_below = asked->answered_below;
-    if (!is_new_request(t, write))
+    if (const auto rows = rows_at_hand{t.s}; !is_new_request(t, write, rows)) {
+      if (rows.lacks_rows())
+        refuse(t, write.from, answer_status::unknown);
       return nullptr;
+    }
   } else {
     number_own(t, write);
   }
@@ -422,6 +441,16 @@ void delete_expired(turn& t, const expired_rows& found) {
       delete_in_slot(t, in, rows, found);
 }
 
+void delete_reply_rows(turn& t) {
+  if (t.s.master->replies.rows.empty() || !may_append(t))
+    return;
+  for (auto& x : take_reply_deletions(t)) {
+    x.request = next_own_request(t.s);
+    x.answered_below = x.request.number;
+    append_own(t, std::move(x));
+  }
+}
+
 void on_sessions_closed(turn& t, dedup_trim_record closed) {
   if (may_append(t) && !is_full(t.s))
     append_own(t, std::move(closed));
@@ -461,7 +490,7 @@ void answer_with_record(turn& t, ticket to, lsn seq) {
   // Slots are dropped only after all writes to them are applied, and so answered.
   const auto version_base = t.s.slots.find(write.in)->version_base;
   t.out.answers.push_back(
-    {to, answer_status::ok, std::string{write.reply}, x.at, {}, {}, version_base});
+    {to, answer_status::ok, std::string{reply_in(write)}, x.at, {}, {}, version_base});
 }
 
 void expire_clients(turn& t) {

@@ -57,6 +57,10 @@ void delete_expired(turn& t, const read_request& read, const row_view& rows);
 /// about it.
 void delete_expired(turn& t, const expired_rows& found);
 
+/// Deletes the rows of replies that their clients no longer need.
+/// @pre this replica is the master.
+void delete_reply_rows(turn& t);
+
 /// Answers a write with the reply in its record.
 /// @pre this replica is the master, and the record is in memory.
 void answer_with_record(turn& t, ticket to, lsn seq);

@@ -169,15 +169,14 @@ std::vector<config_key> store_keys() {
       "keys at the same time."),
     key.bytes(
       "client_reply_bytes_max", &c::client_reply_bytes_max, {kib(1), gib(4)},
-      "Largest total size of the replies that each replica stores for one client, in case "
-      "it repeats a write whose reply was lost. A repeated write whose reply is not stored "
-      "fails with the message that it was executed. Only replies with values, such as "
-      "those of GETDEL, are large. At most storage.reply_bytes_max. A shard uses the "
-      "limits of its master's node."),
+      "Size of the replies that each replica keeps in memory for one client, in case it "
+      "repeats a write whose reply was lost. Further replies are stored on disk, which is "
+      "slower. Only replies with values, such as those of GETDEL, are large. At most "
+      "storage.reply_bytes_max. A shard uses the limits of its master's node."),
     key.bytes(
       "reply_bytes_max", &c::reply_bytes_max, {kib(64), gib(4)},
-      "The same for all clients of a shard together. The oldest replies are dropped "
-      "first.")};
+      "The same for all clients of a shard together. Slots that arrive with their replies "
+      "can raise the size to four times as much.")};
 }
 
 std::vector<config_key> upkeep_keys() {

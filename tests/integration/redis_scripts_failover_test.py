@@ -11,8 +11,9 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, main, troupe, wait_until
+from local_cluster import TIMEOUT, main, wait_until
 from node_packages import node_environment
+from redis_cluster import RedisClusterTest
 from resp_client import Connection, RespError, slot_of
 
 HERE = Path(__file__).parent / "redis_libraries"
@@ -84,32 +85,7 @@ class Sale:
             connection.close()
 
 
-class ScriptsInFailovers(LocalClusterTest):
-    def setUp(self):
-        super().setUp()
-        self.first_up(3)
-        self.await_format(4)
-        self.addresses = [node["resp"] for node in self.nodes()]
-
-    def shell(self, command):
-        return json.loads(self.succeeds(troupe(
-            "shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)).stdout)
-
-    def master_of(self, slot):
-        """Returns the index of the node."""
-        def find():
-            for node, address in enumerate(self.addresses):
-                with Connection(address, TIMEOUT) as connection:
-                    own = connection.command("CLUSTER", "MYID")
-                    if any(first <= slot <= last and master[2] == own
-                           for first, last, master, *_ in connection.command("CLUSTER", "SLOTS")):
-                        return [node]
-            return None
-        return wait_until(find, "a master")[0]
-
-    def restart(self):
-        self.succeeds(self.up())
-
+class ScriptsInFailovers(RedisClusterTest):
     def test_a_script_sells_each_item_once(self):
         with Connection(self.addresses[0], TIMEOUT) as connection:
             connection.command("SET", "{sale}stock", ITEMS)

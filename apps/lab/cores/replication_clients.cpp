@@ -254,10 +254,8 @@ void replication_clients::answered(const answer& x) {
     case answer_status::behind:
     case answer_status::record_lost:
       throw property_violated{"answers: a master answered like a slave"};
-    case answer_status::too_large: // Executed, and its reply was dropped.
-      found->second.unknown = true;
-      give_up(c, number);
-      return;
+    case answer_status::too_large:
+      throw property_violated{"dedup: a reply was lost while its client waited"};
     case answer_status::unknown:
       found->second.unknown = true;
       [[fallthrough]];

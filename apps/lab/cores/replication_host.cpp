@@ -6,6 +6,7 @@
 #include "apps/lab/cores/replication_members.hpp"
 #include "apps/lab/plan/flip_log_bit.hpp"
 #include "storage/replica/direct_reads.hpp"
+#include "storage/replica/reply_rows.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
@@ -43,7 +44,7 @@ replica_config config_of(const identity& who, const replication_options& options
     result.apply_growth_bytes = 60;
     result.unapplied_bytes_max = 800;
     result.row_bytes_max = 250;
-    result.dedup.replies = {.client_bytes_max = 300, .bytes_max = 500};
+    result.dedup.replies = {.client_bytes_max = 80, .bytes_max = 500};
   }
   if (options.short_limits) {
     result.disk_stall = 300ms;
@@ -67,7 +68,7 @@ replica_config config_of(const identity& who, const replication_options& options
 /// Whether a committed write behind `after` has this reply.
 bool is_reply_behind(lsn after, const replica_state& s, std::string_view reply) {
   for (auto i = after.next(); i <= s.commit; i = i.next())
-    if (const auto write = write_in(**s.log.find(i)); write && write->reply == reply)
+    if (const auto write = write_in(**s.log.find(i)); write && reply_in(*write) == reply)
       return true;
   return false;
 }

@@ -109,8 +109,7 @@ const auto knobs = std::array{
   knob{
     "forgetful_providers",
     [](config_set& x) { x.of<router::service_host_config>().retention = 25s; }},
-  // Replies are dropped before their clients have confirmed them, and most of those of
-  // entities need rows of their own.
+  // Long replies of commands, and most of those of entities, need rows of their own.
   knob{
     "few_replies",
     [](config_set& x) {

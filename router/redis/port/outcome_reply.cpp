@@ -26,4 +26,17 @@ std::string reply_of(data_outcome&& x) {
   return error_reply("UNKNOWN the shard's answer was not understood");
 }
 
+storage::data_write
+inquiry_about(const storage::request_id& write, std::uint64_t answered_below) {
+  return {write, answered_below, storage::conditional_write{}, storage::ack_mode::quorum};
+}
+
+data_outcome outcome_after_inquiry(data_outcome&& x, slot in) {
+  if (x.status == data_status::done && x.reply.empty()) // No command has an empty reply.
+    return outcome_of(data_refusal::no_answer, x.shard, in);
+  if (x.status == data_status::done || x.status == data_status::unknown)
+    return std::move(x);
+  return outcome_of(data_refusal::unknown, x.shard, in);
+}
+
 } // namespace troupe::router

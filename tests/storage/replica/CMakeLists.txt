@@ -15,6 +15,7 @@ troupe_test(RING unit
     reads_test.cpp
     reluctance_test.cpp
     replica_wire_test.cpp
+    reply_rows_test.cpp
     rests_test.cpp
     slot_locks_test.cpp
     resync_test.cpp

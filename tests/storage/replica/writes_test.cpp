@@ -107,11 +107,11 @@ TEST_CASE("replica: a retry whose reply was dropped is told so, and not executed
   auto f = fixture{0, self};
   f.rule();
   auto request = f.some_write(1);
-  std::get<conditional_write>(request.what).reply = std::string(200, 'r');
+  std::get<conditional_write>(request.what).reply = std::string(401, 'r');
   f.out = f.core.write(request, f.now);
   f.sync();
   f.acked(2, 4);
-  CHECK(f.out.answers.at(0).reply.size() == 200);
+  CHECK(f.out.answers.at(0).reply.size() == 401);
   REQUIRE(!f.store.apply(*f.out.apply));
   f.out = f.core.applied_to(lsn{4}, f.now);
   f.out = f.core.write(request, f.now);
