@@ -7,4 +7,4 @@ troupe_library(NAME router_redis_scripts
     keeper_actor.cpp
     scripts_part.cpp
     stored_script.cpp
-  DEPS troupe::router_data troupe::router_redis_commands ZLIB::ZLIB)
+  DEPS troupe::router_data troupe::router_redis_commands troupe::router_redis_databases ZLIB::ZLIB)

@@ -4,6 +4,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/workers.hpp"
 #include "router/redis/commands/script_commands.hpp"
+#include "router/redis/databases/database_list.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/script_text.hpp"
 #include "router/redis/scripts/script_book.hpp"
@@ -57,7 +58,8 @@ std::optional<std::string> script_flush_refusal(const port_task& x) {
   if (x.words.size() > 2 && !has_mode)
     return error_reply("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
   // All clients share the scripts.
-  if (x.client.who.rights || !x.client.database_set.empty())
+  const auto& set = x.client.database_set;
+  if (x.client.who.rights || (!set.empty() && set != standalone_set))
     return error_reply(
       "NOPERM this user has no permissions to run the 'script|flush' command");
   return std::nullopt;
