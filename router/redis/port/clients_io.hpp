@@ -36,6 +36,8 @@ struct resp_call {
   std::uint64_t write_number = 0; ///< In the write session; 0 for reads and waits.
   time_point since;
   const command_spec* spec = nullptr; ///< For statistics; may be null.
+  std::optional<slot> takes_from{};   ///< See `pipeline_request::takes`.
+  std::uint16_t inquiry_count = 0;    ///< See `inquiry_about`.
 };
 
 class resp_clients final : public actors::port_protocol {

@@ -205,6 +205,8 @@ void resp_connection::ask(pipeline_request& x, time_point now) {
       writes_.emplace(shared.environment.sessions->open());
     const auto request = writes_->begin();
     call.write_number = request.number;
+    if (x.takes)
+      call.takes_from = x.in;
     what.what
       = storage::data_write{request, writes_->answered_below(), std::move(x.what), x.ack};
   } else {
@@ -297,9 +299,32 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
   clients_.wants_turn_end(*this);
 }
 
+// A call that has failed before its deadline would fail again at once.
+bool resp_connection::inquire(resp_call call, time_point now) {
+  const auto deadline = clients_.shared().settings.port.deadline;
+  const auto waited = ++call.inquiry_count * deadline;
+  if (phase_ != phase::open || now < call.since + deadline || waited >= inquiry_time_max)
+    return false;
+  call.since = now;
+  ++call_count_;
+  clients_.call(
+    *this, call,
+    {std::nullopt, *call.takes_from,
+     inquiry_about({writes_->client(), call.write_number}, writes_->answered_below()),
+     now + deadline});
+  return true;
+}
+
 void resp_connection::settled(
   const resp_call& call, data_outcome&& outcome, time_point now) {
   --call_count_;
+  if (call.takes_from) {
+    if (call.inquiry_count > 0)
+      outcome = outcome_after_inquiry(std::move(outcome), *call.takes_from);
+    if (outcome.status == data_status::unknown && inquire(call, now))
+      return;
+    taken_bytes_ += outcome.reply.size();
+  }
   if (outcome.status != data_status::done)
     clients_.shared().metrics.failures_of(outcome.status).add();
   const auto wait = waits_.find(call.ticket);
@@ -374,7 +399,9 @@ void resp_connection::flush() {
   if (phase_ == phase::closed)
     return;
   const auto unread = stream_.unsent_bytes() + pipeline_.reply_bytes();
-  if (unread > clients_.shared().settings.port.unread_max.bytes) {
+  // Closing would lose popped values. The node's memory for clients bounds them.
+  taken_bytes_ = std::min(taken_bytes_, unread);
+  if (unread - taken_bytes_ > clients_.shared().settings.port.unread_max.bytes) {
     clients_.too_slow(pipeline_.client(), unread);
     return close();
   }

@@ -107,6 +107,8 @@ private:
   /// Returns whether it has given up a blocked command, because the client's input has ended.
   [[nodiscard]] bool notice_gone_client();
   void count_as_blocked(bool x);
+  /// Returns false if it gives the reply up.
+  [[nodiscard]] bool inquire(resp_call call, time_point now);
   void settled_wait(
     std::map<std::uint64_t, replication_wait>::iterator which, data_outcome outcome);
 
@@ -135,6 +137,7 @@ private:
   std::optional<write_session> writes_;             // None before the first write.
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.
   std::size_t call_count_ = 0;                      // Under way.
+  std::size_t taken_bytes_ = 0; // At most so much of the unread replies is the only copy.
 
   enum class phase : std::uint8_t {
     open,

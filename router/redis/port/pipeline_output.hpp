@@ -27,6 +27,7 @@ struct pipeline_request {
   std::optional<seen_record> seen{}; ///< They must show at least this; none: anything.
   std::optional<storage::ack_mode> ack{}; ///< Of a write; none: that of the shard.
   const command_spec* spec = nullptr; ///< For statistics; null for a part of a command.
+  bool takes = false;                 ///< Its reply may be the only copy of its values.
 };
 
 /// A WAIT command. The caller asks each shard how many slaves hold the write in

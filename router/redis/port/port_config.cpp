@@ -37,7 +37,8 @@ const std::vector<config_key>& resp_port_config::keys() {
     key(
       "deadline", &c::deadline, {100ms, 10min},
       "Time limit for executing a command. Longer waits for longer failovers; shorter "
-      "frees clients sooner.")
+      "frees clients sooner. A pop, script or transaction whose outcome is unknown by then "
+      "waits up to 5 min for it.")
       .with_alias("door.deadline"),
     key(
       "command_deadline", &c::command_deadline, {100ms, 24h},
@@ -69,7 +70,8 @@ const std::vector<config_key>& resp_port_config::keys() {
     key(
       "unread_max", &c::unread_max, {kib(64), gib(64)},
       "Size of the unread replies after which a client is disconnected. It bounds the "
-      "memory that a client can cost by sending commands without reading their replies.")
+      "memory that a client can cost by sending commands without reading their replies. "
+      "Replies to pops, scripts and transactions do not count.")
       .with_alias("door.unread_max"),
     key(
       "keepalive", &c::keepalive, {1s, 24h},

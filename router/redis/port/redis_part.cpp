@@ -44,14 +44,16 @@ using parts::tone;
 
 void prepare_redis(parts::environment& in) {
   const auto& limits = in.config_of<resp_limits>();
-  const string_evaluator* evaluator = in.make<string_evaluator>(string_evaluator_config{
-    .value_max = limits.bulk_max,
-    .reply_max = limits.request_max,
-    .hash_fields_max = limits.hash_fields_max,
-    .limits_script_work = in.loops == nullptr,
-    .hash_seed = in.random(),
-    .listener = in.board->get<note_reader*>(),
-    .script_lines = in.board->get<script_log*>()});
+  const string_evaluator* evaluator = in.make<string_evaluator>(
+    string_evaluator_config{
+      .value_max = limits.bulk_max,
+      .reply_max = limits.request_max,
+      .hash_fields_max = limits.hash_fields_max,
+      .limits_script_work = in.loops == nullptr,
+      .hash_seed = in.random(),
+      .listener = in.board->get<note_reader*>(),
+      .script_lines = in.board->get<script_log*>()},
+    [clock = in.context.clock] { return clock->wall_time(); });
   in.board->put(evaluator);
   in.board->put(static_cast<const storage::evaluator*>(evaluator));
 }

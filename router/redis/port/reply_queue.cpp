@@ -34,6 +34,7 @@ reply_queue::reply_queue(const resp_pipeline_config& config)
 void reply_queue::send(
   pipeline_request&& x, order_class what, reply_route to, pipeline_output& out) {
   x.ticket = first_ticket_ + waiting_.size();
+  x.takes = what == order_class::take;
   auto& added = waiting_.emplace_back();
   added.what = what;
   added.to = actual(to);

@@ -69,7 +69,7 @@ public:
 
   void abandon();
 
-  /// Whether the command would overtake others, or make its master drop a stored reply.
+  /// Whether the command would overtake others, or make its master store a reply on disk.
   [[nodiscard]] bool must_wait(order_class what, slot in, overlap_mode mode) const;
 
   [[nodiscard]] bool is_idle() const { return waiting_.empty(); }
