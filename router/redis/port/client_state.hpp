@@ -19,6 +19,7 @@
 namespace troupe::router {
 
 class command_tally;
+class cross_slot_advisor;
 class database_directory;
 class near_rows;
 class pubsub_hub;
@@ -29,6 +30,7 @@ struct connection_terms {
   bool is_cluster_port = false; ///< It is always redirected.
   std::string database_set{};   ///< That of its port; empty for the common one.
   time_point since{};
+  cross_slot_advisor* cross_slots = nullptr; ///< May be null.
 
   pubsub_hub* hub = nullptr; ///< Null: no command subscribes or blocks.
   /// Must make the connection call `woken` soon. See `pubsub_client`.
