@@ -89,8 +89,9 @@ struct asked_row {
   std::optional<row> value{};
 };
 
-/// A lane whose requests wait until rows are loaded from disk.
+/// A lane whose requests wait until rows are loaded from disk, or while it is held.
 struct waiting_lane {
+  std::optional<time_point> held_since;
   std::uint64_t load = 0;              ///< The number of the `row_load` under way.
   std::map<row_place, asked_row> rows; ///< For the first request.
   std::vector<asked_row*> loading;     ///< Those of the load under way, in its order.
@@ -249,6 +250,7 @@ struct mastership {
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
   watched_rows watched;
+  std::map<slot, std::deque<lane_id>> held; ///< Lanes in `loads`, the oldest first.
   std::map<slot, slot_lock> locks;
   std::deque<pending_notes> notes; ///< In the order of their records.
   std::size_t note_bytes = 0;

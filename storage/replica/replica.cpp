@@ -80,6 +80,7 @@ replica::replica(replica_config self, const row_view& stored, const evaluator* c
   state_.self = self;
   state_.stored = &stored;
   state_.commands = commands;
+  state_.order = dynamic_cast<const precedence*>(commands);
 }
 
 template <class Event>
@@ -91,8 +92,11 @@ replica_output replica::handle(time_point now, Event event) {
   late_reads_may_go(t);
   auto locks_due = time_point::max();
   if (state_.master) {
+    release_held_lanes(t);
     if (!state_.master->locks.empty())
       locks_due = advance_locks(t);
+    if (!state_.master->held.empty())
+      locks_due = std::min(locks_due, now + held_lanes_pause);
     release_group(t);
     spare_slaves(t);
     ship_all(t); // All records of the event go out together.

@@ -110,6 +110,37 @@ bool has_loaded_enough(const waiting_lane& x) {
          || x.round_count >= load_rounds_max;
 }
 
+/// Executes the requests of a lane until one must wait again.
+void resume_lane(turn& t, lane_id lane) {
+  auto& m = *t.s.master;
+  auto& waiting = m.loads.at(lane);
+  const auto held_since = std::exchange(waiting.held_since, {});
+  const auto in = lane.first;
+  while (!waiting.requests.empty() && may_take_older(t) && !is_locked(m, in)) {
+    auto& request = waiting.requests.front();
+    if (must_hold(t, request, held_since)) {
+      drop_asked_rows(m, waiting);
+      waiting.held_since = held_since.value_or(t.now);
+      auto& lanes = m.held[in];
+      lanes.insert(held_since ? lanes.begin() : lanes.end(), lane);
+      return;
+    }
+    if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows)) {
+      if ((rows.is_overtaxed() || has_loaded_enough(waiting)) && suits_worker(request))
+        lock_slot(t, std::move(request));
+      else if (waiting.row_bytes < loaded_bytes_max)
+        return ask_for_rows(t, lane, waiting, rows);
+      else
+        refuse(t, ticket_of(request), answer_status::busy);
+    }
+    waiting.requests.pop_front();
+    drop_asked_rows(m, waiting);
+  }
+  put_in_front(is_locked(m, in) ? m.locks.at(in).waiting : m.deferred, waiting.requests);
+  drop_asked_rows(m, waiting); // All requests may have expired.
+  m.loads.erase(lane);
+}
+
 } // namespace
 
 rows_at_hand::~rows_at_hand() { table_->settle(); }
@@ -218,13 +249,14 @@ void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking) {
 
 void wait_for_load(turn& t, client_request&& request) {
   auto& m = *t.s.master;
-  auto& requests = m.loads.at(lane_of(t.s, request)).requests;
-  if (requests.size() >= t.s.self.waiting_count_max) {
+  auto& waiting = m.loads.at(lane_of(t.s, request));
+  // A hold is short, and a refused request would be overtaken. The host limits their number.
+  if (!waiting.held_since && waiting.requests.size() >= t.s.self.waiting_count_max) {
     refuse(t, ticket_of(request), answer_status::busy);
     return;
   }
   m.deadline = std::min(m.deadline, deadline_of(request));
-  requests.push_back(std::move(request));
+  waiting.requests.push_back(std::move(request));
 }
 
 void on_rows_loaded(turn& t, const finished_load& x) {
@@ -238,23 +270,40 @@ void on_rows_loaded(turn& t, const finished_load& x) {
   auto& waiting = m.loads.at(lane.mapped());
   remember_rows(waiting, x);
   fill_table(m, waiting);
-  const auto in = lane.mapped().first;
-  while (!waiting.requests.empty() && !is_resting(m) && !is_locked(m, in)) {
-    auto& request = waiting.requests.front();
-    if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows)) {
-      if ((rows.is_overtaxed() || has_loaded_enough(waiting)) && suits_worker(request))
-        lock_slot(t, std::move(request));
-      else if (waiting.row_bytes < loaded_bytes_max)
-        return ask_for_rows(t, lane.mapped(), waiting, rows);
-      else
-        refuse(t, ticket_of(request), answer_status::busy);
+  resume_lane(t, lane.mapped());
+}
+
+bool must_hold(
+  const turn& t, const client_request& request, std::optional<time_point> held_since) {
+  const auto* what = command_of(request);
+  if (t.s.order == nullptr || what == nullptr || ticket_of(request) == no_client)
+    return false;
+  const auto in = slot_of(request);
+  return t.s.order->must_wait(
+    *what, in, !held_since && t.s.master->held.contains(in),
+    t.now - held_since.value_or(t.now));
+}
+
+void hold_lane(turn& t, client_request&& request) {
+  const auto lane = lane_of(t.s, request);
+  t.s.master->loads[lane].held_since = t.now;
+  t.s.master->held[lane.first].push_back(lane);
+  wait_for_load(t, std::move(request));
+}
+
+void release_held_lanes(turn& t) {
+  auto& m = *t.s.master;
+  for (auto i = m.held.begin(); i != m.held.end();) {
+    auto& [in, lanes] = *i;
+    while (!lanes.empty() && !is_resting(m) && !is_locked(m, in)) {
+      const auto lane = lanes.front();
+      lanes.pop_front();
+      resume_lane(t, lane);
+      if (!lanes.empty() && lanes.front() == lane)
+        break;
     }
-    waiting.requests.pop_front();
-    drop_asked_rows(m, waiting);
+    i = lanes.empty() ? m.held.erase(i) : std::next(i);
   }
-  put_in_front(is_locked(m, in) ? m.locks.at(in).waiting : m.deferred, waiting.requests);
-  drop_asked_rows(m, waiting); // All requests may have expired.
-  m.loads.erase(lane.mapped());
 }
 
 void outdate_loads(replica_state& s, const write_record& x) {
@@ -268,6 +317,7 @@ void outdate_loads(replica_state& s, const write_record& x) {
 }
 
 void forget_loads(mastership& m, const slot_range& slots) {
+  m.held.erase(m.held.lower_bound(slots.first), m.held.upper_bound(slots.last));
   auto i = m.loads.lower_bound({slots.first, 0});
   for (; i != m.loads.end() && i->first.first <= slots.last; i = m.loads.erase(i)) {
     m.lane_of_load.erase(i->second.load);

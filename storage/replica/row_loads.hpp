@@ -6,13 +6,16 @@
 /// loaded row is used only if it was not written since its load began. A command that needs many
 /// rows, or many attempts, goes to a worker instead (`slot_locks.hpp`).
 ///
-/// This file owns `loads`, `lane_of_load` and `watched` of `mastership`, and `load_count` of
-/// `replica_state`.
+/// A lane waits in the same way while `precedence` holds its first request back.
+///
+/// This file owns `loads`, `lane_of_load`, `watched` and `held` of `mastership`, and `load_count`
+/// of `replica_state`.
 #pragma once
 
 #include "storage/model/row_prefetcher.hpp"
 #include "storage/replica/state.hpp"
 
+#include <chrono>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -93,6 +96,20 @@ void load_rows_for(turn& t, client_request&& request, rows_at_hand& lacking);
 void wait_for_load(turn& t, client_request&& request);
 
 void on_rows_loaded(turn& t, const finished_load& x);
+
+/// A hold may end without an event of the replica, so the master asks again after this time.
+inline constexpr auto held_lanes_pause = duration{std::chrono::milliseconds{1}};
+
+/// @param held_since none unless its lane is the first of those that are held
+[[nodiscard]] bool must_hold(
+  const turn& t, const client_request& request,
+  std::optional<time_point> held_since = {});
+
+/// @pre its lane is not loading.
+void hold_lane(turn& t, client_request&& request);
+
+/// Lets the held lanes of each slot go on in their order, up to one that must still wait.
+void release_held_lanes(turn& t);
 
 /// Call it for each write that the master appends.
 void outdate_loads(replica_state& s, const write_record& x);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
+#include "storage/model/precedence.hpp"
 #include "storage/model/replica_role.hpp"
 #include "storage/replica/freshness.hpp"
 #include "storage/replica/log_tail.hpp"
@@ -72,7 +73,8 @@ struct replica_state {
   random_source random{0};
   const row_view* stored = nullptr;
   const evaluator* commands = nullptr;
-  stopwatch time_since; ///< May be empty.
+  const precedence* order = nullptr; ///< `commands`, if that implements it.
+  stopwatch time_since;              ///< May be empty.
 
   // What is on disk, or is being written.
   epoch at;

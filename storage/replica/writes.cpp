@@ -130,6 +130,8 @@ record_ptr append_write(turn& t, const write_request& request, evaluation& done)
          std::move(done.reply)});
   auto& m = *t.s.master;
   if (!done.notes.empty()) {
+    if (t.s.order != nullptr)
+      t.s.order->appended(request.in, done.notes);
     m.note_bytes += done.notes.size();
     m.notes.push_back({appended->at.seq, std::move(done.notes)});
   }
@@ -257,6 +259,8 @@ void handle(turn& t, client_request&& request) {
     wait_for_load(t, std::move(request));
   else if (is_locked(*t.s.master, slot_of(request)))
     wait_for_lock(t, std::move(request));
+  else if (must_hold(t, request))
+    hold_lane(t, std::move(request));
   else if (counts_as_long(t.s, request))
     lock_slot(t, std::move(request));
   else if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows))

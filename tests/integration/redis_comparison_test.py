@@ -10,6 +10,7 @@ it has a variable of that name. KEEP_GOING=1 prints the first difference of each
 
 import json
 import os
+import random
 import shutil
 import subprocess
 import sys
@@ -25,6 +26,7 @@ from redis_comparison.scenes import FURTHER_COMMANDS, compare_descriptions
 from redis_comparison.servers import Record, Servers
 from redis_comparison.state import compare_state
 from redis_comparison.uncompared import UNCOMPARED
+from redis_comparison.waiters import WaitingScene
 from redis_comparison.wire import Connection, leaves
 from redis_comparison.workload import Workload
 from seeds import SEED
@@ -115,6 +117,21 @@ class RedisComparison(LocalClusterTest):
         if COMMANDS >= 500_000 and set(SELECTED) == set(GROUPS):
             only_errors = drawn_commands() - set(rounds.record.succeeded)
             self.assertEqual(only_errors, {"script|kill"})  # No script runs at that moment.
+
+    def test_waiting_clients_of_three_nodes_are_served_as_in_redis(self):
+        print(RECIPE, file=sys.stderr)
+        # No poll hides a lost turn, and a busy machine makes no client miss one.
+        self.first_up(3, env=dict(FEW_ROWS_IN_MEMORY, TROUPE_PUBSUB_POLL_INTERVAL="1h",
+                                  TROUPE_PUBSUB_TURN_DEADLINE="1min",
+                                  TROUPE_PUBSUB_CONFIRM_DEADLINE="1min",
+                                  TROUPE_STORAGE_FORMAT_AFTER="0 s"))
+        wait_until(lambda: min(self.levels()) >= 4, "format level 4")
+        nodes, redis = [x["resp"] for x in self.nodes()], self.start_redis()
+        draw, served_count = random.Random(SEED), 0
+        while served_count < COMMANDS // 200:
+            scene = WaitingScene(draw)
+            scene.run(nodes, redis)
+            served_count += scene.served_count
 
     def test_strings_and_hashes_are_the_same_at_format_level_1_and_after_it(self):
         self.start_both(TROUPE_STORAGE_FORMAT_AT_FOUNDING="false")

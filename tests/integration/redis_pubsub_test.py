@@ -23,7 +23,8 @@ except ImportError:
     os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
 
 # No poll hides a lost wake-up, and a busy machine makes no node look silent.
-PATIENT = {"TROUPE_PUBSUB_POLL_INTERVAL": "1h", "TROUPE_PUBSUB_CONFIRM_DEADLINE": "1min"}
+PATIENT = {"TROUPE_PUBSUB_POLL_INTERVAL": "1h", "TROUPE_PUBSUB_CONFIRM_DEADLINE": "1min",
+           "TROUPE_PUBSUB_TURN_DEADLINE": "1min"}
 
 # One connection sends these to troupe and to Redis. Where Redis has no order, there is one name.
 COMPARED = [

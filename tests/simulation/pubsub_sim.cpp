@@ -1,9 +1,12 @@
 /// Channels between whole nodes: a subscriber gets each message once and in order, or is closed.
+#include "apps/lab/world/command_pipe.hpp"
+#include "router/redis/scripts/script_feature.hpp"
 #include "tests/router/redis/pubsub/hub_fixture.hpp"
 #include "tests/simulation/node_cluster.hpp"
 
 #include <array>
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -146,6 +149,72 @@ private:
 };
 
 } // namespace
+
+/// Clients of one queue, on three nodes.
+struct waiting_world {
+  node_cluster nodes{
+    {.seed = 1,
+     .node_count = 3,
+     .services = [](std::size_t) { return std::vector<router::service_definition>{}; },
+     .configure = [](config_set&) {}}};
+  std::vector<std::shared_ptr<lab::command_pipe>> pipes;
+
+  waiting_world() {
+    nodes.start();
+    nodes.run_for(5s);
+  }
+
+  /// Sends the commands at once on a new connection. The result collects their replies.
+  std::shared_ptr<std::string>
+  send(std::size_t node, const std::vector<std::vector<std::string>>& commands) {
+    auto& to = nodes.at(node);
+    pipes.push_back(std::make_shared<lab::command_pipe>(
+      lab::command_pipe::environment{
+        .engine = &nodes.engine(),
+        .client = to.find<router::data_client_actor>(),
+        .deadline = 5s,
+        .connection = pipes.size() + 1,
+        .scripts = to.find<router::script_feature*>(),
+        .hub = to.find<router::pubsub_hub*>()},
+      router::resp_pipeline_config{}, random_source{pipes.size()}));
+    auto result = std::make_shared<std::string>();
+    for (const auto& x : commands)
+      pipes.back()->send(
+        x, [result](const auto& y) { *result += y ? y->reply : "failed"; });
+    nodes.run_for(500ms);
+    return result;
+  }
+};
+
+TEST_CASE_FIXTURE(
+  waiting_world, "blocking: waiters of any node come before later commands") {
+  for (std::size_t i = 0; i < 9; ++i) {
+    const auto mover = send(i % 3, {{"brpoplpush", "{q}a", "{q}b", "0"}});
+    const auto taker = send((i + 1) % 3, {{"blpop", "{q}b", "0"}});
+    CHECK(
+      *send(i / 3, {{"rpush", "{q}a", "j"}, {"del", "{q}a", "{q}b"}}) == ":1\r\n:0\r\n");
+    CHECK(*mover == "$1\r\nj\r\n");
+    CHECK(taker->ends_with("$1\r\nj\r\n"));
+  }
+}
+
+TEST_CASE_FIXTURE(
+  waiting_world, "blocking: the waiter of a node that hangs takes nothing") {
+  auto prompt_count = 0;
+  for (std::size_t i = 0; i < 3; ++i) {
+    const auto waiter = send(i, {{"blpop", "q", "0"}});
+    nodes.at(i).pause();
+    const auto writer = send((i + 1) % 3, {{"rpush", "q", "j"}, {"lpop", "q"}});
+    const auto is_prompt = *writer == ":1\r\n$1\r\nj\r\n";
+    prompt_count += is_prompt ? 1 : 0;
+    nodes.at(i).resume();
+    nodes.run_for(5s);
+    if (is_prompt)
+      send(i, {{"rpush", "q", "k"}});
+    CHECK(waiter->ends_with(is_prompt ? "k\r\n" : "j\r\n"));
+  }
+  CHECK(prompt_count == 2); // The third node is the master.
+}
 
 TEST_CASE("nodes: a subscriber gets all messages in order, or is closed") {
   const auto seed_count = number_from_environment("TROUPE_PUBSUB_SEEDS", 3);

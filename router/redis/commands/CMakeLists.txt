@@ -25,6 +25,7 @@ troupe_library(NAME router_redis_commands
     object_commands.cpp
     port_command_rows.cpp
     pubsub_commands.cpp
+    resumed_commands.cpp
     script_calls.cpp
     script_commands.cpp
     set_algebra_commands.cpp

@@ -1,9 +1,12 @@
 #include "router/redis/commands/blocking.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "actors/base/letter_case.hpp"
 #include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/resumed_commands.hpp"
+#include "router/redis/commands/stream_read_commands.hpp"
+#include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/protocol/integer.hpp"
+#include "router/redis/values/awaited_keys.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,6 +14,7 @@
 #include <cerrno>
 #include <cmath>
 #include <cstdlib>
+#include <numeric>
 #include <tuple>
 #include <utility>
 
@@ -52,6 +56,10 @@ void answer_probe(
     return put_error(
       out, "ERR malformed command, or one that this node's version does not know");
   auto scratch = rows.scratch();
+  if (write->has(data_flag::has_waited)) {
+    out += resume_read(*write, scratch, most);
+    return;
+  }
   const auto reply = write->spec->evaluate(*write, scratch, most);
   const auto is_served = !read_nothing_yet(reply);
   if (is_served && write->spec->name == "getlease")
@@ -66,13 +74,6 @@ void answer_probe(
 constexpr auto probe_rows = std::array{data_spec(
   "probe", 420, -3, "internal readonly", {1, -2, 1}, "generic", "7.0.0",
   "Tell whether a blocking command would be served", answer_probe)};
-
-std::string line_of_group(const data_command& x) {
-  const auto words = x.from(0);
-  const auto option = std::ranges::find_if(
-    words, [](std::string_view word) { return equals_ignoring_case(word, "group"); });
-  return words.end() - option < 2 ? "group" : "group " + std::string{option[1]};
-}
 
 } // namespace
 
@@ -111,7 +112,7 @@ std::string nothing_yet(
   store_u32(&head[1], within_ms);
   auto result = std::string{as_text(head)};
   // The reply to a write is stored, so it stays short.
-  if (is_read(again.spec->id))
+  if (is_read(again.spec->id) && !again.has(data_flag::has_waited))
     result += encode(again).bytes;
   return result;
 }
@@ -126,30 +127,66 @@ storage::command encode_probe(const data_command& write) {
   const auto inner = encode(write);
   auto probe = data_command{};
   probe.spec = probe_rows.data();
+  probe.flags = write.flags;
   probe.origin = write.origin;
   write.for_each_key([&](std::string_view key) { probe.arguments.push_back(key); });
   probe.arguments.emplace_back(inner.bytes);
   return encode(probe);
 }
 
-waiting_terms waiting_terms_of(const data_command& x) {
-  auto result = waiting_terms{.timeout_reply = null_array_reply(x.protocol())};
-  x.for_each_key([&](std::string_view key) { result.keys.emplace_back(key); });
-  const auto name = x.spec->name;
-  if (name == "getlease") {
-    result.probes_first = true;
-    result.timeout_reply = "*2\r\n" + null_reply(x.protocol()) + integer_reply(0);
-  } else if (name == "xreadgroup") {
-    result.line = line_of_group(x);
-  } else if (is_write(x.spec->id)) {
-    result.line = x.spec->group;
-    result.trusts_wakeups = true;
-    // With more keys, the error may be about one that does not matter for the wake-up.
-    result.ignores_other_types = result.keys.size() == 1;
-    if (name == "blmove" || name == "brpoplpush")
-      result.keys.resize(1);
-  }
+std::string line_of(const data_command& x) {
+  if (x.spec->name == "xreadgroup")
+    return std::string{line_of_group}.append(group_of_xreadgroup(x));
+  return std::string{x.spec->name == "getlease" ? line_without_turns : x.spec->group};
+}
+
+std::vector<std::size_t> awaited_places(const data_command& x) {
+  if (!x.spec->has_flag("blocking"))
+    return {};
+  if (x.spec->find_keys != nullptr)
+    return x.spec->find_keys(x.from(0));
+  // Either all arguments before the timeout are such keys, or only the first one is.
+  auto result
+    = std::vector<std::size_t>(x.spec->keys.last < 0 ? x.arguments.size() - 1 : 1);
+  std::iota(result.begin(), result.end(), 0);
   return result;
+}
+
+std::string reply_after_timeout(const data_command& x) {
+  if (x.spec->name == "getlease")
+    return "*2\r\n" + null_reply(x.protocol()) + integer_reply(0);
+  return null_array_reply(x.protocol());
+}
+
+bool may_serve_line(std::string_view line, const note& event, event_class type) {
+  const auto is_replaced
+    = event.text == "rename_to" || event.text == "copy_to" || event.text == "restore";
+  const auto has_entries = is_replaced || event.text == "xadd";
+  if (line.starts_with(line_of_group))
+    return has_entries || event.text == "xgroup-destroy"
+           || (event.of != event_class::stream && event.text != "expire");
+  if (line == line_of_readers)
+    return has_entries && type == event_class::stream;
+  const auto fits = (line == "list" && type == event_class::list)
+                    || (line == "sorted-set" && type == event_class::sorted_set);
+  return fits && (is_replaced || event.of == type);
+}
+
+bool uses_awaited_key(
+  const data_command& x, const awaited_keys& awaited,
+  const std::function<bool(std::optional<std::string_view>)>& test) {
+  const auto database = x.origin.database.id;
+  const auto is_free = [&](const data_command& each) {
+    const auto& spec = *each.spec;
+    if (spec.group == "scripting" || (spec.keys.first == 0 && spec.find_keys == nullptr))
+      return !test(std::nullopt);
+    auto result = true;
+    each.for_each_key([&](std::string_view key) {
+      result = result && !(awaited.may_have(database, key) && test(key));
+    });
+    return result;
+  };
+  return !holds_for_all_commands(x, std::cref(is_free));
 }
 
 } // namespace troupe::router

@@ -1,14 +1,16 @@
 /// Commands that block, such as BLPOP.
 ///
-/// A master never waits. It makes one attempt, and if that finds nothing, the port repeats the
-/// command when a key may have something. The parser of such a command sets `data_flag::blocks`,
+/// A master makes one attempt. If that finds nothing, the port repeats the command when it is the
+/// client's turn (`resumed_commands.hpp`). The parser of such a command sets `data_flag::blocks`,
 /// and `number` to the timeout in milliseconds; 0 is none. Transactions and scripts drop the flag.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/values/live_rows.hpp"
 
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,18 +50,29 @@ struct retry_advice {
 
 inline constexpr auto probe_says_try = std::string_view{"\1"};
 
-/// How a command waits.
-struct waiting_terms {
-  std::vector<std::string> keys{}; ///< Those whose changes may serve it.
-  /// Commands with the same line compete for the elements of a key. Empty: it takes none away.
-  std::string line{};
-  bool probes_first = false; ///< It usually changes nothing.
-  /// A change of the key usually serves it. Otherwise it probes after a wake-up.
-  bool trusts_wakeups = false;
-  bool ignores_other_types = false; ///< It goes on waiting if its key gets another type.
-  std::string timeout_reply{};
-};
+// A line has the commands that wait for the same thing at a key. Those of pops have the name of
+// their group of commands.
+inline constexpr auto line_of_readers = std::string_view{"stream"};
+inline constexpr auto line_of_group = std::string_view{"group "}; ///< Its name follows.
+/// Each committed change of the key wakes all its commands.
+inline constexpr auto line_without_turns = std::string_view{"*"};
 
-[[nodiscard]] waiting_terms waiting_terms_of(const data_command& x);
+[[nodiscard]] std::string line_of(const data_command& x);
+
+/// Returns the indexes of the arguments that are keys whose changes may serve the command.
+[[nodiscard]] std::vector<std::size_t> awaited_places(const data_command& x);
+
+[[nodiscard]] std::string reply_after_timeout(const data_command& x);
+
+/// Whether an event may end the waits of a line.
+/// @param type of the key after the evaluation, as `note_kind::ready` has it
+[[nodiscard]] bool
+may_serve_line(std::string_view line, const note& event, event_class type);
+
+/// Whether the command uses a key that a blocked client may name, and for which `test` holds.
+/// `test` gets none if the command may use any key.
+[[nodiscard]] bool uses_awaited_key(
+  const data_command& x, const awaited_keys& awaited,
+  const std::function<bool(std::optional<std::string_view>)>& test);
 
 } // namespace troupe::router

@@ -23,17 +23,18 @@ namespace troupe::router {
 /// Options of a command. The port checks which of them may be combined. They are sent
 /// between nodes, so no value is ever reused.
 enum class data_flag : std::uint16_t {
-  if_absent = 1,    ///< NX
-  if_present = 2,   ///< XX
-  if_later = 4,     ///< GT
-  if_earlier = 8,   ///< LT
-  reply_old = 16,   ///< GET
-  keep_expiry = 32, ///< KEEPTTL
-  drop_expiry = 64, ///< PERSIST
-  expires = 128,    ///< `number` is an expiry.
-  from_now = 256,   ///< `number` counts from the time of evaluation, not from 1970.
-  replaces = 512,   ///< REPLACE
-  blocks = 1024,    ///< See `blocking.hpp`.
+  if_absent = 1,     ///< NX
+  if_present = 2,    ///< XX
+  if_later = 4,      ///< GT
+  if_earlier = 8,    ///< LT
+  reply_old = 16,    ///< GET
+  keep_expiry = 32,  ///< KEEPTTL
+  drop_expiry = 64,  ///< PERSIST
+  expires = 128,     ///< `number` is an expiry.
+  from_now = 256,    ///< `number` counts from the time of evaluation, not from 1970.
+  replaces = 512,    ///< REPLACE
+  blocks = 1024,     ///< See `blocking.hpp`.
+  has_waited = 2048, ///< See `resumed_commands.hpp`.
 };
 
 /// What a command needs of the connection that has sent it.

@@ -191,6 +191,8 @@ flush_database(const data_command& x, live_rows& rows, const string_evaluator_co
   if (rows.database().is_spread())
     return not_for_spread_database(x);
   rows.in_one_slot().flush();
+  if (rows.forms().awaited != nullptr)
+    rows.add_note({note_kind::flushed, rows.database().id});
   return simple_reply("OK");
 }
 
@@ -272,8 +274,10 @@ std::string expire_stored_rows(
 
 std::string delete_keys_quietly(
   const data_command& x, live_rows& rows, const string_evaluator_config&) {
-  for (const auto key : x.arguments)
+  for (const auto key : x.arguments) {
     rows.remove(key);
+    rows.tell_waiters(event_class::generic, "del", key);
+  }
   return simple_reply("OK");
 }
 

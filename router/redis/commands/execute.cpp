@@ -1,5 +1,7 @@
 #include "router/redis/commands/execute.hpp"
 
+#include "router/redis/commands/resumed_commands.hpp"
+
 namespace troupe::router {
 
 std::string refusal_if_full(const live_rows& rows, const command_spec& spec) {
@@ -16,6 +18,8 @@ void execute_on(
   rows.set_reading(x.spec->evaluate == nullptr);
   if (x.spec->evaluate == nullptr) {
     x.spec->answer(x, rows, limits, out);
+  } else if (x.has(data_flag::has_waited)) {
+    out += resume_write(x, rows, limits);
   } else if (rows.is_full() && x.spec->has_flag("denyoom")) {
     out += refusal_if_full(rows, *x.spec);
   } else {

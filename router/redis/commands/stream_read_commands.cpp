@@ -2,11 +2,14 @@
 ///
 /// If the entries do not fit into one reply, these return the first ones, as with a smaller COUNT.
 /// Source: Redis 7.0, t_stream.c.
+#include "router/redis/commands/stream_read_commands.hpp"
+
 #include "actors/base/letter_case.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"
+#include "router/redis/commands/resumed_commands.hpp"
 #include "router/redis/commands/stream_progress.hpp"
 #include "router/redis/commands/stream_text.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -199,6 +202,10 @@ std::vector<stream_id> xread_entries(
 // -- XREAD
 
 void xread(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  if (x.has(data_flag::has_waited)) {
+    out += resume_read(x, rows, most);
+    return;
+  }
   auto asked = xread_request{};
   if (const auto trouble = read_xread(x.from(0), false, asked); !trouble.empty())
     return put_error(out, trouble);
@@ -349,5 +356,10 @@ constexpr auto stream_read_rows = std::to_array<command_spec>({
 } // namespace
 
 std::span<const command_spec> stream_read_commands() { return stream_read_rows; }
+
+std::string_view group_of_xreadgroup(const data_command& x) {
+  auto asked = xread_request{};
+  return read_xread(x.from(0), true, asked).empty() ? asked.group.value_or("") : "";
+}
 
 } // namespace troupe::router

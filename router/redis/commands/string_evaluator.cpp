@@ -1,10 +1,12 @@
 #include "router/redis/commands/string_evaluator.hpp"
 
+#include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/awaited_keys.hpp"
 #include "router/redis/values/eviction.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/small_hash.hpp"
@@ -12,6 +14,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 namespace troupe::router {
@@ -147,8 +150,8 @@ constexpr auto removal_names = std::to_array<std::string_view>(
 static_assert(std::ranges::is_sorted(removal_names));
 
 // A read changes rows only to delete those that have expired.
-bool removes_or_reads(const command_spec& x) {
-  return is_read(x.id) || std::ranges::binary_search(removal_names, x.name);
+bool removes_or_reads(const data_command& x) {
+  return is_read(x.spec->id) || std::ranges::binary_search(removal_names, x.spec->name);
 }
 
 } // namespace
@@ -174,6 +177,8 @@ storage::evaluation string_evaluator::evaluate_at_level(
     return {{}, not_understood()};
   auto forms = forms_at(format, config_);
   forms.uses = uses_.get();
+  if (awaited_ != nullptr && awaited_->has_any(found->origin.database.id))
+    forms.awaited = awaited_;
   if (auto* listener = config_.listener) {
     forms.noted_events = listener->wanted_events();
     forms.leases = listener->leases().any_at(wall_ms) ? &listener->leases() : nullptr;
@@ -226,6 +231,31 @@ std::uint64_t string_evaluator::lane_of(const storage::command& what) const {
 bool string_evaluator::is_removal(const storage::command& what) const {
   const auto found = decode_data_command(what.bytes);
   return found && holds_for_all_commands(*found, removes_or_reads);
+}
+
+void string_evaluator::appended(slot in, std::string_view notes) const {
+  if (config_.listener != nullptr)
+    config_.listener->evaluated(in, notes);
+}
+
+bool string_evaluator::must_wait(
+  const storage::command& what, slot in, bool is_behind_others, duration waited) const {
+  if (
+    awaited_ == nullptr || !(is_behind_others || awaited_->has_turns())
+    || !awaited_->has_any(origin_of(what.bytes).database.id))
+    return false;
+  const auto x = decode_data_command(what.bytes);
+  const auto is_held = [&](std::optional<std::string_view> key) {
+    return config_.listener->must_wait(
+      {in, x->origin.database.id, key, is_behind_others, waited});
+  };
+  return x && !x->has(data_flag::has_waited)
+         && uses_awaited_key(*x, *awaited_, std::cref(is_held));
+}
+
+bool string_evaluator::concerns_waiters(const data_command& what) const {
+  return awaited_ != nullptr && awaited_->has_any(what.origin.database.id)
+         && uses_awaited_key(what, *awaited_, [](auto) { return true; });
 }
 
 void string_evaluator::committed(std::string_view notes) const {

@@ -15,6 +15,7 @@
 #include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/evaluator.hpp"
+#include "storage/model/precedence.hpp"
 #include "storage/model/removals.hpp"
 
 #include <cstdint>
@@ -72,7 +73,9 @@ struct string_evaluator_config {
   [[nodiscard]] error validate() const;
 };
 
-class string_evaluator final : public storage::evaluator, public storage::removal_judge {
+class string_evaluator final : public storage::evaluator,
+                               public storage::removal_judge,
+                               public storage::precedence {
 public:
   /// @param wall_time for TIME in scripts; any thread calls it
   explicit string_evaluator(
@@ -102,6 +105,13 @@ public:
   [[nodiscard]] bool is_removal(const storage::command& what) const override;
   void committed(std::string_view notes) const override;
   void dropped(std::string_view notes) const override;
+  void appended(slot in, std::string_view notes) const override;
+  [[nodiscard]] bool must_wait(
+    const storage::command& what, slot in, bool is_behind_others,
+    duration waited) const override;
+
+  /// Whether a read may have to wait for blocked clients, which only the replica can arrange.
+  [[nodiscard]] bool concerns_waiters(const data_command& what) const;
 
   [[nodiscard]] std::optional<std::string> query(
     const storage::command& what, slot in, const storage::row_view& rows,
@@ -123,6 +133,8 @@ public:
 private:
   string_evaluator_config config_;
   std::unique_ptr<script_clock> script_time_;
+  const awaited_keys* awaited_
+    = config_.listener != nullptr ? config_.listener->awaited() : nullptr;
   std::unique_ptr<database_statistics> statistics_
     = std::make_unique<database_statistics>();
   std::unique_ptr<recent_uses> uses_ = std::make_unique<recent_uses>();

@@ -224,12 +224,13 @@ storage::command encode_transaction(
 
 std::span<const command_spec> transaction_commands() { return transaction_rows; }
 
-bool holds_for_all_commands(const data_command& x, bool (*test)(const command_spec&)) {
+bool holds_for_all_commands(
+  const data_command& x, const std::function<bool(const data_command&)>& test) {
   if (x.spec->evaluate != transaction_evaluate)
-    return test(*x.spec);
+    return test(x);
   const auto pairs = x.from(1);
   for (auto i = static_cast<std::size_t>(x.number); i < pairs.size() / 2; ++i)
-    if (const auto each = decode_data_command(pairs[2 * i]); !each || !test(*each->spec))
+    if (const auto each = decode_data_command(pairs[2 * i]); !each || !test(*each))
       return false;
   return true;
 }

@@ -32,7 +32,7 @@ void end_absent_watches(
   const command_origin& origin);
 
 /// Tests the commands of a transaction, or else `x` itself.
-[[nodiscard]] bool
-holds_for_all_commands(const data_command& x, bool (*test)(const command_spec&));
+[[nodiscard]] bool holds_for_all_commands(
+  const data_command& x, const std::function<bool(const data_command&)>& test);
 
 } // namespace troupe::router

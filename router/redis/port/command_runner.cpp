@@ -300,7 +300,7 @@ command_runner::execute_data(parsed_command& x, const context& c) {
   count_call(c.spec, c.in);
   if (blocks && client_.terms.hub != nullptr) {
     auto begun = pubsub_client::output{};
-    pubsub().block(command, x.in, begun);
+    pubsub().block(command, x.in, client_.id, begun);
     perform(std::move(begun), c.out);
     serve_pubsub(c.in, c.out);
   } else {
@@ -505,7 +505,7 @@ client_activity command_runner::activity() const {
     counts.patterns,
     counts.shard_channels,
     transaction_.is_open() ? std::optional{transaction_.commands().size()} : std::nullopt,
-    is_blocked(),
+    is_waiting(),
     queue_.reply_bytes(),
     held_bytes(),
     is_monitor()};

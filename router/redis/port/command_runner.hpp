@@ -72,6 +72,7 @@ public:
   }
   [[nodiscard]] bool has_quit() const { return has_quit_; }
   [[nodiscard]] bool is_blocked() const { return pubsub_ && pubsub_->is_blocked(); }
+  [[nodiscard]] bool is_waiting() const { return pubsub_ && pubsub_->is_waiting(); }
   [[nodiscard]] bool has_messages() const { return pubsub_ && pubsub_->has_messages(); }
 
   [[nodiscard]] std::size_t held_bytes() const {

@@ -182,7 +182,7 @@ void resp_connection::perform(resp_pipeline::output& out) {
     clients_.too_slow(pipeline_.client(), pipeline_.reply_bytes());
     return close();
   }
-  count_as_blocked(pipeline_.is_blocked());
+  count_as_blocked(pipeline_.is_waiting());
   for (auto& x : out.calls)
     ask(std::move(x));
   for (auto& x : out.errands)

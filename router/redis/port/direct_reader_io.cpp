@@ -71,6 +71,8 @@ std::optional<storage::position> direct_reader::read_with(
   auto rows = storage::direct_rows{batch(), x.row, terms};
   if (!rows.is_open())
     return read_at_slave(terms, x, out);
+  if (shared_.environment.evaluator->concerns_waiters(x.what))
+    return std::nullopt;
   const auto size_before = out.size();
   if (!shared_.environment.evaluator->answer(x.what, x.in, rows, wall_ms_, out))
     return std::nullopt;

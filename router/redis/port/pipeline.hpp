@@ -81,6 +81,8 @@ public:
 
   /// Whether it waits in BLPOP or the like.
   [[nodiscard]] bool is_blocked() const { return runner_.is_blocked(); }
+  /// Whether that command has its place among the waiting ones.
+  [[nodiscard]] bool is_waiting() const { return runner_.is_waiting(); }
 
   /// Ends a blocked command and the connection, because the client may be gone. Call `resume` then.
   void give_up_blocked() {

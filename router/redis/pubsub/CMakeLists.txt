@@ -3,6 +3,7 @@ troupe_library(NAME router_redis_pubsub
     blocked_command.cpp
     client.cpp
     core.cpp
+    core_blocked.cpp
     core_order.cpp
     core_peers.cpp
     event_flags.cpp
@@ -12,10 +13,13 @@ troupe_library(NAME router_redis_pubsub
     inboxes.cpp
     interest_table.cpp
     peer.cpp
+    place_in_line.cpp
     pubsub.proto
     pubsub_wire.cpp
+    waiting_lines.cpp
   COLD
     admin.proto
     config.cpp
     pubsub_part.cpp
+    unblock.cpp
   DEPS troupe::router_redis_databases)

@@ -1,5 +1,7 @@
 #include "router/redis/pubsub/blocked_command.hpp"
 
+#include "router/redis/commands/resumed_commands.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -16,26 +18,42 @@ constexpr auto pause_after_failure = duration{std::chrono::milliseconds{100}};
 } // namespace
 
 blocked_command::blocked_command(
-  const data_command& x, slot in, duration poll_interval, time_point now)
-    : in_{in}, terms_{waiting_terms_of(x)},
+  const data_command& x, slot in, place_in_line who, duration poll_interval,
+  time_point now)
+    : in_{in}, who_{std::move(who)}, encoded_{encode(x)},
       poll_interval_{poll_interval}, poll_at_{now + poll_interval} {
-  const auto line = terms_.line.empty() ? std::string{line_of_readers} : terms_.line;
-  for (auto& key : terms_.keys)
-    lines_.push_back({topic_kind::key, x.origin.database.id, std::move(key), line});
-  x.for_each_key([this](std::string_view key) { keys_.emplace_back(key); });
-  if (is_write(x.spec->id))
-    write_ = encode(x);
-  look_ = write_ ? encode_probe(x) : encode(x);
-  wants_write_ = write_ && !terms_.probes_first;
+  who_.line = line_of(x);
+  who_.key_count = 0;
+  x.for_each_key([this](std::string_view) { ++who_.key_count; });
+  // GETLEASE usually changes nothing.
+  wants_write_ = who_.line != line_without_turns;
   wants_look_ = !wants_write_;
   if (x.number > 0 && x.number <= block_ms_max)
     timeout_at_ = now + std::chrono::milliseconds{x.number};
 }
 
+data_command blocked_command::command() const {
+  return decode_data_command(encoded_.bytes).value();
+}
+
+std::vector<pubsub_topic> blocked_command::lines() const {
+  const auto x = command();
+  const auto awaited_count = awaited_places(x).size();
+  auto place = who_;
+  auto result = std::vector<pubsub_topic>{};
+  x.for_each_key([&](std::string_view key) {
+    if (result.size() == awaited_count)
+      place.line.clear();
+    result.push_back(
+      {topic_kind::key, x.origin.database.id, std::string{key}, to_string(place)});
+  });
+  return result;
+}
+
 void blocked_command::found_nothing(const retry_advice& advice, time_point now) {
-  is_first_ = false;
-  if (!advice.again.empty() && !write_)
-    look_.bytes = advice.again;
+  if (std::exchange(is_first_, false) && decode_data_command(advice.again))
+    encoded_.bytes = advice.again;
+  is_waiting_ = is_confirmed_;
   poll_at_ = now + poll_interval_;
   if (advice.within_ms > 0)
     poll_at_ = std::min(poll_at_, now + std::chrono::milliseconds{advice.within_ms});
@@ -54,25 +72,46 @@ void blocked_command::attempt_ended(
   } else if (reply == probe_says_try) {
     wants_write_ = true;
   } else if (
-    !is_first_ && terms_.ignores_other_types && reply.starts_with("-WRONGTYPE")) {
-    found_nothing({}, now);
+    !is_first_ && who_.key_count == 1
+    && (who_.line == "list" || who_.line == "sorted-set")
+    && reply.starts_with("-WRONGTYPE")) {
+    found_nothing({}, now); // A master of release 0.3 does not skip other types.
   } else {
-    // A pop that leaves elements wakes the next client by its own change of the key.
-    is_served_ = was_write && lines_.size() == 1 && !reply.starts_with('-');
     ending_ = std::move(reply);
   }
 }
 
-void blocked_command::confirmed() { wants_look_ = wants_look_ || !has_failed_; }
-
-void blocked_command::woken() {
-  is_in_lines_ = false;
-  (terms_.trusts_wakeups ? wants_write_ : wants_look_) = true;
+void blocked_command::confirmed() {
+  is_confirmed_ = true;
+  wants_look_ = wants_look_ || !has_failed_;
 }
 
 void blocked_command::unblock(std::string_view error) {
   if (!ending_)
-    ending_ = error.empty() ? terms_.timeout_reply : error_reply(error);
+    ending_ = error.empty() ? reply_after_timeout(command()) : error_reply(error);
+}
+
+blocked_attempt blocked_command::next_attempt() {
+  auto x = command();
+  const auto executes = std::exchange(wants_write_, false) || !turns_.empty();
+  // If a turn is in vain, another key may still have something.
+  wants_look_ = !turns_.empty() && who_.key_count > 1;
+  if (!turns_.empty()) {
+    x = narrowed_to(x, turns_.front());
+    turns_.erase(turns_.begin());
+  }
+  if (!is_first_ && who_.line != line_without_turns) {
+    x.add(data_flag::has_waited);
+    x.number = who_.waiter;
+    // In a shared lane it would wait behind the commands that wait for it.
+    x.origin.lane = static_cast<std::uint64_t>(who_.waiter);
+  }
+  if (executes && is_write(x.spec->id))
+    return {in_, true, encode(x)};
+  auto result
+    = blocked_attempt{in_, false, is_write(x.spec->id) ? encode_probe(x) : encode(x)};
+  x.for_each_key([&](std::string_view key) { result.keys.emplace_back(key); });
+  return result;
 }
 
 blocked_command::output blocked_command::next(time_point now) {
@@ -87,16 +126,10 @@ blocked_command::output blocked_command::next(time_point now) {
   if (under_way_ != request::none)
     return result;
   if (ending_)
-    return {.reply = std::move(ending_), .has_used_wakeups = is_served_};
-  if (std::exchange(wants_write_, false)) {
-    // Meanwhile, further elements must wake other clients.
-    result.leaves_lines = std::exchange(is_in_lines_, false);
-    wants_look_ = false;
-    under_way_ = request::write;
-    result.attempt = blocked_attempt{in_, true, *write_};
-  } else if (std::exchange(wants_look_, false)) {
-    under_way_ = request::look;
-    result.attempt = blocked_attempt{in_, false, look_, keys_};
+    return {.reply = std::move(ending_)};
+  if (wants_write_ || wants_look_ || !turns_.empty()) {
+    result.attempt = next_attempt();
+    under_way_ = result.attempt->writes ? request::write : request::look;
   } else {
     result.joins_lines = !std::exchange(is_in_lines_, true);
   }

@@ -2,7 +2,7 @@
 ///
 /// After an attempt that has found nothing, the client joins the lines of its keys. When all nodes
 /// know of that, it looks at the keys once more. So an element is either seen by that look, or
-/// wakes a client. Looks are reads, and cost no record of the log.
+/// gives a client its turn. Looks are reads, and cost no record of the log.
 ///
 /// Pure. One request is under way at a time.
 #pragma once
@@ -10,12 +10,14 @@
 #include "actors/base/time.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/pubsub/client.hpp"
+#include "router/redis/pubsub/place_in_line.hpp"
 #include "router/redis/pubsub/protocol.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace troupe::router {
@@ -24,21 +26,22 @@ class blocked_command {
 public:
   /// What the caller must do, in this order.
   struct output {
-    bool leaves_lines = false;
     bool joins_lines = false; ///< Then call `confirmed` when all nodes know.
     std::optional<blocked_attempt> attempt{};
     std::optional<std::string> reply{}; ///< The command has ended.
-    bool has_used_wakeups = false;      ///< With the reply: no other client needs them.
   };
 
+  /// @param who only its numbers of the command and the client count
   /// @pre `x` has `data_flag::blocks`.
-  blocked_command(const data_command& x, slot in, duration poll_interval, time_point now);
+  blocked_command(
+    const data_command& x, slot in, place_in_line who, duration poll_interval,
+    time_point now);
 
   // Events. Call `next` after one or several of them, and after the constructor.
 
   void attempt_ended(data_status status, std::string reply, time_point now);
   void confirmed();
-  void woken();
+  void got_turn(std::string key) { turns_.push_back(std::move(key)); }
   void look() { wants_look_ = true; }
 
   /// Ends the command with this error, or without one as after its timeout.
@@ -49,19 +52,22 @@ public:
   /// When to call `next` again.
   [[nodiscard]] time_point wake_at() const;
 
-  [[nodiscard]] const std::vector<pubsub_topic>& lines() const { return lines_; }
+  [[nodiscard]] std::vector<pubsub_topic> lines() const;
+
+  /// Whether all nodes know of it, so that it is served before later commands.
+  [[nodiscard]] bool is_waiting() const { return is_waiting_; }
 
 private:
   enum class request : std::uint8_t { none, look, write };
 
   void found_nothing(const retry_advice& advice, time_point now);
+  [[nodiscard]] data_command command() const;
+  [[nodiscard]] blocked_attempt next_attempt();
 
   slot in_;
-  waiting_terms terms_;
-  std::vector<pubsub_topic> lines_;
-  std::vector<std::string> keys_;         // All, also those that it does not wait for.
-  std::optional<storage::command> write_; // None: the command is a read.
-  storage::command look_;
+  place_in_line who_;
+  storage::command encoded_;
+  std::vector<std::string> turns_; // Their keys.
 
   duration poll_interval_;
   time_point poll_at_;
@@ -73,9 +79,10 @@ private:
   bool wants_look_ = false;
   bool has_failed_ = false; // The last request was not executed.
   bool is_in_lines_ = false;
+  bool is_confirmed_ = false;
+  bool is_waiting_ = false;
   std::optional<std::string>
     ending_; // The reply, unless the request under way has a better one.
-  bool is_served_ = false;
 };
 
 } // namespace troupe::router

@@ -79,7 +79,7 @@ public:
   void unsubscribe(std::string_view command, request_arguments names, output& out);
   void publish(topic_kind kind, request_arguments words, output& out);
   void monitor(output& out);
-  void block(const data_command& x, slot in, output& out);
+  void block(const data_command& x, slot in, std::uint64_t client, output& out);
 
   /// Takes in signals, ends the command if it can, and adds messages.
   void poll(std::size_t room_bytes, output& out);
@@ -288,14 +288,24 @@ void pubsub_client::state::poll(std::size_t room_bytes, output& out) {
     blocked_->confirmed();
   if (mail.has(pubsub_signal::look))
     blocked_->look();
+  if (mail.has(pubsub_signal::unblock))
+    blocked_->unblock({});
+  if (mail.has(pubsub_signal::unblock_with_error))
+    blocked_->unblock("UNBLOCKED client unblocked via CLIENT UNBLOCK");
   if (mail.has(pubsub_signal::woken))
-    blocked_->woken();
+    hub_.use([this](pubsub_hub::access in) {
+      for (auto& key : in.core.take_turns(id_))
+        blocked_->got_turn(std::move(key));
+    });
   advance_blocked(out);
 }
 
-void pubsub_client::state::block(const data_command& x, slot in, output& out) {
+void pubsub_client::state::block(
+  const data_command& x, slot in, std::uint64_t client, output& out) {
   const auto& clock = hub_.clock();
-  blocked_.emplace(x, in, hub_.config().poll_interval, clock.now());
+  blocked_.emplace(
+    x, in, place_in_line{hub_.next_waiter(), static_cast<std::int64_t>(client)},
+    hub_.config().poll_interval, clock.now());
   blocked_since_us_
     = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
                                    clock.wall_time().time_since_epoch())
@@ -308,9 +318,7 @@ void pubsub_client::state::advance_blocked(output& out) {
   auto step = blocked_->next(hub_.clock().now());
   hub_.use([&](pubsub_hub::access in) {
     if (step.reply)
-      return in.core.end_wait(id_, step.has_used_wakeups, in.out);
-    if (step.leaves_lines)
-      in.core.leave_lines(id_);
+      return in.core.end_wait(id_);
     if (step.joins_lines) {
       in.core.wait(id_, blocked_->lines(), blocked_since_us_);
       in.core.confirm(id_, in.now, in.out);
@@ -354,8 +362,9 @@ void pubsub_client::monitor(const pubsub_caller& by, output& out) {
 
 bool pubsub_client::is_monitor() const { return state_->monitored_.has_value(); }
 
-void pubsub_client::block(const data_command& x, slot in, output& out) {
-  state_->block(x, in, out);
+void pubsub_client::block(
+  const data_command& x, slot in, std::uint64_t client, output& out) {
+  state_->block(x, in, client, out);
 }
 
 void pubsub_client::attempt_ended(data_status status, std::string reply, output& out) {
@@ -380,6 +389,10 @@ bool pubsub_client::is_busy() const {
 }
 
 bool pubsub_client::is_blocked() const { return state_->blocked_.has_value(); }
+
+bool pubsub_client::is_waiting() const {
+  return is_blocked() && state_->blocked_->is_waiting();
+}
 
 bool pubsub_client::has_messages() const {
   return state_->has_messages_ && state_->pending_ != state::pending::subscribe;

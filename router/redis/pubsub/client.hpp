@@ -74,7 +74,8 @@ public:
 
   /// Executes a command that has `data_flag::blocks`, from its first attempt on.
   /// @pre its origin is set, and the client has the rights for it.
-  void block(const data_command& x, slot in, output& out);
+  /// @param client as CLIENT ID says it
+  void block(const data_command& x, slot in, std::uint64_t client, output& out);
 
   /// @param reply as a client would get it, also after a failure
   void attempt_ended(data_status status, std::string reply, output& out);
@@ -84,7 +85,7 @@ public:
   void poll(const pubsub_caller& by, std::size_t room_bytes, output& out);
 
   /// Ends a blocked command as its timeout would, or with `error` if that is not empty. An attempt
-  /// that is under way ends first, and may still serve the client. Call it for CLIENT UNBLOCK, when
+  /// that is under way ends first, and may still serve the client. Call it when
   /// the port drains, and when the client's input has ended.
   void unblock(std::string_view error, output& out);
 
@@ -92,6 +93,9 @@ public:
 
   /// The connection must notice the end of its input meanwhile.
   [[nodiscard]] bool is_blocked() const;
+
+  /// See `blocked_command::is_waiting`.
+  [[nodiscard]] bool is_waiting() const;
   [[nodiscard]] bool has_messages() const;
 
   /// Whether it has subscriptions. In RESP2, `answer_subscriber` then comes before each command.

@@ -18,6 +18,11 @@ const std::vector<config_key>& pubsub_config::keys() {
       "How often a blocked command reads its keys without being woken. It only matters when a "
       "wake-up was lost with a node. Shorter costs more reads."),
     key(
+      "turn_deadline", &c::turn_deadline, {1ms, 1min},
+      "How long a blocked client may take to fetch a new element, while later commands for its "
+      "key wait. They wait four times as long at most. Shorter delays them less when the "
+      "client's node hangs; longer keeps the order of Redis when that node is slow."),
+    key(
       "subscriptions_max", &c::subscriptions_max, {1, 10'000'000},
       "Largest number of subscriptions of this node's clients, including the keys of blocked "
       "commands. Further subscriptions are refused, and further blocked commands only poll. "

@@ -17,6 +17,7 @@ inline constexpr auto topic_name_bytes_max = std::size_t{16} << 10U;
 struct pubsub_config {
   std::chrono::milliseconds confirm_deadline{2'000};
   std::chrono::milliseconds poll_interval{1'000};
+  std::chrono::milliseconds turn_deadline{250};
   std::size_t subscriptions_max = 250'000;
   std::size_t patterns_max = 10'000;
   byte_size names_max = mib(64);

@@ -4,7 +4,6 @@
 #include "router/redis/values/database.hpp"
 
 #include <algorithm>
-#include <tuple>
 
 #include <fmt/format.h>
 
@@ -12,16 +11,9 @@ namespace troupe::router {
 
 namespace {
 
-/// Ends a wake-up that nodes with outdated tables send in a circle. Polling then takes over.
-constexpr auto wakeup_hops_max = std::uint32_t{16};
-
 letter_ptr make_letter(pubsub_topic to, std::string_view text) {
   return std::make_shared<const pubsub_letter>(
     pubsub_letter{std::move(to), std::string{text}});
-}
-
-bool has_waited_longer(const interest_table::holder& a, const interest_table::holder& b) {
-  return std::tie(a.interest.since_us, a.node) < std::tie(b.interest.since_us, b.node);
 }
 
 } // namespace
@@ -34,7 +26,8 @@ pubsub_topic channel_of(const note& message) {
 }
 
 pubsub_core::pubsub_core(const pubsub_config& config, node_id self, incarnation life)
-    : config_{config}, facts_{self}, last_mark_{life.value(), 0} {}
+    : config_{config}, facts_{self}, waiting_{config.turn_deadline}, last_mark_{
+                                                                       life.value(), 0} {}
 
 // -- interests
 
@@ -67,9 +60,10 @@ void pubsub_core::leave(const pubsub_topic& x, place at) {
 }
 
 void pubsub_core::tell_interest(const pubsub_topic& x, const std::set<place>& by) {
-  facts_.interests.set(
-    facts_.self, x,
-    {static_cast<std::uint32_t>(by.size()), by.empty() ? 0 : by.begin()->first});
+  const auto interest = topic_interest{
+    static_cast<std::uint32_t>(by.size()), by.empty() ? 0 : by.begin()->first};
+  facts_.interests.set(facts_.self, x, interest);
+  waiting_.set(facts_.self, x, interest);
   ++facts_.change;
   for (auto& [node, peer] : peers_)
     peer.exchange.changed(x);
@@ -114,8 +108,8 @@ void pubsub_core::remind(listener_id who, time_point at) {
     alarms_.emplace(at, who);
 }
 
-void pubsub_core::close(listener_id who, output& out) {
-  end_wait(who, false, out);
+void pubsub_core::close(listener_id who) {
+  end_wait(who);
   for (const auto& x : listeners_[who].subscriptions)
     leave(x, {0, who});
   for (auto& [node, peer] : peers_)
@@ -241,17 +235,10 @@ std::vector<letter_ptr> pubsub_core::letters_of(const note& x) const {
 }
 
 void pubsub_core::take(const note& x, time_point now, output& out) {
-  if (x.kind != note_kind::ready) {
-    for (const auto& letter : letters_of(x))
-      publish(letter, now, out);
-    return;
-  }
-  auto lines = std::vector<pubsub_topic>{}; // Copies, because waking changes the table.
-  for (const auto& match : facts_.interests.matches(
-         {topic_kind::key, x.database, std::string{x.name}}, out.steps_left))
-    lines.push_back(*match.of);
-  for (auto& line : lines)
-    wake({.to = std::move(line), .is_sure = true}, out);
+  if (x.kind == note_kind::ready)
+    return wake(x, out);
+  for (const auto& letter : letters_of(x))
+    publish(letter, now, out);
 }
 
 void pubsub_core::drop(const note& x, time_point now, output& out) {
@@ -263,74 +250,6 @@ void pubsub_core::drop(const note& x, time_point now, output& out) {
     for (auto& [node, peer] : peers_)
       if (!peer.exchange.has_told_all())
         peer.exchange.lose_any();
-  }
-}
-
-// -- blocked clients
-
-void pubsub_core::wait(
-  listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us) {
-  leave_lines(who);
-  auto& client = listeners_[who];
-  client.since_us = since_us;
-  for (const auto& x : lines)
-    if (
-      x.name.size() + x.line.size() <= topic_name_bytes_max && fits(1, x.bytes())
-      && client.lines.insert(x).second)
-      enter(x, {since_us, who});
-}
-
-void pubsub_core::leave_lines(listener_id who) {
-  auto& client = listeners_[who];
-  for (const auto& x : std::exchange(client.lines, {}))
-    leave(x, {client.since_us, who});
-}
-
-void pubsub_core::end_wait(listener_id who, bool has_used, output& out) {
-  leave_lines(who);
-  remind(who, time_point::max());
-  auto& client = listeners_[who];
-  client.barrier = 0;
-  for (const auto& line : std::exchange(client.wakeups, {}))
-    if (!has_used)
-      wake({.to = line}, out);
-}
-
-void pubsub_core::look_again(output& out) {
-  for (const auto& [at, who] :
-       alarms_) // Each blocked client has one, also beyond the limits.
-    out.signals.emplace_back(who, pubsub_signal::look);
-}
-
-void pubsub_core::wake(const pubsub_letter& x, output& out) {
-  const auto* found = facts_.interests.find(x.to);
-  if (found == nullptr)
-    return;
-  const auto chosen = x.to.line == line_of_readers
-                        ? *found
-                        : interest_table::holders{*std::min_element(
-                          found->begin(), found->end(), has_waited_longer)};
-  for (const auto& by : chosen)
-    if (const auto peer = peers_.find(by.node); peer == peers_.end())
-      wake_here(x, out);
-    else // If the queue is full, the client finds the element when it polls.
-      std::ignore = peer->second.exchange.add(std::make_shared<const pubsub_letter>(x));
-}
-
-void pubsub_core::wake_here(const pubsub_letter& x, output& out) {
-  const auto found = local_.find(x.to);
-  if (x.to.line == line_of_readers) {
-    if (found != local_.end())
-      for (const auto& [since, who] : found->second)
-        out.signals.emplace_back(who, pubsub_signal::look);
-  } else if (found != local_.end()) {
-    const auto who = found->second.begin()->second;
-    listeners_[who].wakeups.insert(x.to);
-    if (x.is_sure)
-      leave_lines(who); // So the next element wakes the next client.
-    out.signals.emplace_back(who, x.is_sure ? pubsub_signal::woken : pubsub_signal::look);
-  } else if (x.hop_count < wakeup_hops_max) {
-    wake({x.to, {}, x.is_sure, x.hop_count + 1}, out);
   }
 }
 

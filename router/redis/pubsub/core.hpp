@@ -3,12 +3,13 @@
 /// Each node knows the interests of all others, and sends a letter only where it is wanted.
 /// A node begins its sessions when it first needs them, so an unused core sends nothing.
 ///
-/// Pure. Not thread-safe; see `pubsub_hub`. `core.cpp` has the side of the clients, and
-/// `core_peers.cpp` that of the other nodes.
+/// Pure. Not thread-safe; see `pubsub_hub`. `core.cpp` has the side of the subscribers,
+/// `core_blocked.cpp` that of blocked clients, and `core_peers.cpp` that of the other nodes.
 #pragma once
 
 #include "actors/base/strong.hpp"
 #include "router/redis/pubsub/peer.hpp"
+#include "router/redis/pubsub/waiting_lines.hpp"
 #include "router/redis/values/notes.hpp"
 
 #include <cstddef>
@@ -30,10 +31,12 @@ using listener_id = strong<struct listener_id_tag, std::uint64_t>;
 /// What a client is told, as bits.
 enum class pubsub_signal : std::uint8_t {
   confirmed = 1, ///< Its `confirm` or `await_room` has ended.
-  woken = 2,     ///< A key has an element. The client has left its lines.
-  look = 4,      ///< A key may have something. The client is still in its lines.
+  woken = 2,     ///< See `take_turns`.
+  look = 4,      ///< A key may have something.
   alarm = 8,     ///< See `remind`.
   lost = 16,     ///< It may have missed a message.
+  unblock = 32,  ///< CLIENT UNBLOCK.
+  unblock_with_error = 64,
 };
 
 class pubsub_core {
@@ -51,6 +54,7 @@ public:
     std::size_t steps_left = pattern_steps_max; ///< For patterns, until it is performed.
     // For statistics:
     std::size_t published_count = 0;
+    std::size_t missed_turn_count = 0;
     std::size_t dropped_count
       = 0; ///< Messages that another node wanted and will not get.
   };
@@ -89,19 +93,28 @@ public:
 
   /// Joins lines, as far as the limits allow. A lower `since_us` is woken earlier.
   void wait(listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us);
-  void leave_lines(listener_id who);
+  void end_wait(listener_id who);
 
-  /// Also passes on the wake-ups that the client has got, unless it `has_used` them.
-  void end_wait(listener_id who, bool has_used, output& out);
+  /// Returns the keys at which the client has got a turn since the last call.
+  [[nodiscard]] std::vector<std::string> take_turns(listener_id who);
+
+  /// Sends a letter to the clients of a node that wait at a topic.
+  void tell_blocked(const waiting_lines::address& to, std::string_view text, output& out);
 
   /// Signals `alarm` at that time, instead of the earlier one. `time_point::max()`: never.
   void remind(listener_id who, time_point at);
 
-  void close(listener_id who, output& out);
+  void close(listener_id who);
 
   // -- this node
 
   void take(const note& x, time_point now, output& out);
+
+  /// See `note_reader::evaluated`.
+  void evaluated(slot in, std::string_view notes) { waiting_.evaluated(in, notes); }
+
+  /// Gives the turns that earlier events have made due. `tick` does so too.
+  void give_turns(time_point now, output& out);
 
   /// Reports a note whose record may be committed without it.
   void drop(const note& x, time_point now, output& out);
@@ -131,6 +144,7 @@ public:
   [[nodiscard]] time_point wake_at() const;
 
   [[nodiscard]] const interest_table& interests() const { return facts_.interests; }
+  [[nodiscard]] const waiting_lines& waiting() const { return waiting_; }
   [[nodiscard]] std::int64_t receiver_count(const pubsub_topic& channel) const;
   [[nodiscard]] std::uint16_t event_flags(std::uint32_t set) const;
   [[nodiscard]] std::uint16_t wanted_events() const { return wanted_events_; }
@@ -143,8 +157,8 @@ private:
     bool has_unconfirmed = false; // It has subscribed since the last `confirmed`.
     std::set<pubsub_topic> lines;
     std::uint64_t since_us = 0;
-    std::set<pubsub_topic> wakeups; // Lines whose wake-ups it has got.
-    std::uint64_t barrier = 0;      // The number of the one that it waits at.
+    std::vector<std::string> turns;
+    std::uint64_t barrier = 0; // The number of the one that it waits at.
     time_point alarm = time_point::max();
   };
 
@@ -184,7 +198,7 @@ private:
   void tell_interest(const pubsub_topic& x, const std::set<place>& by);
   [[nodiscard]] std::vector<letter_ptr> letters_of(const note& x) const;
   void deliver(const letter_ptr& x, const interest_table::match& to, output& out);
-  void wake(const pubsub_letter& x, output& out);
+  void wake(const note& x, output& out);
   void wake_here(const pubsub_letter& x, output& out);
   void lose(const node_id& node, const pubsub_topic& x, output& out);
   void lose(listener_id who, output& out);
@@ -210,6 +224,7 @@ private:
 
   pubsub_config config_;
   pubsub_facts facts_;
+  waiting_lines waiting_;
   std::uint16_t wanted_events_ = 0;
 
   std::map<listener_id, listener> listeners_;

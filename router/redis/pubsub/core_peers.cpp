@@ -26,6 +26,7 @@ void pubsub_core::greet_all(time_point now) {
 void pubsub_core::session_ended(
   const node_id& node, peer_record& x, bool was_orderly, output& out) {
   facts_.interests.drop(node);
+  waiting_.drop(node);
   forget_questions_of(node);
   x.passed_over.clear();
   x.leaves = false;
@@ -126,6 +127,7 @@ void pubsub_core::received(
   if (from == facts_.self)
     return;
   auto& peer = peer_of(from);
+  waiting_.heard_from(from);
   const auto was_open = peer.exchange.is_open();
   const auto was_complete = peer.leaves && !peer.exchange.had_more();
   const auto arrival = peer.exchange.received(x);
@@ -150,8 +152,10 @@ void pubsub_core::received(
 void pubsub_core::apply(const node_id& from, const pubsub_batch& x, output& out) {
   for (const auto& setting : x.settings)
     set_events(setting);
-  for (const auto& change : x.interests)
+  for (const auto& change : x.interests) {
     facts_.interests.set(from, change.of, change.now);
+    waiting_.set(from, change.of, change.now);
+  }
   for (const auto& letter : x.letters)
     if (letter->to.kind == topic_kind::key)
       wake_here(*letter, out);
@@ -230,6 +234,7 @@ void pubsub_core::open_barriers(time_point now, output& out) {
 
 std::vector<pubsub_core::addressed_packet>
 pubsub_core::tick(time_point now, output& out) {
+  give_turns(now, out);
   auto result = std::vector<addressed_packet>{};
   for (auto& [node, peer] : peers_)
     if (auto packet = peer.exchange.next_packet(facts_, now))
@@ -245,6 +250,7 @@ pubsub_core::tick(time_point now, output& out) {
 
 time_point pubsub_core::wake_at() const {
   auto result = alarms_.empty() ? time_point::max() : alarms_.begin()->first;
+  result = std::min(result, waiting_.wake_at());
   for (const auto* barriers : {&confirmations_, &publishers_})
     if (!barriers->empty())
       result = std::min(result, barriers->front().deadline);

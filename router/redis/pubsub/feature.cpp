@@ -2,6 +2,7 @@
 
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/pubsub/hub.hpp"
+#include "router/redis/pubsub/unblock.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <array>
@@ -110,10 +111,12 @@ std::string event_setting_refusal(std::string_view why) {
 } // namespace
 
 bool pubsub_feature::serves(const command_spec& spec) const {
-  return spec.name.starts_with("pubsub|");
+  return spec.name.starts_with("pubsub|") || spec.name == "client|unblock";
 }
 
 void pubsub_feature::run(port_task task, task_done done) {
+  if (task.spec->name == "client|unblock")
+    return unblock_client(*hub_, task, std::move(done));
   hub_->when_confirmed([hub = hub_, task = std::move(task), done = std::move(done)] {
     done(answer_pubsub(*hub, task));
   });

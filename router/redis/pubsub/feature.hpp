@@ -1,4 +1,4 @@
-/// PUBSUB, and the setting `notify-keyspace-events` of CONFIG.
+/// PUBSUB, CLIENT UNBLOCK, and the setting `notify-keyspace-events` of CONFIG.
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"

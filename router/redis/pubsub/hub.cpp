@@ -1,5 +1,7 @@
 #include "router/redis/pubsub/hub.hpp"
 
+#include <string>
+
 namespace troupe::router {
 
 namespace {
@@ -11,11 +13,17 @@ counter& closed_subscribers(metrics_registry& registry, const std::string& why) 
     {{"why", why}});
 }
 
-bool are_all_ready(std::string_view notes) {
+bool has_note(std::string_view notes, bool (*test)(note_kind)) {
   while (!notes.empty())
-    if (next_note(notes).kind != note_kind::ready)
-      return false;
-  return true;
+    if (test(next_note(notes).kind))
+      return true;
+  return false;
+}
+
+/// Each process counts from a place of its own among 2^62 numbers.
+std::int64_t first_waiter_of(const node_id& node, incarnation life) {
+  const auto name = to_string(node) + std::to_string(life.value());
+  return static_cast<std::int64_t>(std::hash<std::string>{}(name) >> 2U);
 }
 
 } // namespace
@@ -38,14 +46,18 @@ pubsub_metrics::pubsub_metrics(metrics_registry& registry)
       wakeups{registry.make_counter(
         "troupe_pubsub_wakeups_total",
         "Blocked clients of this node that were told to try again.")},
+      missed_turns{registry.make_counter(
+        "troupe_pubsub_missed_turns_total",
+        "Blocked clients that masters of this node have awaited for pubsub.turn_deadline in vain.")},
       closed_slow{closed_subscribers(registry, "slow")}, closed_lost{closed_subscribers(
                                                            registry, "lost")} {}
 
 pubsub_hub::pubsub_hub(
   const pubsub_config& config, node_id self, incarnation life,
   const actors::node_clock& clock, metrics_registry& metrics)
-    : config_{config}, clock_{&clock}, metrics_{metrics}, core_{config, self, life},
-      inboxes_{config} {}
+    : config_{config}, clock_{&clock}, metrics_{metrics},
+      last_waiter_{first_waiter_of(self, life)}, core_{config, self, life}, inboxes_{
+                                                                              config} {}
 
 // -- masters
 
@@ -55,7 +67,7 @@ std::int64_t pubsub_hub::receiver_count(const note& message) const {
 }
 
 void pubsub_hub::take(std::string_view notes) {
-  if (!has_waiters_ && are_all_ready(notes))
+  if (!has_waiters_ && !has_note(notes, [](note_kind x) { return x < note_kind::ready; }))
     return;
   use([&](access in) {
     while (!notes.empty())
@@ -70,6 +82,20 @@ void pubsub_hub::dropped(std::string_view notes) {
   });
 }
 
+void pubsub_hub::evaluated(slot in, std::string_view notes) {
+  if (has_note(notes, [](note_kind x) { return x > note_kind::ready; }))
+    use([&](access to) { to.core.evaluated(in, notes); });
+}
+
+bool pubsub_hub::must_wait(const upcoming_use& x) const {
+  return ask([&](const pubsub_core& core) { return core.waiting().must_wait(x); });
+}
+
+bool pubsub_hub::must_yield(std::int64_t waiter, std::string_view key) const {
+  return ask(
+    [&](const pubsub_core& core) { return core.waiting().must_yield(waiter, key); });
+}
+
 // -- connections
 
 listener_id pubsub_hub::open(std::function<void()> wake) {
@@ -82,7 +108,7 @@ listener_id pubsub_hub::open(std::function<void()> wake) {
 void pubsub_hub::close(listener_id who) {
   use([&](access in) {
     inboxes_.close(who);
-    in.core.close(who, in.out);
+    in.core.close(who);
   });
 }
 
@@ -122,14 +148,14 @@ void pubsub_hub::order(event_order x) {
 void pubsub_hub::perform(pubsub_core::output& out, std::unique_lock<std::mutex>& lock) {
   metrics_.published.add(out.published_count);
   metrics_.dropped.add(out.dropped_count);
+  metrics_.missed_turns.add(out.missed_turn_count);
   metrics_.delivered.add(out.deliveries.size());
   metrics_.closed_slow.add(inboxes_.add(out.deliveries));
   auto due = std::vector<std::function<void()>>{};
   for (const auto& [who, signal] : out.signals) {
     if (auto task = tasks_.extract(who); !task.empty()) {
       due.push_back(std::move(task.mapped()));
-      auto nothing = pubsub_core::output{}; // A task has neither topics nor wake-ups.
-      core_.close(who, nothing);
+      core_.close(who);
     } else if (inboxes_.signal(who, signal) && signal == pubsub_signal::lost) {
       metrics_.closed_lost.add();
     } else if (signal == pubsub_signal::woken || signal == pubsub_signal::look) {

@@ -30,6 +30,7 @@ struct pubsub_metrics {
   counter& delivered;
   counter& dropped;
   counter& wakeups;
+  counter& missed_turns;
   counter& closed_slow;
   counter& closed_lost;
 };
@@ -66,6 +67,12 @@ public:
   [[nodiscard]] std::int64_t receiver_count(const note& message) const override;
   void take(std::string_view notes) override;
   void dropped(std::string_view notes) override;
+  [[nodiscard]] const awaited_keys* awaited() const override {
+    return &core_.waiting().awaited();
+  }
+  void evaluated(slot in, std::string_view notes) override;
+  [[nodiscard]] bool must_wait(const upcoming_use& x) const override;
+  [[nodiscard]] bool must_yield(std::int64_t waiter, std::string_view key) const override;
 
   /// Whether a client of any node may have sent MONITOR for this set. Takes no lock.
   [[nodiscard]] bool is_monitored(std::uint32_t set) const {
@@ -77,7 +84,9 @@ public:
   void use(Event event) {
     auto lock = std::unique_lock{mutex_};
     auto out = pubsub_core::output{};
-    event(access{core_, clock_->now(), out});
+    const auto now = clock_->now();
+    event(access{core_, now, out});
+    core_.give_turns(now, out);
     perform(out, lock);
   }
 
@@ -92,6 +101,9 @@ public:
   [[nodiscard]] listener_id open(std::function<void()> wake);
   void close(listener_id who);
   [[nodiscard]] pubsub_mail take_mail(listener_id who, std::size_t room_bytes);
+
+  /// See `place_in_line::waiter`.
+  [[nodiscard]] std::int64_t next_waiter() { return ++last_waiter_; }
 
   /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
   void when_confirmed(std::function<void()> done);
@@ -121,6 +133,7 @@ private:
   const pubsub_config config_;
   const actors::node_clock* clock_;
   pubsub_metrics metrics_;
+  std::atomic<std::int64_t> last_waiter_;
 
   // Copies of the core's, so that masters need no lock while nobody listens.
   std::atomic<std::uint16_t> wanted_events_ = 0;

@@ -1,5 +1,6 @@
 #include "router/redis/pubsub/interest_table.hpp"
 
+#include "router/redis/pubsub/place_in_line.hpp"
 #include "router/redis/values/database.hpp"
 #include "router/redis/values/pattern.hpp"
 
@@ -88,7 +89,9 @@ interest_table::matches(const pubsub_topic& x, std::size_t& steps_left) const {
   const auto is_in = [&](auto i, topic_kind kind) {
     return i != entries_.end() && i->first.kind == kind && i->first.scope == x.scope;
   };
-  for (auto i = entries_.lower_bound(x); is_in(i, x.kind) && i->first.name == x.name; ++i)
+  for (auto i = entries_.lower_bound(x); is_in(i, x.kind) && i->first.name == x.name
+                                         && !i->first.line.starts_with(mark_of_turns);
+       ++i)
     result.push_back({&i->first, &i->second});
   if (x.kind != topic_kind::channel)
     return result;

@@ -49,7 +49,7 @@ public:
   [[nodiscard]] topic_interest of(const node_id& node, const pubsub_topic& x) const;
   [[nodiscard]] std::int64_t client_count(const pubsub_topic& x) const;
 
-  /// For a channel: itself and the patterns that match it. For a key: all its lines.
+  /// For a channel: itself and the patterns that match it. For a key: its lines without turns.
   /// Subtracts the steps of the comparisons from `steps_left`.
   [[nodiscard]] std::vector<match>
   matches(const pubsub_topic& x, std::size_t& steps_left) const;

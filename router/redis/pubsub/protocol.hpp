@@ -21,15 +21,17 @@ struct pubsub_topic {
   topic_kind kind = topic_kind::channel;
   std::uint32_t scope = 0; ///< The index of a set of databases. Of a key: its database.
   std::string name{};
-  /// Of a key: the clients of one line compete for the same elements.
+  /// Of a key: a `place_in_line`, or from release 0.3 the name of a line.
   std::string line{};
 
   [[nodiscard]] std::size_t bytes() const { return 64 + name.size() + line.size(); }
   friend auto operator<=>(const pubsub_topic&, const pubsub_topic&) = default;
 };
 
-/// The line of clients that take nothing away. Each change of the key wakes all of them.
-inline constexpr auto line_of_readers = std::string_view{"*"};
+// The texts of letters for a blocked command. With any other text, it looks at its keys.
+inline constexpr auto letter_of_turn = std::string_view{"turn"};
+inline constexpr auto letter_of_timeout = std::string_view{"timeout"};
+inline constexpr auto letter_of_error = std::string_view{"error"};
 
 /// Carries the lines of MONITOR for a set of databases. It is a shard channel, which nodes of 0.3
 /// accept and no subscribed pattern matches. Of all rights, only `*` covers its name.
@@ -55,10 +57,7 @@ struct interest_change {
 struct pubsub_letter {
   pubsub_topic to;
   std::string text{};
-
-  // Of a wake-up:
-  bool is_sure = false; ///< The key had an element, so a check would only take time.
-  std::uint32_t hop_count = 0; ///< Nodes that have passed it on.
+  bool is_sure = false; ///< For release 0.3: its client tries without a probe.
 
   [[nodiscard]] std::size_t bytes() const { return to.bytes() + text.size(); }
 };

@@ -47,7 +47,6 @@ void batch_to_wire(const pubsub_batch& x, pubsub::v1::Batch& out) {
     topic_to_wire(each->to, *added.mutable_to());
     added.set_text(each->text);
     added.set_is_sure(each->is_sure);
-    added.set_hop_count(each->hop_count);
   }
   for (const auto& each : x.lost)
     topic_to_wire(each, *out.add_lost());
@@ -74,7 +73,7 @@ bool batch_from_wire(const pubsub::v1::Batch& in, pubsub_batch& out) {
       return false;
   }
   for (const auto& each : in.letters()) {
-    auto letter = pubsub_letter{{}, each.text(), each.is_sure(), each.hop_count()};
+    auto letter = pubsub_letter{{}, each.text(), each.is_sure()};
     if (!topic_from_wire(each.to(), letter.to) || letter.to.kind == topic_kind::pattern)
       return false;
     out.letters.push_back(std::make_shared<const pubsub_letter>(std::move(letter)));

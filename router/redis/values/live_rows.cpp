@@ -1,5 +1,6 @@
 #include "router/redis/values/live_rows.hpp"
 
+#include "router/redis/values/awaited_keys.hpp"
 #include "router/redis/values/leases.hpp"
 #include "router/redis/values/recent_uses.hpp"
 #include "router/redis/values/row_types.hpp"
@@ -12,10 +13,18 @@ namespace troupe::router {
 
 namespace {
 
-bool clients_may_wait_for(const storage::row& x) {
-  const auto type = value_type_of(x.type);
-  return type == value_type::list || type == value_type::sorted_set
-         || type == value_type::stream;
+/// Returns none unless clients may wait for the elements of such a value.
+std::optional<event_class> awaited_type_of(const storage::row& x) {
+  switch (value_type_of(x.type)) {
+    case value_type::list:
+      return event_class::list;
+    case value_type::sorted_set:
+      return event_class::sorted_set;
+    case value_type::stream:
+      return event_class::stream;
+    default:
+      return std::nullopt;
+  }
 }
 
 } // namespace
@@ -146,8 +155,15 @@ void live_rows::wake_waiters(std::string_view key, const storage::row& value) {
     = forms_.leases != nullptr && forms_.leases->may_have(database_.id, key, wall_ms_);
   if (ends_lease)
     remove_side(lease_row_key(database_.id, key));
-  if (ends_lease || clients_may_wait_for(value))
-    add_note({note_kind::ready, database_.id, key});
+  if (const auto type = awaited_type_of(value); type || ends_lease)
+    add_note(
+      {note_kind::ready, database_.id, key, {}, type.value_or(event_class::generic)});
+}
+
+void live_rows::tell_waiters(
+  event_class of, std::string_view event, std::string_view key) {
+  if (forms_.awaited != nullptr && forms_.awaited->may_have(database_.id, key))
+    add_note({note_kind::touched, database_.id, key, event, of});
 }
 
 storage::evaluation live_rows::take_changes() {

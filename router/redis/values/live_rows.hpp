@@ -32,12 +32,13 @@ class recent_uses;
 
 /// How a command stores what it writes.
 struct write_forms {
-  std::uint64_t hash_seed = 0;          ///< See `string_evaluator_config`.
-  std::size_t small_hash_bytes_max = 0; ///< 0: every hash is a family.
-  bool writes_owners = false;           ///< Each change of a family writes its owner.
-  std::uint16_t noted_events = 0;       ///< See `note_reader::wanted_events`.
-  const lease_hints* leases = nullptr;  ///< Null: no key has a lease.
-  recent_uses* uses = nullptr;          ///< Null: evictions know only of writes.
+  std::uint64_t hash_seed = 0;           ///< See `string_evaluator_config`.
+  std::size_t small_hash_bytes_max = 0;  ///< 0: every hash is a family.
+  bool writes_owners = false;            ///< Each change of a family writes its owner.
+  std::uint16_t noted_events = 0;        ///< See `note_reader::wanted_events`.
+  const lease_hints* leases = nullptr;   ///< Null: no key has a lease.
+  recent_uses* uses = nullptr;           ///< Null: evictions know only of writes.
+  const awaited_keys* awaited = nullptr; ///< Null: nobody waits in this database.
 };
 
 class live_rows {
@@ -129,7 +130,12 @@ public:
   void notify(event_class of, std::string_view event, std::string_view key) {
     if (is_noted(of))
       add_note({note_kind::event, database_.id, key, event, of});
+    if (forms_.awaited != nullptr)
+      tell_waiters(of, event, key);
   }
+
+  /// The part of `notify` that is for blocked clients.
+  void tell_waiters(event_class of, std::string_view event, std::string_view key);
 
   /// A changed list, sorted set or stream gets a `note_kind::ready` without this.
   void add_note(const note& x) { put_note(notes_, x); }

@@ -2,9 +2,12 @@
 /// when the evaluation is committed (`storage::evaluation::notes`).
 #pragma once
 
+#include "actors/base/ids.hpp"
+#include "actors/base/time.hpp"
 #include "router/redis/values/leases.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,7 +32,12 @@ enum class note_kind : std::uint8_t {
   message,       ///< PUBLISH: `name` is the channel, and `text` the message.
   shard_message, ///< SPUBLISH.
   event,         ///< A keyspace notification: `name` is the key, and `text` the event.
-  ready,         ///< The key `name` may have something for a blocked client.
+  ready, ///< The key `name` may have something for a blocked client. `of` is its type.
+  // Only for `note_reader::evaluated`:
+  touched, ///< Like `event`, for a key that a client may wait for.
+  flushed, ///< All keys of the database are deleted.
+  exhausted, ///< The key `name` has nothing more for the blocked command with the number `text`.
+  served, ///< That command has its reply.
 };
 
 struct note {
@@ -50,6 +58,17 @@ void put_note(std::string& notes, const note& x);
 /// @pre `put_note` has written them.
 [[nodiscard]] std::vector<note> read_notes(std::string_view notes);
 
+class awaited_keys;
+
+/// A command that a master is about to evaluate. See `storage::precedence`.
+struct upcoming_use {
+  slot in{};
+  std::uint32_t database = 0;
+  std::optional<std::string_view> key{}; ///< None: it may use any.
+  bool is_behind_others = false;
+  duration waited{};
+};
+
 /// Passes notes on to the clients of all nodes. Thread-safe; no function blocks.
 class note_reader {
 public:
@@ -68,6 +87,21 @@ public:
 
   /// A master has stepped down with these notes. The next one may still commit their record.
   virtual void dropped(std::string_view /*notes*/) {}
+
+  /// The same object in each call. Null: no client ever waits.
+  [[nodiscard]] virtual const awaited_keys* awaited() const { return nullptr; }
+
+  /// Gets notes before their commit, and before the master evaluates the next command.
+  virtual void evaluated(slot /*in*/, std::string_view /*notes*/) {}
+
+  /// Whether blocked clients must be served first.
+  [[nodiscard]] virtual bool must_wait(const upcoming_use& /*x*/) const { return false; }
+
+  /// Whether it is the turn of another blocked command at this key.
+  [[nodiscard]] virtual bool
+  must_yield(std::int64_t /*waiter*/, std::string_view /*key*/) const {
+    return false;
+  }
 
   [[nodiscard]] lease_hints& leases() { return leases_; }
 

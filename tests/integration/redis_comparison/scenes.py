@@ -139,4 +139,4 @@ SCENES = [(exchange_dumps, "keys"), (exchange_dumps, "keys"), (let_expire, "keys
 FURTHER_COMMANDS = """
     command|getkeys command|info config|set flushall hello multi psubscribe pubsub|channels
     pubsub|numsub pubsub|shardchannels pubsub|shardnumsub punsubscribe reset ssubscribe subscribe
-    sunsubscribe unsubscribe watch""".split()
+    sunsubscribe unsubscribe watch client|unblock""".split()

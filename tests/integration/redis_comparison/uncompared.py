@@ -14,7 +14,12 @@ REASONS = {
         latency|reset role slowlog|get slowlog|len slowlog|reset pubsub|numpat""",
     "troupe has no debugger for scripts": "script|debug",
     "troupe has keys in the place of users and passwords": "auth",
-    "the command ends a connection or its replies": "quit client|kill client|reply",
+    "the command ends a connection": "quit client|kill",
+    "redis_connection_commands_test.py compares the command":
+        "acl|whoami client|reply lastsave memory|stats monitor",
+    "redis_sentinel_test.py compares the command with a Sentinel": """
+        sentinel|get-master-addr-by-name sentinel|master sentinel|masters sentinel|replicas
+        sentinel|sentinels sentinel|slaves""",
 }
 
 UNCOMPARED = {name: reason for reason, names in REASONS.items() for name in names.split()}

@@ -3,6 +3,7 @@
 
 #include "storage/log/replica_files.hpp"
 #include "storage/model/data.hpp"
+#include "storage/model/precedence.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -22,8 +23,19 @@ using namespace std::chrono_literals;
 /// Executes "get k", "put k v" and "append k v". "expire k v" writes a row that has
 /// expired already. A fourth word of a write is its lane, and a fifth its notes. "slow k v"
 /// takes a second: it appends to k, and writes two more rows. Reading the key "slow" takes as long.
-class word_evaluator final : public evaluator {
+class word_evaluator final : public evaluator, public precedence {
 public:
+  /// The notes of the last write that had some. Commands on that key wait, for 100 ms at most.
+  mutable std::string held_key;
+
+  void appended(slot, std::string_view notes) const override { held_key = notes; }
+
+  [[nodiscard]] bool
+  must_wait(const command& what, slot, bool, duration waited) const override {
+    return !held_key.empty() && what.bytes.find(" " + held_key + " ") != std::string::npos
+           && waited < 100ms;
+  }
+
   [[nodiscard]] evaluation evaluate(
     const command& what, slot in, const row_view& rows,
     std::uint64_t wall_ms) const override {

@@ -222,3 +222,40 @@ TEST_CASE_FIXTURE(
   finish();
   CHECK(appended() == appended_replies{"a", "ab"});
 }
+
+TEST_CASE("held lanes: they keep their order, and other lanes go on") {
+  auto config = replica_fixture::self();
+  config.waiting_count_max = 1;
+  auto x = locking_master{config};
+  x.send(1, "put k a 1 k");
+  x.send(2, "append k b 2");
+  x.send(3, "put other c 2");
+  x.send(4, "append k d 1");
+  CHECK(x.out.append.empty());
+  x.send(5, "put other e 3");
+  CHECK(x.appended() == appended_replies{"e"});
+  x.send(6, "put other f 3 none");
+  CHECK(x.appended() == appended_replies{"f", "ab", "c", "abd"});
+  CHECK(x.core.state().master->held.empty());
+}
+
+TEST_CASE_FIXTURE(locking_master, "held lanes: a hold ends without another request") {
+  send(1, "put k a 1 k");
+  send(2, "append k b 1");
+  CHECK(out.wake_at <= now + 1ms);
+  out = core.tick(now + 99ms);
+  CHECK(out.append.empty());
+  out = core.tick(now + 100ms);
+  CHECK(appended() == appended_replies{"ab"});
+}
+
+TEST_CASE_FIXTURE(locking_master, "held lanes: a released command may go to a worker") {
+  commands.held_key = "k";
+  send(1, "slow k a 1");
+  send(2, "append k b 1");
+  CHECK(job == nullptr);
+  commands.held_key.clear();
+  send(3, "append k c 1");
+  finish();
+  CHECK(appended() == appended_replies{"a", "ab", "abc"});
+}

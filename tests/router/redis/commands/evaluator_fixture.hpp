@@ -203,6 +203,7 @@ struct string_evaluator_fixture {
         x.value->version = version;
     effects = std::move(done.effects);
     rows.apply(in, effects);
+    commands.appended(in, done.notes);
     commands.committed(done.notes);
     return done.reply;
   }

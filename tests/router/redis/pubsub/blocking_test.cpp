@@ -1,8 +1,11 @@
 #include "router/redis/commands/blocking.hpp"
+#include "router/redis/commands/transaction_commands.hpp"
+#include "router/redis/pubsub/unblock.hpp"
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 #include "tests/router/redis/pubsub/hub_fixture.hpp"
 
 #include <list>
+#include <memory>
 
 namespace troupe::router {
 
@@ -21,7 +24,8 @@ struct blocking_fixture : hub_fixture {
     clock.passed += 1us;
     auto& x = connections.emplace_back(hub);
     const auto encoded = redis_fixture::encoded(line, shard.origin);
-    x.client.block(*decode_data_command(encoded.bytes), shard.in, x.out);
+    x.client.block(
+      *decode_data_command(encoded.bytes), shard.in, connections.size(), x.out);
     return x;
   }
 
@@ -34,6 +38,7 @@ struct blocking_fixture : hub_fixture {
   /// Executes the attempt, but does not tell the client yet.
   std::string execute(test_connection& x) {
     const auto attempt = *std::exchange(x.out.attempt, {});
+    REQUIRE_FALSE(shard.commands.must_wait(attempt.what, shard.in, false, {}));
     write_count += attempt.writes ? 1 : 0;
     const auto reply = attempt.writes ? std::nullopt : shard.query(attempt.what);
     return reply ? *reply : shard.write(attempt.what);
@@ -53,6 +58,12 @@ struct blocking_fixture : hub_fixture {
     auto result = shard.reply_to(line);
     settle();
     return result;
+  }
+
+  bool is_held(
+    const std::string& line, bool is_behind_others = false, duration waited = {}) const {
+    return shard.commands.must_wait(
+      redis_fixture::encoded(line, shard.origin), shard.in, is_behind_others, waited);
   }
 
   void advance(std::chrono::milliseconds by) {
@@ -196,6 +207,135 @@ TEST_CASE_FIXTURE(
   run("xadd s 1-1 f v");
   for (auto& x : connections)
     CHECK(x.client.is_blocked() == (&x == &connections.back()));
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: only commands that could tell wait for a turn") {
+  shard.select(3);
+  block("blpop q 0");
+  block("blpop other 0");
+  CHECK_FALSE(is_held("lpop q"));
+  shard.reply_to("rpush q a b");
+  for (const auto* line :
+       {"lpop q", "exists x q", "blpop q 0", "dbsize", "eval return 0"})
+    CHECK_MESSAGE(is_held(line), line);
+  CHECK_FALSE(is_held("set x 1", true));
+  CHECK_FALSE(is_held("rpush other 1"));
+  CHECK(is_held("rpush other 1", true));
+  CHECK_FALSE(is_held("lpop q", false, 1s));
+  settle();
+  CHECK_FALSE(is_held("lpop q"));
+  CHECK(run("lpop q") == "$1\r\nb\r\n");
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: a transaction waits if one of its commands would") {
+  block("blpop {k} 0");
+  shard.reply_to("rpush {k} a");
+  for (const auto* key : {"{k}", "{k}x"}) {
+    const auto inner = redis_fixture::encoded(std::string{"lpop "} + key);
+    const auto all
+      = encode_transaction({}, std::vector{*decode_data_command(inner.bytes)}, {});
+    CHECK(
+      shard.commands.must_wait(all, shard.in, false, {})
+      == (std::string_view{key} == "{k}"));
+  }
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: a chain of moves ends before later commands") {
+  shard.select(3);
+  block("blmove a b left left 0");
+  block("blmove b c left left 0");
+  shard.reply_to("rpush a x");
+  for (auto& x : connections) {
+    CHECK(is_held("llen c"));
+    x.poll();
+    REQUIRE(x.out.attempt);
+    CHECK(execute(x) == "$1\r\nx\r\n");
+  }
+  CHECK_FALSE(is_held("llen c"));
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: the key that a script fills first serves") {
+  shard.select(3);
+  auto& x = block("blmpop 0 3 a b c left");
+  run("set a text");
+  run(R"x(eval "redis.call('rpush', 'c', 1) redis.call('rpush', 'b', 2)" 0)x");
+  CHECK(x.received() == "*2 $1 c *1 $1 1 ");
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: a poll takes nothing in the turn of another") {
+  auto& first = block("blpop {k} 0");
+  auto& second = block("blpop {k} 0");
+  shard.reply_to("rpush {k} a");
+  hub.use([](pubsub_hub::access in) { in.core.look_again(in.out); });
+  for (second.poll(); second.out.attempt;)
+    second.client.attempt_ended(data_status::done, execute(second), second.out);
+  settle();
+  CHECK(first.received() == "*2 $3 {k} $1 a ");
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: a client that misses its turn keeps its place") {
+  auto& first = block("blpop {k} 0");
+  shard.reply_to("rpush {k} a");
+  clock.passed += hub.config().turn_deadline;
+  CHECK(hub.turn({}).packets.empty());
+  CHECK_FALSE(is_held("lpop {k}"));
+  CHECK(run("lpop {k}") == "$1\r\na\r\n");
+  block("blpop {k} 0");
+  run("rpush {k} b");
+  CHECK(first.received() == "*2 $3 {k} $1 b ");
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: a group's consumer ends with its stream or group") {
+  shard.select(3);
+  auto& reader = block("xread block 0 streams s $");
+  for (const std::string line : {"del s", "flushdb", "xgroup destroy s g", "set s x"}) {
+    run("xgroup create s g $ mkstream");
+    auto& x = block("xreadgroup group g ann block 0 streams s >");
+    run(line);
+    CHECK(x.received().starts_with(
+      line.starts_with('x') ? "-NOGROUP the consumer" : "-UNBLOCKED"));
+  }
+  advance(1s);
+  CHECK(reader.client.is_blocked());
+}
+
+TEST_CASE_FIXTURE(blocking_fixture, "blocking: the upkeep of a stream holds nobody") {
+  shard.select(3);
+  run("xgroup create s g $ mkstream");
+  block("xreadgroup group g ann block 0 streams s >");
+  block("xreadgroup group g bob block 0 streams s >");
+  run("xadd s 1-1 f v");
+  CHECK(write_count == 3);
+  block("xread block 0 streams s $");
+  for (const auto* line : {"xack s g 1-1", "xdel s 1-1", "expire s 100"}) {
+    CHECK(shard.reply_to(line) == ":1\r\n");
+    CHECK_FALSE(is_held("xlen s"));
+  }
+}
+
+TEST_CASE_FIXTURE(
+  blocking_fixture, "blocking: CLIENT UNBLOCK stays within its set and rights") {
+  auto& other = block("blpop {k} 0");
+  auto& x = block("blpop {k} 0");
+  auto task = port_task{.words = {"client", "unblock", "2"}};
+  auto is_allowed = false;
+  SUBCASE("another set") { task.client.origin.database.id = databases_per_set; }
+  SUBCASE("no rights") {
+    task.client.who.rights = std::make_shared<actors::rights_ptr::element_type>();
+  }
+  SUBCASE("the same set") { is_allowed = true; }
+  auto reply = std::string{};
+  unblock_client(hub, task, [&](std::string text) { reply = std::move(text); });
+  CHECK(reply == (is_allowed ? ":1\r\n" : ":0\r\n"));
+  CHECK(x.received() == (is_allowed ? "*-1 " : ""));
+  CHECK(other.received() == "");
 }
 
 /// The token in a reply of GETLEASE.

@@ -1,6 +1,7 @@
 #include "actors/base/random.hpp"
 #include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
+#include "router/redis/pubsub/place_in_line.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
@@ -101,6 +102,11 @@ struct core_network {
   }
 
   void wait(std::size_t node, std::uint64_t who, const std::string& line = "list") {
+    wait_at(
+      node, who, to_string(place_in_line{static_cast<std::int64_t>(who), 0, 1, line}));
+  }
+
+  void wait_at(std::size_t node, std::uint64_t who, const std::string& line) {
     const auto topic = pubsub_topic{topic_kind::key, 0, "k", line};
     at(node).wait(listener_id{who}, {&topic, 1}, who);
     at(node).confirm(listener_id{who}, now, out);
@@ -111,6 +117,26 @@ struct core_network {
   void change_key(std::size_t master) {
     at(master).take({note_kind::ready, 0, "k"}, now, out);
   }
+
+  /// Node 0 is the master.
+  void evaluate(const std::vector<note>& all) {
+    auto notes = std::string{};
+    for (const auto& x : all)
+      put_note(notes, x);
+    at(0).evaluated(slot{0}, notes);
+    settle();
+  }
+
+  void add(event_class type = event_class::list, std::string_view event = "rpush") {
+    evaluate(
+      {{note_kind::touched, 0, "k", event, type}, {note_kind::ready, 0, "k", {}, type}});
+  }
+
+  void serve(std::uint64_t who) {
+    evaluate({{note_kind::served, 0, "k", std::to_string(who)}});
+  }
+
+  bool is_held() { return at(0).waiting().must_wait({slot{0}, 0, "k"}); }
 
   bool take(std::uint64_t who, pubsub_signal x) {
     return std::erase(out.signals, std::pair{listener_id{who}, x}) > 0;
@@ -220,7 +246,7 @@ TEST_CASE_FIXTURE(
   CHECK(heard_by(1) == "ab=1");
   CHECK(heard_by(3) == "ab=1 ac=2");
   CHECK(heard_by(4) + heard_by(5) == "");
-  at(1).close(listener_id{2}, out);
+  at(1).close(listener_id{2});
   settle();
   CHECK(at(2).interests().client_count(channel_named("ab")) == 1);
 }
@@ -447,54 +473,79 @@ TEST_CASE_FIXTURE(
   CHECK(heard_by(1) == "__keyspace@3__:k=expired __keyevent@3__:expired=k");
 }
 
-TEST_CASE_FIXTURE(core_network, "pubsub_core: wakes the client that has waited longest") {
+TEST_CASE_FIXTURE(core_network, "pubsub_core: gives turns in the order of waiting") {
   wait(1, 2);
   wait(0, 3);
   wait(2, 1);
-  for (std::uint64_t who = 1; who <= 3; ++who) {
-    change_key(0);
-    settle();
+  wait(2, 4);
+  add();
+  for (std::uint64_t who = 1; who <= 4; ++who) {
     CHECK(take(who, pubsub_signal::woken));
     CHECK(out.signals.empty());
+    CHECK(is_held());
+    serve(who);
   }
+  CHECK_FALSE(is_held());
+  CHECK(is_idle());
 }
 
-TEST_CASE_FIXTURE(core_network, "pubsub_core: passes on a wake-up that finds no client") {
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: passes on the turn of a client that is gone") {
   wait(1, 1);
   wait(2, 2);
-  change_key(0);
-  change_key(0); // It does not know yet that the first client is awake.
+  add();
+  CHECK_FALSE(take(2, pubsub_signal::woken));
+  SUBCASE("it closes") { at(1).close(listener_id{1}); }
+  SUBCASE("its node ends") {
+    cut_off(1);
+    at(0).link_is_down(id_of(1), incarnation{1}, now, out);
+  }
   settle();
-  CHECK(take(1, pubsub_signal::woken));
   CHECK(take(2, pubsub_signal::woken));
 }
 
 TEST_CASE_FIXTURE(
-  core_network, "pubsub_core: passes on the wake-up of a client that closes") {
-  wait(1, 1);
-  wait(2, 2);
-  change_key(0);
-  settle();
-  CHECK_FALSE(take(2, pubsub_signal::look));
-  at(1).close(listener_id{1}, out);
-  settle();
-  CHECK(take(2, pubsub_signal::look));
+  core_network, "pubsub_core: a node that hangs costs one turn deadline") {
+  for (std::uint64_t who = 1; who <= 9; ++who)
+    wait(who < 9 ? 1 : 2, who);
+  cut_off(1);
+  add();
+  advance(config.turn_deadline - 50ms);
+  CHECK_FALSE(take(9, pubsub_signal::woken));
+  advance(50ms);
+  CHECK(take(9, pubsub_signal::woken));
+  serve(9);
+  add();
+  CHECK_FALSE(is_held());
+  CHECK(out.missed_turn_count == 1);
+  heal();
+  advance(2s);
+  CHECK(take(8, pubsub_signal::woken));
 }
 
 TEST_CASE_FIXTURE(
-  core_network, "pubsub_core: wakes all readers, and one of each other line") {
-  wait(0, 1, "*");
-  wait(1, 2, "*");
-  wait(1, 3, "*");
-  wait(1, 4, "group a");
+  core_network, "pubsub_core: gives turns to all readers, and to one of each group") {
+  wait(0, 1, "stream");
+  wait(1, 2, "stream");
+  wait(1, 3, "group a");
+  wait(2, 4, "group b");
   wait(2, 5, "group a");
-  wait(2, 6, "group b");
+  wait(2, 6, "list");
+  add(event_class::stream, "xadd");
+  for (std::uint64_t who = 1; who <= 4; ++who)
+    CHECK(take(who, pubsub_signal::woken));
+  CHECK(out.signals.empty());
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a commit wakes the clients that get no turns") {
+  wait(1, 1, "*");
+  wait_at(1, 2, "list"); // As release 0.3 does.
+  wait(2, 3);
   change_key(0);
   settle();
-  for (const auto who : {1U, 2U, 3U})
-    CHECK(take(who, pubsub_signal::look));
-  CHECK(take(4, pubsub_signal::woken));
-  CHECK(take(6, pubsub_signal::woken));
+  CHECK(take(1, pubsub_signal::look));
+  CHECK(take(2, pubsub_signal::look));
   CHECK(out.signals.empty());
 }
 

@@ -24,8 +24,7 @@ TEST_CASE("pubsub_wire: a packet keeps all its fields") {
      .settings = {{1, 64, 9}},
      .interests = {{key, {2, 77}}},
      .is_complete = true,
-     .letters
-     = {std::make_shared<const pubsub_letter>(pubsub_letter{key, "\xfe", true, 3})},
+     .letters = {std::make_shared<const pubsub_letter>(pubsub_letter{key, "\xfe", true})},
      .lost = {pattern},
      .has_lost_any = true,
      .has_more = true});
@@ -38,9 +37,7 @@ TEST_CASE("pubsub_wire: a packet keeps all its fields") {
   CHECK(
     (batch.interests.at(0).of == key && batch.interests[0].now == topic_interest{2, 77}));
   const auto& letter = *batch.letters.at(0);
-  CHECK(
-    (letter.to == key && letter.text == "\xfe" && letter.is_sure
-     && letter.hop_count == 3));
+  CHECK((letter.to == key && letter.text == "\xfe" && letter.is_sure));
   CHECK((batch.lost.at(0) == pattern));
 }
 

@@ -1,0 +1,116 @@
+/// Decides whose turn it is when a master of this node changes a key that clients wait for, and
+/// which other commands must wait meanwhile.
+///
+/// A *line* has the clients of all nodes that wait for the same thing at one key. A *round* gives
+/// them turns, line after line, until the key has nothing for them. Each line has its own round,
+/// unless a command with several keys names its key: all such lines of a slot share one.
+///
+/// A client executes its own command in its turn. So this class only decides the order, and a
+/// turn that is lost or late cannot lose or double an element.
+///
+/// Pure. Not thread-safe, except `awaited`. Source of the order: Redis 7.0, blocked.c.
+#pragma once
+
+#include "actors/base/ids.hpp"
+#include "actors/base/time.hpp"
+#include "router/redis/pubsub/protocol.hpp"
+#include "router/redis/values/awaited_keys.hpp"
+#include "router/redis/values/notes.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace troupe::router {
+
+class waiting_lines {
+public:
+  /// Where a letter reaches a blocked command.
+  struct address {
+    node_id node;
+    pubsub_topic topic;
+  };
+
+  struct output {
+    std::vector<address> turns;
+    std::size_t missed_count = 0;
+  };
+
+  explicit waiting_lines(duration turn_deadline) : turn_deadline_{turn_deadline} {}
+
+  // Events. Call `advance` after one or several of them.
+
+  /// Ignores a topic that is no `place_in_line`.
+  void set(const node_id& node, const pubsub_topic& of, topic_interest to);
+  void drop(const node_id& node);
+  void heard_from(const node_id& node) { silent_.erase(node); }
+  void evaluated(slot in, std::string_view notes);
+
+  [[nodiscard]] output advance(time_point now);
+  [[nodiscard]] time_point wake_at() const;
+
+  // See `note_reader`.
+  [[nodiscard]] bool must_wait(const upcoming_use& x) const;
+  [[nodiscard]] bool must_yield(std::int64_t waiter, std::string_view key) const;
+  [[nodiscard]] const awaited_keys& awaited() const { return *awaited_; }
+
+  /// Returns one for each key of the client's command. Cost: O(blocked commands).
+  [[nodiscard]] std::vector<address> addresses_of(std::int64_t client) const;
+
+private:
+  using line_id = pubsub_topic;              // With `place_in_line::line`.
+  using round_id = std::pair<slot, line_id>; // The shared one has only a database.
+
+  struct waiter_record {
+    node_id node;
+    std::int64_t client = 0;
+    std::uint64_t since_us = 0;
+    bool has_several_keys = false;
+    bool is_skipped = false; // It is served, or has a turn that nobody waits for.
+    std::map<line_id, std::string> places{}; // With the line of each topic.
+  };
+
+  struct line_record {
+    std::set<std::pair<std::uint64_t, std::int64_t>> waiters; // By `since_us`.
+    std::size_t shared_count = 0; // Of those with several keys.
+    std::optional<round_id> round;
+    std::set<std::int64_t> in_turn;
+    bool has_more = false; // Further waiters get turns in this round.
+  };
+
+  struct round_record {
+    std::deque<line_id> lines;
+    time_point due = time_point::max();
+    int miss_count = 0;
+  };
+
+  using line_map = std::map<line_id, line_record>;
+
+  void leave(std::int64_t waiter, const line_id& id);
+  void erase_if_unused(line_map::iterator line);
+  void attempted(const note& x);
+  void end_turn(line_record& line, std::int64_t waiter);
+  void add_to_round(slot in, line_map::value_type& line);
+  [[nodiscard]] bool is_shared(std::uint32_t database, std::string_view key) const;
+  void plan(const round_id& id, time_point due);
+  void advance(const round_id& id, time_point now, output& out);
+  void give_turns(line_map::value_type& line, bool is_patient, output& out);
+
+  duration turn_deadline_;
+  std::map<std::int64_t, waiter_record> waiters_;
+  line_map lines_;
+  std::map<round_id, round_record> rounds_;
+  std::set<std::pair<time_point, round_id>> due_;
+  std::set<node_id> silent_; // They have missed a turn, and have sent nothing since.
+  std::unique_ptr<awaited_keys> awaited_ = std::make_unique<awaited_keys>();
+};
+
+} // namespace troupe::router
