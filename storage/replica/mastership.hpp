@@ -89,8 +89,9 @@ struct asked_row {
   std::optional<row> value{};
 };
 
-/// A lane whose requests wait until rows are loaded from disk.
+/// A lane whose requests wait until rows are loaded from disk, or while it is held.
 struct waiting_lane {
+  std::optional<time_point> held_since;
   std::uint64_t load = 0;              ///< The number of the `row_load` under way.
   std::map<row_place, asked_row> rows; ///< For the first request.
   std::vector<asked_row*> loading;     ///< Those of the load under way, in its order.
@@ -107,6 +108,8 @@ struct slot_lock {
   std::shared_ptr<const long_job> job; ///< Null once its record is appended.
   lsn needed;                          ///< The job begins when the store has this record.
   bool has_begun = false;
+  time_point begins_at
+    = time_point::min(); ///< Later if the workers have refused the job.
   std::optional<row_table::partial_record> adding;
   time_point since;
   time_point due; ///< The deadline of the job, or the time for the next part of `adding`.
@@ -190,6 +193,21 @@ struct spared_records {
   time_point awaited_until = time_point::min();
 };
 
+/// Where this master has put the replies that are not short (`reply_rows.hpp`).
+struct placed_replies {
+  struct own_row {
+    slot in;
+    time_point expires_at;
+  };
+
+  std::deque<std::pair<lsn, std::size_t>>
+    unapplied; ///< Sizes of those that the table will get.
+  std::size_t unapplied_bytes = 0;
+  std::map<request_id, std::size_t> sizes; ///< Of the larger ones for the table.
+  std::map<request_id, own_row> rows;
+  time_point sweep_at = time_point::min();
+};
+
 struct mastership {
   mastership(const row_view& store, std::size_t row_bytes_max, std::uint64_t seed)
       : rows{store, row_bytes_max, seed} {}
@@ -216,6 +234,7 @@ struct mastership {
   spared_records sparing;
   record_buffer records;
   pending_requests requests;
+  placed_replies replies;
   row_table rows;
   /// The newest record that changes the outbox or deletes expired rows. A batch with such a
   /// record waits for one interval only: the outbox keeps such records in memory until they are
@@ -231,6 +250,7 @@ struct mastership {
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
   watched_rows watched;
+  std::map<slot, std::deque<lane_id>> held; ///< Lanes in `loads`, the oldest first.
   std::map<slot, slot_lock> locks;
   std::deque<pending_notes> notes; ///< In the order of their records.
   std::size_t note_bytes = 0;
