@@ -14,6 +14,7 @@ constexpr auto clocks_word = std::string_view{"clocks"};
 constexpr auto zone_word = std::string_view{"zone="};
 constexpr auto roles_word = std::string_view{"roles="};
 constexpr auto resp_word = std::string_view{"resp_cluster="};
+constexpr auto resp_port_word = std::string_view{"resp:"};
 
 std::vector<node_role> roles_in(std::string_view text) {
   auto result = std::vector<node_role>{};
@@ -63,6 +64,8 @@ std::string encode(const member_meta& x) {
     words.emplace_back(clocks_word);
   if (x.resp_cluster_port)
     words.push_back(std::string{resp_word} + std::to_string(*x.resp_cluster_port));
+  for (const auto& [set, where] : x.resp_ports)
+    words.emplace_back(resp_port_word).append(set).append("=").append(where);
   auto result = std::string{};
   for (const auto& word : words)
     result += (result.empty() ? "" : " ") + word;
@@ -86,6 +89,10 @@ member_meta decode_member_meta(std::string_view text) {
       std::from_chars(
         word.data() + resp_word.size(), word.data() + word.size(),
         result.resp_cluster_port.emplace());
+    else if (const auto middle = word.find('=');
+             word.starts_with(resp_port_word) && middle != word.npos)
+      result.resp_ports.emplace(
+        word.substr(0, middle).substr(resp_port_word.size()), word.substr(middle + 1));
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return result;

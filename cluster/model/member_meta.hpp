@@ -5,6 +5,7 @@
 #include "actors/base/error.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,6 +34,9 @@ struct member_meta {
   bool compares_clocks = false; ///< Earlier versions do not.
   /// For clients of Redis Cluster; 0: the normal one. None: a version without RESP3.
   std::optional<std::uint16_t> resp_cluster_port{};
+  /// The open Redis ports by their sets of databases, "" being the common set. Each is "host:port",
+  /// or ":port" on the host of `node_endpoints::resp`. Release 0.3 names none.
+  std::map<std::string, std::string> resp_ports{};
 
   [[nodiscard]] bool has(node_role x) const;
 

@@ -13,6 +13,7 @@ troupe_library(NAME router_redis_pubsub
     inboxes.cpp
     interest_table.cpp
     peer.cpp
+    peer_ports.cpp
     place_in_line.cpp
     pubsub.proto
     pubsub_wire.cpp

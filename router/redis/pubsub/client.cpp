@@ -4,6 +4,7 @@
 #include "router/redis/pubsub/blocked_command.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/pubsub/hub.hpp"
+#include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>
@@ -49,6 +50,11 @@ void put_message(std::string& out, const pubsub_core::delivery& x, resp_version 
   put_bulk(out, x.what->text);
 }
 
+bool stays_in_connection(topic_kind kind, std::string_view name) {
+  return kind != topic_kind::shard_channel
+         && is_sentinel_topic(name, kind == topic_kind::pattern);
+}
+
 /// Patterns and notifications need no right: each of their messages is checked.
 std::string refusal_to_subscribe(
   topic_kind kind, request_arguments names, const actors::rights_ptr& rights) {
@@ -56,7 +62,9 @@ std::string refusal_to_subscribe(
     if (name.size() > topic_name_bytes_max)
       return error_reply(fmt::format(
         "ERR a channel or pattern may have at most {} bytes", topic_name_bytes_max));
-    if (kind == topic_kind::pattern || notified_key(name, {}))
+    if (
+      kind == topic_kind::pattern || notified_key(name, {})
+      || stays_in_connection(kind, name))
       continue;
     if (auto refusal = channel_refusal(name, actors::right::read, rights);
         !refusal.empty())
@@ -154,10 +162,12 @@ void pubsub_client::state::subscribe(
   }
   auto topics = std::vector<pubsub_topic>{};
   for (const auto name : names)
-    topics.push_back(topic_of(kind, name));
+    if (!stays_in_connection(kind, name))
+      topics.push_back(topic_of(kind, name));
   if (!begin_subscription(topics, out))
     return;
-  for (const auto& x : topics) {
+  for (const auto name : names) {
+    const auto x = topic_of(kind, name);
     topics_of(kind).insert(x);
     add_confirmation(command, &x);
   }
@@ -382,6 +392,31 @@ void pubsub_client::poll(const pubsub_caller& by, std::size_t room_bytes, output
 
 void pubsub_client::unblock(std::string_view error, output& out) {
   state_->tell_blocked([&](blocked_command& x) { x.unblock(error); }, out);
+}
+
+std::string pubsub_client::announce(const sentinel_event& x, resp_version in) {
+  auto result = std::string{};
+  // No message of a channel may precede the confirmation of its subscription.
+  auto& out
+    = state_->pending_ == state::pending::subscribe ? state_->held_reply_ : result;
+  const auto channel = state_->topic_of(topic_kind::channel, x.channel);
+  const auto add = [&](const std::optional<std::string>& pattern) {
+    for (const auto& text : x.texts)
+      put_message(
+        out,
+        {state_->id_, std::make_shared<pubsub_letter>(pubsub_letter{channel, text}),
+         pattern},
+        in);
+  };
+  if (state_->topics_of(topic_kind::channel).contains(channel))
+    add(std::nullopt);
+  for (const auto& pattern : state_->topics_of(topic_kind::pattern))
+    if (
+      pattern.name == "*" ? x.reaches_catch_all
+                          : is_sentinel_topic(pattern.name, true)
+                              && matches_pattern(pattern.name, x.channel))
+      add(pattern.name);
+  return result;
 }
 
 bool pubsub_client::is_busy() const {

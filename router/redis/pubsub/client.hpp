@@ -11,6 +11,7 @@
 #include "actors/access/rights.hpp"
 #include "router/data/call.hpp"
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/pubsub/sentinel_channels.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -88,6 +89,9 @@ public:
   /// that is under way ends first, and may still serve the client. Call it when
   /// the port drains, and when the client's input has ended.
   void unblock(std::string_view error, output& out);
+
+  /// Returns the messages that its subscriptions get now.
+  [[nodiscard]] std::string announce(const sentinel_event& x, resp_version in);
 
   [[nodiscard]] bool is_busy() const;
 

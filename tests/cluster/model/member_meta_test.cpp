@@ -11,6 +11,8 @@ TEST_CASE("member_meta: text reads back, and defaults need none") {
   const auto samples = std::vector<std::pair<member_meta, std::string>>{
     {{.resp_cluster_port = 0}, "resp_cluster=0"},
     {{.resp_cluster_port = 64'501}, "resp_cluster=64501"},
+    {{.resp_ports = {{"", ":6400"}, {"shop", "[::1]:6380"}}},
+     "resp:=:6400 resp:shop=[::1]:6380"},
     {{}, ""},
     {{true, "", all_node_roles()}, "inject"},
     {{false, "rack-7", all_node_roles()}, "zone=rack-7"},

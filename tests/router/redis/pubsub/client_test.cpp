@@ -48,6 +48,27 @@ TEST_CASE_FIXTURE(channels_fixture, "pubsub_client: counts subscriptions as Redi
 }
 
 TEST_CASE_FIXTURE(
+  channels_fixture, "pubsub_client: all may hear Sentinel's events, and none send them") {
+  ann.by.rights = rights_to("cart:*");
+  CHECK(ann.send("subscribe +switch-master") == "*3 $9 subscribe $14 +switch-master :1 ");
+  CHECK(bob.send("publish +switch-master x") == ":0 ");
+  CHECK(
+    ann.client.announce({"+switch-master", {"x"}}, resp_version::two)
+    == "*3\r\n$7\r\nmessage\r\n$14\r\n+switch-master\r\n$1\r\nx\r\n");
+  ann.send("unsubscribe");
+  CHECK(ann.client.announce({"+switch-master", {"x"}}, resp_version::two).empty());
+}
+
+TEST_CASE_FIXTURE(
+  channels_fixture, "pubsub_client: ordinary patterns get no events of Sentinel") {
+  ann.send("psubscribe * *down");
+  bob.send("psubscribe [-+]sdown");
+  CHECK(ann.client.announce({"+sdown", {"x"}}, resp_version::two).empty());
+  CHECK_FALSE(ann.client.announce({"+sdown", {"x"}, true}, resp_version::two).empty());
+  CHECK_FALSE(bob.client.announce({"+sdown", {"x"}}, resp_version::two).empty());
+}
+
+TEST_CASE_FIXTURE(
   channels_fixture, "pubsub_client: gets its own message first in RESP3") {
   ann.by.protocol = resp_version::three;
   ann.send("subscribe a");
