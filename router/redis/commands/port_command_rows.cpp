@@ -143,6 +143,28 @@ constexpr auto latency_subcommands = std::array{
     "2.8.13", "Accepted for tools; has no effect"),
 };
 
+constexpr command_spec sentinel_spec(
+  std::string_view name, std::uint16_t number, int arity, std::string_view summary) {
+  return spec(
+    name, id{number}, arity, admin_flags, no_keys, kind::server, "sentinel", "2.8.4",
+    summary);
+}
+
+constexpr auto sentinel_subcommands = std::array{
+  sentinel_spec(
+    "sentinel|get-master-addr-by-name", 1201, 3,
+    "Name a live node that serves the databases of this port"),
+  sentinel_spec("sentinel|master", 1202, 3, "Describe the node that clients should use"),
+  sentinel_spec(
+    "sentinel|masters", 1203, 2,
+    "Describe the node that clients should use, once for each of resp.sentinel_names"),
+  sentinel_spec("sentinel|replicas", 1204, 3, "Always empty; every node accepts writes"),
+  sentinel_spec(
+    "sentinel|sentinels", 1205, 3,
+    "List the other nodes that serve the databases of this port"),
+  sentinel_spec("sentinel|slaves", 1206, 3, "Always empty; every node accepts writes"),
+};
+
 constexpr auto slowlog_subcommands = std::array{
   spec(
     "slowlog|get", id::slowlog_get, -2, "admin loading stale", no_keys, kind::server,
@@ -231,6 +253,9 @@ constexpr auto port_rows = std::array{
   spec(
     "select", id::select, 2, "loading stale fast", no_keys, kind::connection,
     "connection", "1.0.0", "Change the selected database for the current connection"),
+  container_spec(
+    "sentinel", 1200, "sentinel", "2.8.4",
+    "A container for the commands of Sentinel's clients", sentinel_subcommands),
   spec(
     "slowlog", id::slowlog, -2, "", no_keys, kind::server, "server", "2.2.12",
     "A container for slow log commands", slowlog_subcommands),

@@ -31,6 +31,7 @@ troupe_library(NAME router_redis_port
     port_io.cpp
     reply_queue.cpp
     resp_metrics.cpp
+    sentinel.cpp
     split_job.cpp
     transaction.cpp
     transaction_jobs.cpp

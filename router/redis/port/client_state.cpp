@@ -114,7 +114,10 @@ refusal_of(const command_spec& spec, client_state& client, const port_environmen
     return {};
   check_key_again(client, in);
   if (client.who.role == key_role::none)
-    return error_reply("NOAUTH Authentication required.");
+    return error_reply(
+      spec.group == "sentinel"
+        ? "NOAUTH Authentication required. Set the key also as the password of the sentinels."
+        : "NOAUTH Authentication required.");
   // A monitor sees all keys, and only the pattern `*` covers the empty one.
   if (
     (client.who.role == key_role::viewer && !is_for_viewers(spec))

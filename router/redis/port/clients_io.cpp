@@ -304,6 +304,10 @@ void resp_clients::take_snapshot(time_point now) {
     if (found == snapshot_->local.end() || found->second != replica)
       calls_.lost(shard, before->self, now, out_);
   }
+  for (const auto& [set, event] :
+       master_watch_.map_is(*snapshot_->map, snapshot_->self, shared_.sentinel))
+    for (const auto& x : open_connections())
+      x->announce(set, event);
   need_turn_end();
 }
 

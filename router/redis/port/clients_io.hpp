@@ -14,6 +14,7 @@
 #include "router/redis/port/direct_reader_io.hpp"
 #include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/mailbox_io.hpp"
+#include "router/redis/port/sentinel.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -169,6 +170,7 @@ private:
   numbered_table<caller> callers_; // By the tags of their calls.
 
   resp_facts facts_;
+  master_watch master_watch_;
   resp_tally tally_;
   command_batch batch_;
   std::vector<resp_connection*> arrived_; // They have commands in the batch.

@@ -209,6 +209,8 @@ bool command_runner::admit(const context& c) {
 
 // Returns whether the command can go on now.
 bool command_runner::reach_database(const context& c) {
+  if (c.spec.group == "sentinel") // Clients ask just when the catalog may have no master.
+    return true;
   // The facts about the node and the cluster are there also while the catalog is not.
   const auto describes
     = c.spec.id == command_id::info || c.spec.id == command_id::config_get

@@ -51,6 +51,9 @@ public:
   /// Continues the command that it has begun, and passes messages on.
   void go_on(const port_environment& in, pipeline_output& out);
 
+  /// Returns whether it has added messages to the replies.
+  [[nodiscard]] bool announce(const sentinel_event& x);
+
   void abandon();
 
   /// Whether the next command must wait.

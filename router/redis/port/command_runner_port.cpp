@@ -292,6 +292,12 @@ void command_runner::execute_pubsub(const context& c) {
   perform(std::move(begun), c.out);
 }
 
+bool command_runner::announce(const sentinel_event& x) {
+  const auto messages = pubsub_ ? pubsub_->announce(x, client_.protocol) : "";
+  queue_.push(messages);
+  return !messages.empty();
+}
+
 void command_runner::serve_pubsub(const port_environment& in, pipeline_output& out) {
   auto next = pubsub_client::output{};
   check_key_again(client_, in);

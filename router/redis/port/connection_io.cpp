@@ -282,6 +282,11 @@ void resp_connection::woken() {
   clients_.wants_turn_end(*this);
 }
 
+void resp_connection::announce(const std::string& set, const sentinel_event& x) {
+  if (pipeline_.client().terms.database_set == set && pipeline_.announce(x))
+    clients_.wants_turn_end(*this);
+}
+
 void resp_connection::count_as_blocked(bool x) {
   if (std::exchange(is_counted_as_blocked_, x) != x)
     clients_.shared().metrics.blocked.add(x ? 1 : -1);

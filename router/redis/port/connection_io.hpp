@@ -62,6 +62,9 @@ public:
   /// in part.
   void leave();
 
+  /// Passes the event on if the client uses the port of that set, and has subscribed.
+  void announce(const std::string& set, const sentinel_event& x);
+
   [[nodiscard]] bool is_closed() const { return phase_ == phase::closed; }
   [[nodiscard]] const client_state& client() const { return pipeline_.client(); }
   [[nodiscard]] client_activity activity() const { return pipeline_.activity(); }

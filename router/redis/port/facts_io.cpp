@@ -9,6 +9,7 @@ resp_facts::resp_facts(const resp_shared& shared)
       wall_time_{[clock = shared.environment.clock] { return clock->wall_time(); }} {
   facts_.version = shared.environment.version;
   facts_.connection_count_max = shared.settings.port.clients_max;
+  facts_.sentinel = &shared.sentinel;
 }
 
 void resp_facts::snapshot_is(const data_snapshot_ptr& now) {

@@ -5,6 +5,8 @@
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/port/port_io.hpp"
 #include "router/redis/port/resp_metrics.hpp"
+#include "router/redis/port/sentinel.hpp"
+#include "router/redis/pubsub/hub.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -32,6 +34,10 @@ struct resp_shared {
 
   std::atomic<std::size_t> client_count = 0;
   std::atomic<std::uint64_t> last_client_id = 0;
+  const peer_ports no_peers{};
+  const sentinel_facts sentinel{
+    no_peers,
+    settings.port.sentinel_names};
 };
 
 /// What the commands of one loop can use of the node.

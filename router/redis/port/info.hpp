@@ -12,14 +12,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 namespace troupe::router {
 
 /// The version of Redis that the port claims to be. Its commands behave as in this
 /// version.
 inline constexpr auto redis_version = "7.0.15";
+
+struct sentinel_facts;
 
 struct port_facts {
   std::string version; ///< Of troupe.
@@ -31,9 +31,7 @@ struct port_facts {
   std::uint64_t connections_total = 0;
   std::uint64_t commands_total = 0;
   std::uint64_t memory_bytes = 0;
-
-  /// Further names and values for CONFIG GET.
-  std::vector<std::pair<std::string, std::string>> config;
+  const sentinel_facts* sentinel = nullptr; ///< Null: the port does not serve SENTINEL.
 };
 
 /// What only INFO needs.

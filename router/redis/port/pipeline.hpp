@@ -73,6 +73,9 @@ public:
   /// Continues with input that arrived earlier. Call it after `ended` and `take_replies`.
   void resume(const port_environment& in, output& out);
 
+  /// Returns whether it has added messages to the replies.
+  [[nodiscard]] bool announce(const sentinel_event& x) { return runner_.announce(x); }
+
   /// Call it after `connection_terms::wake`, and then `resume`.
   void woken() {
     runner_.woken();

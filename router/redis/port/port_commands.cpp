@@ -4,6 +4,7 @@
 #include "router/redis/port/cluster_replies.hpp"
 #include "router/redis/port/command_replies.hpp"
 #include "router/redis/port/config_commands.hpp"
+#include "router/redis/port/sentinel.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "storage/model/key_slot.hpp"
@@ -275,6 +276,10 @@ std::string answer_at_port(
   const client_activity& activity, const port_environment& in) {
   if (spec.kind == command_kind::cluster)
     return answer_for_cluster(spec, request, client, in.cluster);
+  if (spec.group == "sentinel" && in.facts.sentinel != nullptr)
+    return sentinel_reply(
+      spec, request, client.protocol, in.cluster, client.terms.database_set,
+      *in.facts.sentinel);
   if (spec.kind == command_kind::server)
     return answer_for_server(spec, request, client, in);
   switch (spec.id) {

@@ -41,6 +41,11 @@ const std::vector<config_key>& resp_port_config::keys() {
       "resp.listen (and of resp.advertise) plus this number. Connections to that port begin "
       "with READONLY. Set it alike on all nodes. 0 lists no slaves, and opens no such port."),
     key(
+      "sentinel_names", &c::sentinel_names,
+      "The master names that clients of Redis Sentinel may ask for. All lead to the same data. "
+      "Empty means mymaster. Unless it is empty, PSUBSCRIBE * also gets Sentinel's messages, which "
+      "Lettuce needs with readFrom. Set it alike on all nodes."),
+    key(
       "deadline", &c::deadline, {100ms, 10min},
       "Time limit for executing a command. Longer waits for longer failovers; shorter "
       "frees clients sooner. A pop, script or transaction whose outcome is unknown by then "
@@ -88,6 +93,9 @@ const std::vector<config_key>& resp_port_config::keys() {
 }
 
 error resp_port_config::validate() const {
+  for (const auto& name : sentinel_names)
+    if (name.empty() || name.find(' ') != name.npos)
+      return invalid_setting("resp.sentinel_names", "must have names of one word each");
   constexpr auto port_max = std::uint32_t{65'535};
   const auto port = std::max(listen.port, advertise.port);
   return first_error(

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace troupe::router {
@@ -25,6 +26,7 @@ struct resp_port_config {
   std::uint32_t standalone_port = 0;
   std::uint32_t cluster_port = 0;
   std::uint32_t slave_port_offset = 0;
+  std::vector<std::string> sentinel_names{};
   std::chrono::milliseconds deadline{5'000};
 
   /// Does not include time in which the port does not read from the client.

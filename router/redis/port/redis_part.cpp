@@ -20,6 +20,7 @@
 #include "router/redis/port/call_options.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/port/port_io.hpp"
+#include "router/redis/port/sentinel.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/pubsub/feature.hpp"
@@ -163,6 +164,21 @@ void announce_cluster_port(parts::board& board, std::uint16_t port) {
   board.put(std::move(self));
 }
 
+void announce_ports_of_sets(const parts::environment& in, const resp_port& opened) {
+  const auto& config = in.config_of<resp_port_config>();
+  auto ports = in.config_of<database_ports_config>().ports();
+  if (const auto port = opened.standalone_port())
+    ports.insert(
+      ports.begin(), {std::string{standalone_set}, {config.listen.host, *port}});
+  ports.insert(ports.begin(), {"", {config.listen.host, config.advertise.port}});
+  auto self = in.board->get<cluster::member>();
+  for (const auto& x : ports)
+    if (!announce_port(self, x, config.listen.host))
+      in.context.log.warn(
+        "too many Redis ports: SENTINEL will not name this one", "set", x.set);
+  in.board->put(std::move(self));
+}
+
 v1::RedisUrlQuery::Reply
 standalone_url(const parts::environment& in, const expected<std::uint16_t>& port) {
   auto result = v1::RedisUrlQuery::Reply{};
@@ -219,6 +235,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!opened)
     return opened.error();
   announce_cluster_port(*in.board, (*opened)->cluster_port());
+  announce_ports_of_sets(in, **opened);
   in.board->put(standalone_url(in, (*opened)->standalone_port()));
   return {std::make_unique<resp_port_of_node>(std::move(*opened))};
 }

@@ -21,6 +21,7 @@ troupe_test(RING unit
     port_config_test.cpp
     reply_mode_test.cpp
     resp_metrics_test.cpp
+    sentinel_test.cpp
     split_job_test.cpp
     transaction_test.cpp
     vector_queue_test.cpp

@@ -1,0 +1,54 @@
+/// The cluster as clients of Redis Sentinel see it.
+///
+/// Each port is a sentinel for its own set of databases. Any node could serve a client, but some
+/// libraries reconnect whenever two sentinels differ. So all nodes derive one "master" from the map.
+/// It has no replicas, because clients check with ROLE that a replica is one.
+///
+/// Source: the replies of `redis-server --sentinel` 7.0.
+#pragma once
+
+#include "cluster/model/member.hpp"
+#include "router/redis/commands/command_table.hpp"
+#include "router/redis/databases/database_ports.hpp"
+#include "router/redis/port/cluster_view.hpp"
+#include "router/redis/protocol/reply.hpp"
+#include "router/redis/pubsub/peer_ports.hpp"
+#include "router/redis/pubsub/sentinel_channels.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// Adds the port to what the node tells others about itself. Returns false if there is no room.
+/// @param listen_host that of `resp.listen`, for which the advertised host stands
+[[nodiscard]] bool announce_port(
+  cluster::member& self, const database_port& x, const std::string& listen_host);
+
+/// What the loops of a port share.
+struct sentinel_facts {
+  const peer_ports& peers;
+  std::vector<std::string> names; ///< `resp.sentinel_names`
+};
+
+/// @param set that of the port
+/// @pre `spec` is a subcommand of SENTINEL, and accepts `request`.
+[[nodiscard]] std::string sentinel_reply(
+  const command_spec& spec, request_arguments request, resp_version protocol,
+  const cluster_view& cluster, const std::string& set, const sentinel_facts& facts);
+
+/// Notices when another node becomes the master. Not thread-safe.
+class master_watch {
+public:
+  /// By the set of the port whose subscribers get them.
+  using output = std::multimap<std::string, sentinel_event>;
+
+  [[nodiscard]] output
+  map_is(const data_map& map, const node_id& self, const sentinel_facts& facts);
+
+private:
+  std::map<std::string, shown_endpoint> last_named_; // By set.
+};
+
+} // namespace troupe::router
