@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "router/data/entry_kinds.hpp"
+#include "router/documents/pieces.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -55,13 +56,22 @@ expected<copied_entries> parse_entries(std::string_view text) {
   return result;
 }
 
+std::vector<storage::catalog_entry>
+pieces_in(const copied_entries& all, std::string_view head) {
+  auto result = std::vector<storage::catalog_entry>{};
+  for (const auto& key : keys_of_pieces(head))
+    if (all.contains(key))
+      result.push_back(all.at(key));
+  return result;
+}
+
 bool is_copied(std::string_view key) {
   const auto* kind = router::kind_of_entry(key);
   return kind != nullptr && kind->restart == router::restart_rule::last_applied;
 }
 
 std::string catalog_copy::encode() const {
-  const auto body = fmt::format("{}\n{}", own_.newest, print_entries(own_.entries));
+  const auto body = fmt::format("{}\n{}", own_.newest, print_entries(usable_));
   return copy_file_head(body) + body;
 }
 
@@ -74,7 +84,7 @@ expected<catalog_copy> catalog_copy::decode(std::string_view bytes) {
   auto entries = parse_entries(body);
   if (!entries)
     return entries.error();
-  result.own_.entries = std::move(*entries);
+  result.own_.entries = result.usable_ = std::move(*entries);
   result.is_known_ = true;
   return result;
 }
@@ -134,6 +144,21 @@ void catalog_copy::follow_registry() {
       has_changed_ = true;
     }
   own_.newest = std::max(own_.newest, registry_.newest);
+  if (has_changed_)
+    update_usable();
+}
+
+void catalog_copy::update_usable() {
+  auto former = std::exchange(usable_, own_.entries);
+  for (const auto& [key, x] : own_.entries) {
+    if (
+      !former.contains(key) || !may_have_pieces(key)
+      || joined_pieces(x.value, pieces_in(own_.entries, x.value)))
+      continue;
+    for (const auto& piece : pieces_in(former, former[key].value))
+      usable_[piece.key] = piece;
+    usable_[key] = former[key];
+  }
 }
 
 } // namespace troupe::apps

@@ -30,6 +30,10 @@ using copied_entries = std::map<std::string, storage::catalog_entry, std::less<>
 /// Fails with ec::malformed.
 [[nodiscard]] expected<copied_entries> parse_entries(std::string_view text);
 
+/// The entries that the head of a document names (pieces.hpp), as far as they exist.
+[[nodiscard]] std::vector<storage::catalog_entry>
+pieces_in(const copied_entries& all, std::string_view head);
+
 [[nodiscard]] bool is_copied(std::string_view key);
 
 class catalog_copy {
@@ -48,7 +52,10 @@ public:
 
   /// Whether it comes from a file or a read. Otherwise it has no entries.
   [[nodiscard]] bool is_known() const { return is_known_; }
-  [[nodiscard]] const copied_entries& entries() const { return own_.entries; }
+
+  /// While a document lacks a piece, this has its former version. A restore writes the head and
+  /// the pieces one by one, and the node may start again in between.
+  [[nodiscard]] const copied_entries& entries() const { return usable_; }
 
   /// Whether the file must be written. Returns true once for each change.
   [[nodiscard]] bool take_change() { return std::exchange(has_changed_, false); }
@@ -60,7 +67,9 @@ private:
   };
 
   void follow_registry();
+  void update_usable();
 
+  copied_entries usable_;
   source own_;
   source registry_;
   bool is_known_ = false;

@@ -165,11 +165,7 @@ void documents_state::pass_copy_on(const copied_entries& all) {
     auto& passed = followed_.at(document).passed;
     if (passed == x)
       continue;
-    auto pieces = std::vector<storage::catalog_entry>{};
-    for (const auto& key : keys_of_pieces(x.value))
-      pieces.push_back(document_in(all, key));
-    // A restore may write the head before its pieces.
-    if (auto text = whole_document(x.value, pieces)) {
+    if (auto text = whole_document(x.value, pieces_in(all, x.value))) {
       passed = x;
       pass_on({x.key, std::move(*text), x.version});
     } else {

@@ -73,10 +73,8 @@ std::vector<std::string> keys_of_pieces(std::string_view value) {
   return split(value.substr(value.find('\n') + 1), '\n');
 }
 
-expected<std::string> whole_document(
+expected<std::string> joined_pieces(
   const std::string& value, const std::vector<storage::catalog_entry>& known) {
-  if (!value.starts_with(head_mark))
-    return value;
   const auto first_line = value.substr(0, value.find('\n') + 1);
   auto packed = std::string{};
   for (const auto& key : keys_of_pieces(value)) {
@@ -89,6 +87,17 @@ expected<std::string> whole_document(
         "the catalog lacks the piece " + key + " of this text; set the file again");
     packed.append(found->value, first_line.size());
   }
+  return packed;
+}
+
+expected<std::string> whole_document(
+  const std::string& value, const std::vector<storage::catalog_entry>& known) {
+  if (!value.starts_with(head_mark))
+    return value;
+  const auto joined = joined_pieces(value, known);
+  if (!joined)
+    return joined.error();
+  const auto& packed = *joined;
   // The line with the author comes on top of the largest text.
   const auto size = ZSTD_getFrameContentSize(packed.data(), packed.size());
   auto result = std::string(size <= 2 * document_bytes_max ? size : 0, '\0');

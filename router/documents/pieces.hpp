@@ -40,6 +40,10 @@ struct cut_document {
 /// Empty if the value of a document's entry is the text itself.
 [[nodiscard]] std::vector<std::string> keys_of_pieces(std::string_view value);
 
+/// The compressed text. Fails with ec::malformed if `known` lacks a piece.
+[[nodiscard]] expected<std::string>
+joined_pieces(const std::string& value, const std::vector<storage::catalog_entry>& known);
+
 /// The text that the value of a document's entry stands for. `known` may have other entries, and
 /// former values. Fails with ec::malformed if a piece is missing or damaged.
 [[nodiscard]] expected<std::string> whole_document(

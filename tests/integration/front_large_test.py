@@ -4,11 +4,12 @@ import contextlib
 import hashlib
 import http.client
 import json
+import os
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from local_cluster import TIMEOUT, main, troupe, wait_until
+from local_cluster import TIMEOUT, TROUPE, main, troupe, wait_until
 from site_front import SiteFrontTest
 
 SITE = """
@@ -77,6 +78,22 @@ class LargeRoutes(SiteFrontTest):
             else:
                 self.assertIn("try again", run.stdout + run.stderr)
         self.await_routes(written[max(written)])
+
+    if "EARLIER_TROUPE" in os.environ:
+        def test_large_routes_are_refused_beside_an_earlier_node(self) -> None:
+            self.first_up(3, "--program", os.environ["EARLIER_TROUPE"])
+
+            def upgrade(index: int) -> None:
+                self.end(self.pids()[index])
+                self.succeeds(self.up("--program", TROUPE))
+
+            upgrade(0)
+            upgrade(1)
+            refused = self.set_routes(1)
+            self.assertIn("n3 runs an earlier one", refused.stdout + refused.stderr)
+            upgrade(2)
+            wait_until(lambda: self.set_routes(1).returncode == 0, "the routes to be accepted")
+            self.assertTrue(self.ask("front show") == large_routes(1))
 
 
 if __name__ == "__main__":

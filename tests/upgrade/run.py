@@ -52,6 +52,7 @@ RUNS = (
     Run("listing_test", "0.2", "EARLIER_TROUPE", "troupe", ("tests-bin/archive_app",), "earlier"),
     Run("saga_outage_test", "0.3", "EARLIER_TROUPE", "troupe", cases="upgrade"),
     Run("grpc_passing_test", "0.3", "EARLIER_TROUPE", "troupe", cases="earlier"),
+    Run("front_large_test", "0.3", "EARLIER_TROUPE", "troupe", cases="earlier"),
     Run("recovery_test", "0.3", "EARLIER_TROUPE", "troupe"),
     Run("upgrade_test", "0.2", "EARLIER_TROUPE", "troupe"),
     Run("upgrade_test", "0.3", "EARLIER_TROUPE", "troupe"),

@@ -1,4 +1,7 @@
+#include "actors/os/read_text.hpp"
 #include "router/documents/catalog_copy.hpp"
+#include "router/documents/pieces.hpp"
+#include "tests/support/source_path.hpp"
 
 #include <memory>
 #include <string>
@@ -36,7 +39,43 @@ catalog_copy restarted_with(const std::vector<storage::catalog_entry>& all) {
   return catalog_copy::decode(before.encode()).value();
 }
 
+std::string routes_in(const catalog_copy& x) {
+  const auto& head = x.entries().at("front").value;
+  const auto text = whole_document(head, pieces_in(x.entries(), head));
+  return text ? *text : "incomplete";
+}
+
 } // namespace
+
+TEST_CASE(
+  "catalog_copy: routes in pieces stay whole through a restart during a restore") {
+  const auto entries_of = [](const char* text, std::uint64_t version) {
+    const auto cut = cut_into_pieces("front", *packed_document(text), 1, {});
+    return std::vector<storage::catalog_entry>{
+      {"front", cut.head, version}, {cut.pieces[0].key, cut.pieces[0].value, version}};
+  };
+  for (const auto first : {0U, 1U}) {
+    auto catalog = entries_of("present", 5);
+    auto x = restarted_with(catalog);
+    catalog[first] = entries_of("restored", 30)[first];
+    x.pushed(push_of(catalog));
+    x = catalog_copy::decode(x.encode()).value();
+    CHECK(routes_in(x) == "present");
+    x.catalog_read(catalog, 30);
+    CHECK(routes_in(x) == "present");
+    catalog[1 - first] = entries_of("restored", 31)[1 - first];
+    x.pushed(push_of(catalog));
+    CHECK(routes_in(x) == "restored");
+  }
+}
+
+TEST_CASE("catalog_copy: the stored sample has routes in pieces") {
+  const auto stored
+    = read_text("the sample", troupe::test::source_path("tests/data/catalog-copy"));
+  const auto x = catalog_copy::decode(stored.value()).value();
+  CHECK(keys_of_pieces(x.entries().at("front").value).size() == 2);
+  CHECK(routes_in(x).ends_with("text = \"the last route\"}]\n"));
+}
 
 TEST_CASE("catalog_copy: the registry alone does not make it known") {
   auto x = catalog_copy{};
