@@ -255,7 +255,7 @@ std::unique_ptr<sql_channel> connect_sql_channel(
       group, slave.value_or(*present.master), present.epoch, {}, false, environment.user},
     std::move(check_in));
   result->open();
-  // The setting would not stop troupe's account from writing.
+  // The account of troupe may write despite `read_only`, so the server would not refuse it.
   if (!slave && result->value("SELECT @@global.read_only IN ('0', 'OFF') LIMIT 1") != "1")
     sql_throw(ec::unreachable, fmt::format("the master of {} is read-only", group));
   return result;

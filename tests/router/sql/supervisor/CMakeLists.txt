@@ -2,9 +2,11 @@ troupe_test(RING unit
   SOURCES
     domains_test.cpp
     group_world.cpp
+    mysql_sim_test.cpp
     mysql_statements_test.cpp
     newcomers_test.cpp
     relay_log_test.cpp
+    restored_catalog_test.cpp
     server_model.cpp
     statements_test.cpp
     supervisor_sim_test.cpp

@@ -1,10 +1,9 @@
 // Groups of servers that crash, stop and lose their network, with supervisors that do the
 // same.
 
-#include "tests/router/sql/supervisor/group_world.hpp"
+#include "tests/router/sql/supervisor/group_fixture.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 
 #include <doctest/doctest.h>
@@ -14,24 +13,6 @@ namespace {
 
 using namespace std::chrono_literals;
 using state = sql_record::state;
-
-std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
-  const auto* text = std::getenv(variable);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
-/// Lets the test case run once for each.
-sql_dialect each_dialect() {
-  auto result = sql_dialect::mariadb;
-  SUBCASE("MariaDB") {}
-  SUBCASE("MySQL") { result = sql_dialect::mysql; }
-  return result;
-}
-
-void check(group_world& world) {
-  for (const auto& x : world.violations)
-    FAIL_CHECK(x);
-}
 
 TEST_CASE("sql supervisor: no acknowledged write is lost, whatever fails") {
   const auto dialect = each_dialect();
@@ -47,11 +28,6 @@ TEST_CASE("sql supervisor: no acknowledged write is lost, whatever fails") {
     CHECK(world.acknowledged_count() > 100);
   }
 }
-
-struct three_servers {
-  three_servers() { world.run(10s); }
-  group_world world{1, 3, each_dialect()};
-};
 
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: both slaves can replace the master") {
   CHECK(world.record().what == state::serving);
@@ -366,9 +342,6 @@ TEST_CASE_FIXTURE(
   CHECK(world.server(3).globals == world.server(1).globals);
 }
 
-const auto own_domain
-  = sql_group_change{.what = sql_group_change::kind::domain, .domain = 1007};
-
 void check_domain(group_world& world) {
   CHECK(world.record().domain == own_domain.domain);
   CHECK(world.server(world.record().master).log().back().domain == own_domain.domain);
@@ -428,14 +401,9 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: all servers log whole rows") {
   CHECK(world.server(2).conforms);
 }
 
-// -- preconditions
-
 bool has_alert(const group_world& world, const std::string& condition) {
   return std::ranges::count(world.outages(), condition, &sql_outage::condition) > 0;
 }
-
-const auto binlog_filter
-  = sql_wrong_setting{{"binlog_do_db", "", sql_remedy::remove}, "app"};
 
 TEST_CASE_FIXTURE(
   three_servers,
@@ -481,244 +449,6 @@ TEST_CASE_FIXTURE(
   world.server(1).strangers = 0;
   world.run(5s);
   CHECK_FALSE(world.record().holders.contains(1));
-}
-
-// -- the catalog is set back
-
-TEST_CASE("sql supervisor: no acknowledged write is lost when the catalog is set back") {
-  const auto dialect = each_dialect();
-  // With 58, the restarted master has cut its binlog, and refuses the slaves that have more.
-  const auto first = number_from("SQL_SEED", 55);
-  for (auto seed = first; seed < first + number_from("SQL_SEEDS", 6); ++seed) {
-    CAPTURE(seed);
-    auto world = group_world{seed, 2 + seed % 3, dialect};
-    world.run(5s);
-    world.suffer(5s);
-    const auto backup = world.record();
-    world.suffer(15s);
-    const auto is_marked = seed % 2 == 0;
-    if (!is_marked) // Only servers that answer can contradict the record.
-      REQUIRE(world.recover(120s));
-    world.set_back(backup, is_marked);
-    world.run(5s);
-    for (const auto& x : backup.members)
-      world.start(x.id);
-    world.run(3s);
-    if (world.record().is_outdated) { // Several servers may have been the last master.
-      CHECK(
-        std::ranges::count_if(
-          backup.members,
-          [&](const sql_member& x) { return world.server(x.id).master() == 0; })
-        != 1);
-      (void)world.ask({.server = world.last_master(), .accepts_loss = true}, 0s);
-      world.run(3s);
-    }
-    world.suffer(5s);
-    CHECK(world.recover(120s));
-    check(world);
-  }
-}
-
-TEST_CASE_FIXTURE(
-  three_servers,
-  "sql supervisor: an older record neither closes nor erases the present master") {
-  auto backup = world.record();
-  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
-  for (const auto task : {sql_task::none, sql_task::restart, sql_task::copy})
-    for (const auto is_marked : {false, true}) {
-      world.run(2s);
-      backup.find(3)->task = task;
-      const auto epoch = world.record().epoch;
-      world.set_back(backup, is_marked);
-      world.run(1s);
-      CHECK(world.record().what == state::serving);
-      CHECK(world.record().master == 3);
-      CHECK(world.record().epoch >= epoch);
-      CHECK_FALSE(world.server(3).is_read_only());
-    }
-  world.check_writes();
-  check(world);
-}
-
-TEST_CASE(
-  "sql supervisor: after a restore, no slave replaces a master that may have been alone") {
-  auto world = group_world{1, 2, each_dialect()};
-  world.run(5s);
-  const auto backup = world.record();
-  world.server(2).is_isolated = true;
-  world.run(15s);
-  world.stopped = {1};
-  world.crash(1);
-  world.start(2);
-  world.set_back(backup, true);
-  world.run(5s);
-  CHECK(
-    world.record().trouble.find("10.0.0.1:3306 does not answer") != std::string::npos);
-  CHECK(world.recover(30s));
-  check(world);
-  world.crash(1);
-  world.set_back(backup, true);
-  world.run(5s);
-  CHECK(
-    world.ask({.server = 2, .accepts_loss = true}, 10s).text
-    == "10.0.0.2:3306 is the master");
-}
-
-TEST_CASE_FIXTURE(
-  three_servers,
-  "sql supervisor: a master that is newer than the record is added with its data") {
-  auto backup = world.record();
-  auto added = backup.members.back();
-  backup.members.pop_back();
-  backup.holders = {2};
-  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
-  world.run(3s);
-  world.set_back(backup, true);
-  world.run(5s);
-  CHECK(world.record().trouble.find("follows 10.0.0.3:3306") != std::string::npos);
-  added.task = sql_task::ask_copy;
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::add, .member = added}, 5s).trouble);
-  world.run(2s);
-  CHECK(world.record().master == 3);
-  world.check_writes();
-  check(world);
-}
-
-// -- MySQL
-
-/// The master has commits in its binlog that no slave has received.
-void crash_with_unconfirmed(group_world& world) {
-  world.run(10s);
-  world.server(2).is_deaf = world.server(3).is_deaf = true;
-  world.run(100ms);
-  world.crash(1);
-  world.server(2).is_deaf = world.server(3).is_deaf = false;
-}
-
-TEST_CASE("sql supervisor: a crashed MySQL master gets a copy without an operator") {
-  auto world = group_world{1, 3, sql_dialect::mysql};
-  crash_with_unconfirmed(world);
-  world.run(15s);
-  CHECK(world.record().master != 1);
-  CHECK(world.record().holders.contains(1));
-  CHECK_FALSE(world.record().find(1)->was_master);
-  world.check_writes();
-  world.check_slaves();
-  check(world);
-}
-
-TEST_CASE("sql supervisor: with a filter in its binlog, it keeps its data") {
-  auto world = group_world{1, 3, sql_dialect::mysql};
-  world.server(1).wrong_settings = {binlog_filter};
-  crash_with_unconfirmed(world);
-  world.run(15s);
-  CHECK(world.record().find(1)->task == sql_task::ask_copy);
-  CHECK(world.record().find(1)->why.find("the only copy") != std::string::npos);
-}
-
-TEST_CASE("sql supervisor: with manual rejoins, it keeps its data until it is told") {
-  auto world = group_world{1, 3, sql_dialect::mysql, false};
-  crash_with_unconfirmed(world);
-  const auto had = world.server(1).log();
-  world.run(15s);
-  CHECK(world.server(1).log() == had);
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::rejoin, .server = 1}, 5s).trouble);
-  world.run(15s);
-  CHECK(world.record().holders.contains(1));
-  world.check_slaves();
-  check(world);
-}
-
-TEST_CASE("sql supervisor: MySQL servers keep the writes that an operator has given up") {
-  auto world = group_world{1, 3, sql_dialect::mysql};
-  world.run(10s);
-  world.server(3).is_deaf = true;
-  world.run(1s);
-  world.server(1).is_isolated = world.server(2).is_isolated = true;
-  world.server(3).is_deaf = false;
-  world.run(4s);
-  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
-  world.server(1).is_isolated = world.server(2).is_isolated = false;
-  world.run(20s);
-  for (const auto id : {1U, 2U})
-    CHECK(world.record().find(id)->task == sql_task::ask_copy);
-}
-
-TEST_CASE("sql supervisor: a MySQL slave with a write of its own waits") {
-  auto world = group_world{1, 3, sql_dialect::mysql};
-  world.run(10s);
-  world.server(2).write_at_slave(0);
-  world.run(3s);
-  CHECK(world.record().find(2)->task == sql_task::ask_copy);
-  CHECK(world.record().holders == sql_server_ids{3});
-}
-
-TEST_CASE("sql supervisor: an operator chooses between holders with different writes") {
-  auto world = group_world{1, 3, sql_dialect::mysql};
-  world.run(10s);
-  world.server(2).is_deaf = true;
-  world.run(200ms);
-  world.server(2).write_at_slave(0);
-  world.stopped = {1};
-  world.crash(1);
-  world.run(3s);
-  CHECK(world.record().trouble.starts_with("each server lacks writes"));
-  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
-  CHECK(world.record().master == 3);
-  world.check_writes();
-  check(world);
-}
-
-TEST_CASE("sql supervisor: a MySQL server is no holder while a copy erases its data") {
-  auto world = group_world{1, 2, sql_dialect::mysql};
-  world.run(10s);
-  world.server(2).write_at_slave(0);
-  world.run(2s);
-  REQUIRE(world.record().holders.contains(2));
-  CHECK(sentence_of(world.ask({}, 5s).trouble).starts_with("no slave is ready"));
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::rejoin, .server = 2}, 5s).trouble);
-  for (auto left = 300; left > 0 && !world.server(2).log().empty(); --left)
-    world.run(10ms);
-  REQUIRE(world.server(2).log().empty());
-  CHECK(world.record().holders == sql_server_ids{1});
-  world.crash(1);
-  CHECK(world.recover(60s));
-  check(world);
-}
-
-TEST_CASE("sql supervisor: a MySQL server gives one copy at a time") {
-  auto world = group_world{1, 3, sql_dialect::mysql};
-  world.run(10s);
-  world.server(2).write_at_slave(0);
-  world.server(3).write_at_slave(0);
-  world.run(2s);
-  auto most = 0;
-  for (auto at = duration{0}; at < 10s; at += 10ms)
-    world.after(at, [&] {
-      const auto is_erased
-        = [&](sql_server_id id) { return world.server(id).log().empty() ? 1 : 0; };
-      most = std::max(most, is_erased(2) + is_erased(3));
-    });
-  for (const auto id : {2U, 3U})
-    CHECK_FALSE(
-      world.ask({.what = sql_group_change::kind::rejoin, .server = id}, 5s).trouble);
-  CHECK(world.recover(30s));
-  CHECK(most == 1);
-  check(world);
-}
-
-TEST_CASE("sql supervisor: a server of the other dialect is refused by name") {
-  auto world = group_world{1, 2, sql_dialect::mysql};
-  world.run(5s);
-  const auto added = sql_member{.id = 3, .address = address_of(3)};
-  const auto answer
-    = world.ask({.what = sql_group_change::kind::add, .member = added}, 5s);
-  CHECK(
-    sentence_of(answer.trouble).starts_with("10.0.0.3:3306 is MariaDB, but the group"));
-  CHECK(world.ask(own_domain, 5s).trouble == ec::wrong_state);
 }
 
 } // namespace
