@@ -287,7 +287,10 @@ class ShellTest(LocalClusterTest):
 
         # If n2 and n3 elect a master first, n1 gives up the events that it has written alone.
         def problems():
-            return [x for x in self.ask(1, "status")["problems"] if "lost+found" not in x]
+            found = self.ask(1, "status")["problems"]
+            if any("lost+found" in x for x in found):
+                self.ask(1, "shard lost dismiss")
+            return found
         try:
             wait_until(lambda: not problems(), "the problems to end")
         except TimeoutError as late:

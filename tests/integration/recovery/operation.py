@@ -92,14 +92,18 @@ class Alerts(Probe):
     parts = "alerts health space limits"
     needs = Needs.FREE_DISK
     may_lag = True
-    # By the letters that the boxes hold up, by writes that a killed master has not answered, and
-    # by moves of databases that a new cluster does not know.
-    CAUSED = {"messages_waiting", "error_rate", "records_lost", "sql_old_tables"}
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
         world.settings |= {"alerts.interval": "1s", "alerts.end_after": "300ms",
                            "alerts.master_after": "3s"}
+        # Messages are held up on purpose, and a killed master leaves writes without an answer.
+        self.caused = {"messages_waiting", "error_rate", "records_lost"}
+
+    def set_back(self, version: int, is_new_cluster: bool) -> None:
+        super().set_back(version, is_new_cluster)
+        if is_new_cluster:  # It does not know of the databases that were moved after the backup.
+            self.caused.add("sql_old_tables")
 
     def await_one(self, node: int, condition: str) -> None:
         patiently(lambda: expect(
@@ -108,7 +112,7 @@ class Alerts(Probe):
     def check(self, node: int) -> None:
         self.world.http(node, "GET", "/health?data").json()
         expect([(x["condition"], x["text"]) for x in self.world.ask(node, "alerts")
-                if x["condition"] not in self.CAUSED], [], "alerts")
+                if x["condition"] not in self.caused], [], "alerts")
 
 
 class Journal(Probe):
