@@ -119,6 +119,13 @@ expected<int> run(const node_flags& x, const service_maker& services) {
   return x.wants_check ? run_check(*config) : run_node(*config, services);
 }
 
+std::string summary_with_default(const config_key& key) {
+  const auto value = key.print(config_set{});
+  return std::string{key.summary()}
+         + (key.alias_of.empty() ? "" : " Alias of " + key.alias_of + ".")
+         + (value.empty() ? "" : " [" + value + "]");
+}
+
 /// Repeated flags of a list are joined with commas.
 app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags) {
   const auto full = "--" + key.full();
@@ -130,7 +137,7 @@ app_flag flag_of(const config_key& key, const std::shared_ptr<node_flags>& flags
   };
   return {
     key.flag.empty() ? full : std::string{key.flag} + "," + full, "",
-    std::string{key.summary()},
+    is_common(key) ? summary_with_default(key) : std::string{key.summary()},
     flag_target{read, key.kind == key_kind::truth, key.kind == key_kind::list},
     !is_common(key)};
 }
@@ -173,19 +180,13 @@ app_command node_command(
 }
 
 void print_keys(std::ostream& out) {
-  const auto defaults = config_set{};
   auto width = std::size_t{0};
   for (const auto& key : keys_and_aliases())
     width = std::max(width, key.full().size());
   for (const auto& key : keys_and_aliases()) {
     const auto name = key.full();
-    const auto value = key.print(defaults);
-    out << name << std::string(width + 2 - name.size(), ' ') << key.summary();
-    if (!key.alias_of.empty())
-      out << " Alias of " << key.alias_of << '.';
-    if (!value.empty())
-      out << " [" << value << "]";
-    out << '\n';
+    out << name << std::string(width + 2 - name.size(), ' ') << summary_with_default(key)
+        << '\n';
   }
 }
 
