@@ -12,7 +12,7 @@ from measure import Side, cpu_seconds, tell
 from processes import Cluster, Redis, fail, run
 from resp_loads import CONNECTIONS, GET, KEYS, SET, Server, fill, resp_load, resp_side
 from tables import DURABLE, FIELDS, HASHES, IN_MEMORY, PATIENT, calls_from
-from yardsticks import RELEASE, Missing, from_conda_forge, service_bench_of_release, versions
+from yardsticks import Missing, from_conda_forge, service_bench_of_release, versions
 
 ENTITIES = 10_000
 IN_FLIGHT = 64
@@ -97,7 +97,7 @@ def compare_entities(build: Path, table: Bars) -> None:
 def compare_remote_calls(build: Path, table: Bars) -> None:
     with contextlib.ExitStack() as stack:
         sides = []
-        for name, program in ((f"troupe at `{RELEASE}`", service_bench_of_release(build)),
+        for name, program in (("troupe 0.2", service_bench_of_release(build)),
                               ("troupe", build / "tests-bin" / "service_bench")):
             cluster = stack.enter_context(Cluster(program, 2, "--replicas", 1,
                                                   env={**PATIENT, "BENCH_PROVIDES": "driver"}))
