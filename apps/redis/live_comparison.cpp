@@ -50,9 +50,13 @@ public:
       : source_{source}, cluster_{cluster}, order_{what}, hooks_{hooks} {}
 
   expected<differences> run() {
-    const auto info = source_.info("keyspace");
+    const auto server = source_.info("server");
+    const auto info = server ? source_.info("keyspace") : server;
     if (!info)
       return info.error();
+    // A payload has its version at its end, which is too late for a reader that holds nothing.
+    if (server->find("\nvalkey_version:") != std::string::npos)
+      dialect_ = router::rdb_dialect::valkey;
     auto counts = key_counts_in(*info);
     auto total = std::uint64_t{0};
     for (const auto& x : counts)
@@ -152,7 +156,8 @@ private:
     };
     auto in = router::rdb_input{next_bytes, {cluster_.value_bytes_max()}};
     router::read_rdb_value(
-      in, router::rdb_code{in.byte()}, [&x](const auto& item) { return x.add(item); });
+      in, dialect_, router::rdb_code{in.byte()},
+      [&x](const auto& item) { return x.add(item); });
     while (!next_bytes().empty()) {
     }
     if (trouble)
@@ -212,6 +217,7 @@ private:
   const order& order_;
   const comparison_hooks& hooks_;
   backup::progress progress_{"", 0};
+  router::rdb_dialect dialect_ = router::rdb_dialect::redis;
   bool has_exact_expiry_ = true;
   differences found_;
 };

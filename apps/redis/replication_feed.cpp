@@ -58,6 +58,9 @@ expected<sync_answer> replication_feed::start(
     return why;
   if (const auto reply = link_.ask({"REPLCONF", "capa", "eof", "capa", "psync2"}); !reply)
     return with_replica_advice(reply.error());
+  // Without this, Valkey 9 only closes the link if the format of Redis 7 cannot hold a key.
+  // Redis refuses the option, and the next step finds a lost link.
+  static_cast<void>(link_.ask({"REPLCONF", "version", "9.0.0"}));
   const auto next = id.empty() ? std::string{"-1"} : std::to_string(offset + 1);
   why = link_.send({"PSYNC", id.empty() ? std::string_view{"?"} : id, next});
   const auto line = why ? expected<std::string>{why} : next_line(waiting);

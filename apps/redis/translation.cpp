@@ -82,6 +82,8 @@ public:
       drop_trim_limit();
     if (name_ == "msetnx") // Redis sends it only if it has set the keys.
       words_[0] = name_ = "mset";
+    if (name_ == "hsetex")
+      simplify_hsetex();
     for (const auto& x : divisible_commands)
       if (x.name == name_ && words_.size() > x.head)
         return divide(x);
@@ -169,6 +171,17 @@ private:
     }
   }
 
+  /// Redis 8 sends HINCRBYFLOAT as "HSETEX key KEEPTTL FIELDS 1 name value". No field of the
+  /// target has an expiry to keep.
+  void simplify_hsetex() {
+    if (
+      words_.size() < 7 || !equals_ignoring_case(words_[2], "keepttl")
+      || !equals_ignoring_case(words_[3], "fields"))
+      return;
+    words_.erase(words_.begin() + 2, words_.begin() + 5);
+    words_[0] = name_ = "hset";
+  }
+
   /// The value goes in pieces, so the payload may have any size.
   error restore() {
     if (words_.size() < 4 || !router::is_dump(words_[3]))
@@ -235,7 +248,7 @@ private:
     if (!in)
       return refusal(
         "its keys are in several slots of database 0; follow into another database, such as "
-        "--into 1");
+        "--into 1, or with --set standalone");
     return to_({*in, router::encode(x), (words.size() + 1) / 2});
   }
 

@@ -4,6 +4,7 @@ troupe_library(NAME router_redis_rdb
     dump_payload.cpp
     file_reader.cpp
     input.cpp
+    output.cpp
     packed.cpp
     stream_reader.cpp
     value_item.cpp

@@ -3,6 +3,7 @@
 #include "actors/base/bytes.hpp"
 #include "router/redis/rdb/checksum.hpp"
 #include "router/redis/rdb/format.hpp"
+#include "router/redis/rdb/output.hpp"
 #include "router/redis/rdb/value_reader.hpp"
 
 #include <algorithm>
@@ -18,38 +19,6 @@ constexpr auto node_size_max = std::int64_t{100};
 constexpr auto node_bytes_max = std::size_t{4'096};
 
 constexpr auto raw_id_bytes = std::size_t{16};
-
-void put_rdb_big_endian(std::string& out, std::uint64_t x, unsigned size) {
-  for (auto i = size; i-- > 0;)
-    out += static_cast<char>(x >> 8 * i);
-}
-
-void put_rdb_length(std::string& out, std::uint64_t x) {
-  if (x < 0x40) {
-    out += static_cast<char>(x);
-  } else if (x < 0x4000) {
-    put_rdb_big_endian(out, 0x4000 | x, 2);
-  } else {
-    const auto is_short = x >> 32 == 0;
-    out += is_short ? '\x80' : '\x81';
-    put_rdb_big_endian(out, x, is_short ? 4 : 8);
-  }
-}
-
-void put_rdb_text(std::string& out, std::string_view x) {
-  put_rdb_length(out, x.size());
-  out += x;
-}
-
-void put_rdb_id(std::string& out, stream_id x) {
-  put_rdb_length(out, x.ms);
-  put_rdb_length(out, x.sequence);
-}
-
-void put_raw_id(std::string& out, stream_id x) {
-  put_rdb_big_endian(out, x.ms, 8);
-  put_rdb_big_endian(out, x.sequence, 8);
-}
 
 /// The type, and the first version of the format that has it and a checksum.
 std::pair<rdb_code, unsigned> dump_form_of(value_type x) {
@@ -80,8 +49,12 @@ bool is_dump(std::string_view bytes) {
 
 error read_dump(std::string_view bytes, const rdb_limits& limits, const item_sink& each) {
   auto in = rdb_input{bytes.substr(0, bytes.size() - dump_footer_bytes), limits};
+  auto footer = rdb_input{bytes.substr(bytes.size() - dump_footer_bytes), {}};
+  const auto dialect = footer.little_endian(2) >= first_valkey_version
+                         ? rdb_dialect::valkey
+                         : rdb_dialect::redis;
   auto has_items = false;
-  read_rdb_value(in, rdb_code{in.byte()}, [&](const value_item& x) {
+  read_rdb_value(in, dialect, rdb_code{in.byte()}, [&](const value_item& x) {
     has_items = true;
     return each(x);
   });
@@ -91,6 +64,8 @@ error read_dump(std::string_view bytes, const rdb_limits& limits, const item_sin
     in.damaged("the collection is empty");
   return in.trouble();
 }
+
+rdb_code dump_writer::code_of(value_type x) { return dump_form_of(x).first; }
 
 void dump_writer::add(const value_item& x) {
   type_ = value_type_of(x.kind);

@@ -3,6 +3,7 @@
 /// Source: Redis 7.0, cluster.c (createDumpPayload, verifyDumpPayload) and rdb.c.
 #pragma once
 
+#include "router/redis/rdb/format.hpp"
 #include "router/redis/rdb/input.hpp"
 #include "router/redis/rdb/packed.hpp"
 #include "router/redis/rdb/value_item.hpp"
@@ -11,6 +12,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace troupe::router {
@@ -35,6 +37,13 @@ public:
 
   /// @pre there was an item. Call it once.
   [[nodiscard]] std::string finish();
+
+  // Instead of `finish`, for a caller that writes a value in parts: its code, its count unless it
+  // is a string, and its body. The body of a stream ends before the number of its groups.
+  [[nodiscard]] static rdb_code code_of(value_type x);
+  [[nodiscard]] std::uint64_t count() const { return count_; }
+  [[nodiscard]] std::size_t body_bytes() const { return body_.size(); }
+  [[nodiscard]] std::string take_body() { return std::exchange(body_, {}); }
 
 private:
   struct delivery {

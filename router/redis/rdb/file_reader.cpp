@@ -16,13 +16,13 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr auto rdb_header_bytes = std::size_t{9};
-constexpr auto rdb_version_max = 12;
 constexpr auto first_version_with_checksum = 5;
+
+/// Types of values count up from 0, and the other codes count down from 255.
+constexpr auto last_type_code = rdb_code{127};
 
 /// Says what a file is that does not begin like an RDB file.
 std::string other_kind_of_file(std::string_view head) {
-  constexpr auto make_one
-    = "; let Redis load it, and make an RDB file with SAVE or 'redis-cli --rdb'";
   constexpr auto packers = std::to_array<std::array<std::string_view, 2>>({
     {"\x1f\x8b"sv, "gzip"},
     {"\x28\xb5\x2f\xfd"sv, "zstd"},
@@ -37,12 +37,12 @@ std::string other_kind_of_file(std::string_view head) {
   if (head.empty())
     return "it is empty";
   if (head.starts_with('*') || head.starts_with("#TS:"))
-    return std::string{"it is an append-only file (AOF)"} + make_one;
+    return std::string{"it is an append-only file (AOF)"} + aof_remedy;
   if (head.starts_with("file "))
-    return std::string{"it is the manifest of an append-only file (AOF)"} + make_one;
-  if (head.starts_with("VALKEY"))
-    return "it has the format of Valkey 9 or later, which troupe does not read";
-  if (head.size() < rdb_header_bytes && "REDIS"sv.starts_with(head.substr(0, 5)))
+    return std::string{"it is the manifest of an append-only file (AOF)"} + aof_remedy;
+  if (
+    head.size() < rdb_header_bytes
+    && ("REDIS"sv.starts_with(head.substr(0, 5)) || "VALKEY"sv.starts_with(head.substr(0, 6))))
     return fmt::format("the data ends too early at offset {}", head.size());
   return fmt::format(
     "it is no RDB file: it begins with {} instead of \"REDIS\" and a version",
@@ -70,28 +70,32 @@ void rdb_file_reader::read_header() {
   auto head = std::string{};
   while (head.size() < rdb_header_bytes && !in_.at_end())
     head += static_cast<char>(in_.byte());
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  dialect_ = head.starts_with('V') ? rdb_dialect::valkey : rdb_dialect::redis;
+  const auto magic = dialect_ == rdb_dialect::valkey ? "VALKEY"sv : "REDIS"sv;
   if (
-    head.size() < rdb_header_bytes || !head.starts_with("REDIS")
-    || !std::all_of(head.begin() + 5, head.end(), is_digit))
-    return in_.stop(fail(ec::malformed, other_kind_of_file(head)));
-  version_ = std::stoi(head.substr(5));
-  if (version_ < 1 || version_ > rdb_version_max)
-    in_.stop(fail(
-      ec::malformed, fmt::format(
-                       "it has RDB version {}, and troupe reads 1 to {} (Redis 7.4)",
-                       version_, rdb_version_max)));
+    head.size() == rdb_header_bytes && head.starts_with(magic)
+    && head.find_first_not_of("0123456789", magic.size()) == std::string::npos)
+    version_ = std::stoi(head.substr(magic.size()));
+  if (version_ == 0)
+    in_.stop(fail(ec::malformed, other_kind_of_file(head)));
 }
 
 void rdb_file_reader::read_auxiliary() {
   constexpr auto bytes_max = std::size_t{64};
-  auto text = std::string{};
-  if (in_.text(text, bytes_max) == "repl-stream-db")
-    stream_database_ = static_cast<std::uint32_t>(std::clamp<std::int64_t>(
-      parse_integer(in_.text(text, bytes_max)).value_or(0), 0,
-      std::numeric_limits<std::int32_t>::max()));
-  else
-    in_.skip_text();
+  auto name = std::string{};
+  auto value = std::string{};
+  in_.text(name, bytes_max);
+  const auto number = parse_integer(in_.text(value, bytes_max)).value_or(0);
+  if (name == "repl-stream-db")
+    stream_database_ = static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>(number, 0, std::numeric_limits<std::int32_t>::max()));
+  else if ((name == "aof-base" || name == "aof-preamble") && number != 0)
+    in_.stop(fail(
+      ec::malformed,
+      fmt::format(
+        "it is marked at offset {} as the base of an append-only file (AOF), and a base "
+        "lacks all writes since the last rewrite{}",
+        key_.offset, aof_remedy)));
   in_.forget_refusal();
 }
 
@@ -123,13 +127,11 @@ void rdb_file_reader::read_end() {
   const auto end = in_.offset();
   const auto next = in_.byte();
   in_.stop(fail(
-    ec::malformed,
-    next == '*' || next == '#' ? fmt::format(
-      "it is an append-only file (AOF): commands follow at offset {}; let Redis load it, "
-      "and make an RDB file with SAVE or 'redis-cli --rdb'",
-      end)
-                               : fmt::format(
-                                 "bytes follow after the end at offset {}", end)));
+    ec::malformed, next == '*' || next == '#'
+                     ? fmt::format(
+                       "it is an append-only file (AOF): commands follow at offset {}{}",
+                       end, aof_remedy)
+                     : fmt::format("bytes follow after the end at offset {}", end)));
 }
 
 bool rdb_file_reader::read_other(rdb_code code) {
@@ -158,6 +160,12 @@ bool rdb_file_reader::read_other(rdb_code code) {
     case rdb_code::early_function:
       in_.damaged("a function of a release candidate of Redis 7 cannot be read");
       return true;
+    case rdb_code::key_metadata:
+      in_.damaged(
+        dialect_ == rdb_dialect::valkey
+          ? "Valkey has saved it during an import of slots, which is noted"
+          : "troupe has no modules, but a key has metadata of one");
+      return true;
     case rdb_code::expiry_ms:
       set_expiry(static_cast<std::int64_t>(in_.little_endian(8)));
       return true;
@@ -175,7 +183,9 @@ bool rdb_file_reader::read_other(rdb_code code) {
       read_end();
       return true;
     default:
-      return false;
+      if (code > last_type_code)
+        stop_at_unknown_code(in_, code);
+      return !in_.is_good();
   }
 }
 
@@ -208,7 +218,7 @@ const rdb_key* rdb_file_reader::next_key() {
 
 void rdb_file_reader::read_value(const item_sink& each) {
   if (const auto type = std::exchange(unread_type_, std::nullopt))
-    read_rdb_value(in_, *type, each);
+    read_rdb_value(in_, dialect_, *type, each);
 }
 
 } // namespace troupe::router

@@ -5,6 +5,7 @@
 ///       file.read_value(sink);
 ///     if (file.trouble()) ...
 ///
+/// The version in the header does not matter: each value is judged by its type.
 /// Pure. Memory is bounded by `rdb_limits`.
 /// Source: Redis 7.4, rdb.c (rdbLoadRioWithLoadingCtx).
 #pragma once
@@ -19,6 +20,11 @@
 #include <utility>
 
 namespace troupe::router {
+
+/// Ends each message that refuses an append-only file, or a part of one.
+inline constexpr auto aof_remedy
+  = "; let a Redis with 'appendonly yes' load the whole AOF, and import the file that "
+    "'redis-cli --rdb dump.rdb' gets from that Redis";
 
 struct rdb_key {
   std::uint32_t database = 0;
@@ -68,6 +74,7 @@ private:
 
   rdb_input in_;
   int version_ = 0; // 0: the header is not read yet.
+  rdb_dialect dialect_ = rdb_dialect::redis;
   bool has_ended_ = false;
   bool is_in_key_ = false;
   std::optional<rdb_code> unread_type_;

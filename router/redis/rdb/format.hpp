@@ -1,11 +1,17 @@
-/// The numbers of the RDB format, up to version 12.
+/// The numbers of the RDB format, up to Redis 8.8 and Valkey 9.1.
 ///
-/// Source: Redis 7.4, rdb.h.
+/// Source: rdb.h of Redis 7.4 and of Valkey, and the files in tests/data/rdb.
 #pragma once
 
 #include <cstdint>
 
 namespace troupe::router {
+
+/// The codes from 22 to 243 have other meanings in Valkey than in Redis.
+enum class rdb_dialect : std::uint8_t { redis, valkey };
+
+/// A DUMP payload shows its dialect only by its version.
+inline constexpr auto first_valkey_version = 80U;
 
 /// The first byte of an entry of a file, or of a DUMP payload.
 enum class rdb_code : std::uint8_t {
@@ -34,8 +40,14 @@ enum class rdb_code : std::uint8_t {
   early_expiring_hash_listpack = 23,
   expiring_hash = 24,
   expiring_hash_listpack = 25,
+  stream_4 = 26,
+  stream_5 = 27,
+  array = 28,
+
+  valkey_expiring_hash = 22,
 
   // Only in files.
+  key_metadata = 243, ///< In Valkey: an import of slots is under way.
   slot_sizes = 244,
   function_library = 245,
   early_function = 246,

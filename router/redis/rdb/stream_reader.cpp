@@ -31,6 +31,8 @@ public:
     auto names = name_set{};
     for (auto left = read_size(); left > 0 && in_.is_good(); --left)
       read_group(names);
+    if (version_ >= 4)
+      read_producers();
   }
 
 private:
@@ -165,8 +167,30 @@ private:
     auto consumers = name_set{};
     for (auto left = read_size(); left > 0 && in_.is_good(); --left)
       read_consumer(consumers);
-    if (!std::ranges::all_of(deliveries_, &delivery::has_owner))
+    if (const auto released = version_ >= 5 ? read_size() : 0; released > 0) {
+      in_.refuse("it has entries that XNACK has released, which troupe does not have; "
+                 "claim or acknowledge them");
+      in_.take(released * stream_id_bytes, nullptr);
+    } else if (!std::ranges::all_of(deliveries_, &delivery::has_owner)) {
       in_.damaged("a pending entry has no consumer");
+    }
+  }
+
+  /// Reads what XADD with IDMP remembers. Each stream has the settings and the counters.
+  void read_producers() {
+    in_.length(); // How long it remembers a message.
+    in_.length(); // How many it remembers.
+    for (auto left = in_.length(); left > 0 && in_.is_good(); --left) {
+      in_.skip_text();
+      for (auto messages = in_.length(); messages > 0 && in_.is_good(); --messages) {
+        in_.refuse(
+          "it has producers that use XADD with IDMP, which troupe does not have");
+        in_.skip_text();
+        read_id();
+      }
+    }
+    in_.length(); // Messages added.
+    in_.length(); // Duplicates found.
   }
 
   void read_consumer(name_set& names) {

@@ -47,6 +47,16 @@ public:
     }
   }
 
+  void read_valkey_hash() {
+    constexpr auto never = ~std::uint64_t{0};
+    for (auto left = in_.length(); left > 0 && in_.is_good(); --left) {
+      const auto x = value_item{item_kind::field, in_.text(name_), in_.text(value_)};
+      if (in_.little_endian(8) != never)
+        in_.refuse(expiring_fields);
+      pass(x);
+    }
+  }
+
   void read_sorted_set(bool is_binary) {
     for (auto left = in_.length(); left > 0 && in_.is_good(); --left) {
       const auto name = in_.text(name_);
@@ -136,7 +146,28 @@ bool read_container(collection_reader& from, rdb_code type) {
   return false;
 }
 
+void skip_rdb_array(rdb_input& in) {
+  auto left = in.length();
+  if (in.length() != 0)
+    in.length(); // Where ARINSERT continues.
+  for (; left > 0 && in.is_good(); --left) {
+    in.length();                                            // The index.
+    if (const auto tag = in.length(); tag == 1 || tag == 2) // An integer, a double.
+      in.take(8, nullptr);
+    else if (tag <= 3)
+      in.skip_text();
+    else
+      in.damaged("an array has an unknown kind of element");
+  }
+}
+
 } // namespace
+
+void stop_at_unknown_code(rdb_input& in, rdb_code type) {
+  in.damaged(fmt::format(
+    "the data is damaged, or of a server after Redis 8.8 or Valkey 9.1: the type {} is unknown",
+    static_cast<int>(type)));
+}
 
 void pass_item(rdb_input& in, const value_item& x, const item_sink& each) {
   const auto bytes_max = in.limits().text_bytes_max;
@@ -173,8 +204,12 @@ std::string skip_module_data(rdb_input& in) {
   return name;
 }
 
-void read_rdb_value(rdb_input& in, rdb_code type, const item_sink& each) {
+void read_rdb_value(
+  rdb_input& in, rdb_dialect dialect, rdb_code type, const item_sink& each) {
   auto from = collection_reader{in, each};
+  if (dialect == rdb_dialect::valkey && type > rdb_code::stream_3)
+    return type == rdb_code::valkey_expiring_hash ? from.read_valkey_hash()
+                                                  : stop_at_unknown_code(in, type);
   if (type == rdb_code::expiring_hash || type == rdb_code::expiring_hash_listpack)
     in.take(8, nullptr); // The earliest expiry.
   switch (type) {
@@ -203,6 +238,13 @@ void read_rdb_value(rdb_input& in, rdb_code type, const item_sink& each) {
       return read_rdb_stream(in, 2, each);
     case rdb_code::stream_3:
       return read_rdb_stream(in, 3, each);
+    case rdb_code::stream_4:
+      return read_rdb_stream(in, 4, each);
+    case rdb_code::stream_5:
+      return read_rdb_stream(in, 5, each);
+    case rdb_code::array:
+      skip_rdb_array(in);
+      return in.refuse("it is an array, which troupe does not have");
     case rdb_code::module_value:
       return in.refuse(fmt::format(
         "its type {} belongs to a module, and troupe has no modules",
@@ -211,8 +253,7 @@ void read_rdb_value(rdb_input& in, rdb_code type, const item_sink& each) {
       return in.damaged("a value of a module cannot be read without that module");
     default:
       if (!read_container(from, type))
-        in.damaged(
-          fmt::format("a value has the unknown type {}", static_cast<int>(type)));
+        stop_at_unknown_code(in, type);
   }
 }
 

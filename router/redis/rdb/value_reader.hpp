@@ -1,4 +1,4 @@
-/// Reads one value in any encoding of Redis 2 to 7.4.
+/// Reads one value in any encoding of Redis 2 to 8.8, or of Valkey up to 9.1.
 ///
 /// Source: Redis 7.4, rdb.c (rdbLoadObject).
 #pragma once
@@ -15,7 +15,11 @@ namespace troupe::router {
 /// Passes the items of the value to `each`. Afterwards `in` has the trouble or the refusal, if
 /// there is one: the items so far are then only a part. If `each` returns false, the trouble is
 /// ec::cancelled. An empty collection, which old files may have, has no items.
-void read_rdb_value(rdb_input& in, rdb_code type, const item_sink& each);
+void read_rdb_value(
+  rdb_input& in, rdb_dialect dialect, rdb_code type, const item_sink& each);
+
+/// The format has no sizes of entries, so nothing behind an unknown one can be found.
+void stop_at_unknown_code(rdb_input& in, rdb_code type);
 
 /// Skips what a module has stored, and returns the name of the module.
 std::string skip_module_data(rdb_input& in);
@@ -23,7 +27,7 @@ std::string skip_module_data(rdb_input& in);
 /// Passes an item on, unless the value is damaged or refused, or the item is too large.
 void pass_item(rdb_input& in, const value_item& x, const item_sink& each);
 
-/// @param version 1 to 3
+/// @param version 1 to 5
 void read_rdb_stream(rdb_input& in, int version, const item_sink& each);
 
 } // namespace troupe::router

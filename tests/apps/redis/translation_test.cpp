@@ -62,6 +62,13 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
+  translation_fixture, "translation: HSETEX is applied unless it sets an expiry") {
+  CHECK(becomes("HSETEX h KEEPTTL FIELDS 1 f 2.5", {"hset h f 2.5"}));
+  CHECK(translate_words(split("HSETEX h PXAT 9000 FIELDS 1 f 2.5", ' '))
+          .starts_with("cannot apply HSETEX"));
+}
+
+TEST_CASE_FIXTURE(
   translation_fixture, "translation: independent keys are split by slots") {
   CHECK(becomes("MSETNX a 1 b 2 {a}c 3", {"mset a 1 {a}c 3", "mset b 2"}));
   CHECK(becomes("DEL a b", {"del a", "del b"}));

@@ -89,7 +89,9 @@ def items_of(db: Any, key: bytes) -> Iterator[str]:
 def make(folder: Path) -> None:
     first, third = (redis.Redis(unix_socket_path=str(folder / "socket"), db=x) for x in (0, 3))
     run = first.execute_command
-    version = first.info()["redis_version"]
+    about = first.info()
+    version = about.get("valkey_version", about["redis_version"])
+    name = f"valkey-{version}" if "valkey_version" in about else version
     fill(first, int(version[0]))
     third.set("other", "database")
     run("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu" if "7.2" in version else "allkeys-lru")
@@ -98,20 +100,28 @@ def make(folder: Path) -> None:
             run("HEXPIRE", key, 1000, "FIELDS", 1, "f1")
             run("HPERSIST", key, "FIELDS", 1, "f1")
     first.save()
-    shutil.copy(folder / "dump.rdb", HERE / f"{version}.rdb")
+    shutil.copy(folder / "dump.rdb", HERE / f"{name}.rdb")
     lines = [f"{number} {shown(key)} {4_102_444_800_123 * (db.ttl(key) > 0)} {item}\n"
              for number, db in ((0, first), (3, third)) for key in db.keys()
              for item in items_of(db, key)]
-    (HERE / f"{version}.txt").write_text("".join(sorted(lines)), encoding="utf-8")
+    (HERE / f"{name}.txt").write_text("".join(sorted(lines)), encoding="utf-8")
     if version >= "7.4":
         first.flushall()
         first.set("plain", "stays")
         for key, value in ("small", "x"), ("large", "x" * 100):
             first.hset(key, mapping={"a": value, "b": value})
             run("HPEXPIREAT", key, 4_102_444_800_123, "FIELDS", 1, "b")
+        if name == version and version >= "8.8":
+            run("ARSET", "array", 5, "short", 1, 2.5, "x" * 30)
+            run("ARINSERT", "array", "first")
+            run("XADD", "once", "IDMP", "producer", "message", "*", "n", 1)
+            run("XADD", "released", "1-1", "n", 1)
+            run("XGROUP", "CREATE", "released", "g", "0")
+            run("XREADGROUP", "GROUP", "g", "ann", "STREAMS", "released", ">")
+            run("XNACK", "released", "g", "FAIL", "IDS", 1, "1-1")
         run("FUNCTION", "LOAD", "#!lua name=shop\nredis.register_function('f', function() end)")
         first.save()
-        shutil.copy(folder / "dump.rdb", HERE / f"{version}-unsupported.rdb")
+        shutil.copy(folder / "dump.rdb", HERE / f"{name}-unsupported.rdb")
 
 
 def main() -> None:

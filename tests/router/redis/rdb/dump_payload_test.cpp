@@ -10,8 +10,8 @@ using namespace std::string_literals;
 
 namespace {
 
-std::string payload_with(std::string value) {
-  put_little_endian(value, 6, 2);
+std::string payload_with(std::string value, unsigned version = 6) {
+  put_little_endian(value, version, 2);
   put_little_endian(value, rdb_checksum(value), 8);
   return value;
 }
@@ -65,6 +65,13 @@ TEST_CASE(
        {"\2\0"s, "\3\1\1a\xfd"s, "\x0b\x0a\2\0\0\0\2\0\0\0\1\0"s,
         "\x10\x09\x09\0\0\0\1\0\1\1\xff"s, "\x63\1a"s, ""s})
     CHECK(items_in(payload_with(value)) == "malformed");
+}
+
+TEST_CASE("dump: the version tells a hash of Valkey from one of Redis") {
+  const auto hash = "\x16\1\1a\1b"s;
+  CHECK(items_in(payload_with(hash + std::string(8, '\xff'), 80)) == "field a b");
+  CHECK(items_in(payload_with(hash + std::string(8, '\1'), 80)) == "too_large");
+  CHECK(items_in(payload_with("\x16\1\0\1a\1b"s, 12)) == "field a b");
 }
 
 TEST_CASE("dump: a compressed value is limited by its real size") {

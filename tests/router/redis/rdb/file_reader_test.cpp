@@ -60,16 +60,56 @@ TEST_CASE("rdb file: it has what its server had, in chunks of any size") {
 
 TEST_CASE(
   "rdb file: expiring fields and functions are refused by name, and reading goes on") {
-  const auto found = content_of(sample("7.4.7-unsupported.rdb"));
-  const auto fields = ": it is a hash whose fields expire, which troupe does not have"s;
+  for (const std::string version : {"7.4.7", "8.6.2", "valkey-9.1.0"}) {
+    CAPTURE(version);
+    const auto found = content_of(sample(version + "-unsupported.rdb"));
+    const auto fields = ": it is a hash whose fields expire, which troupe does not have"s;
+    CHECK(found.trouble == "");
+    CHECK(
+      found.refusals
+      == std::multiset<std::string>{
+        "the function library \"shop\": troupe has no functions; use EVAL",
+        "the key \"large\" of database 0" + fields,
+        "the key \"small\" of database 0" + fields});
+    CHECK(found.lines.contains("0 plain 0 text stays\n"));
+  }
+}
+
+TEST_CASE("rdb file: what only Redis 8 has is refused by name, and reading goes on") {
+  const auto found = content_of(sample("8.8.0-unsupported.rdb"));
   CHECK(found.trouble == "");
-  CHECK(
-    found.refusals
-    == std::multiset<std::string>{
-      "the function library \"shop\": troupe has no functions; use EVAL",
-      "the key \"large\" of database 0" + fields,
-      "the key \"small\" of database 0" + fields});
+  CHECK(found.refusals.size() == 6);
+  for (const auto* text :
+       {"\"array\" of database 0: it is an array",
+        "\"once\" of database 0: it has producers",
+        "\"released\" of database 0: it has entries that XNACK"})
+    CHECK(joined_lines(found.refusals).find(text) != std::string::npos);
   CHECK(found.lines.contains("0 plain 0 text stays\n"));
+}
+
+TEST_CASE("rdb file: a later version is read up to a code that its dialect lacks") {
+  const auto rest = "\0\1k\1v\xff"s + std::string(8, '\0');
+  for (const auto* head : {"REDIS0099", "VALKEY099"}) {
+    CHECK(content_of(head + rest).trouble == "");
+    CHECK(joined_lines(content_of(head + rest).lines) == "0 k 0 text v\n");
+  }
+  const auto cases = std::vector<std::array<std::string, 2>>{
+    {"REDIS0015\x1d\1n", "the type 29 is unknown at offset 12, in the key \"n\""},
+    {"REDIS0015\xf2", "the type 242 is unknown at offset 10"},
+    {"VALKEY082\x18\1n", "the type 24 is unknown"},
+    {"REDIS0014\xf3", "has metadata"},
+    {"VALKEY080\xf3", "an import of slots"}};
+  for (const auto& x : cases)
+    CHECK(content_of(x[0] + rest).trouble.find(x[1]) != std::string::npos);
+}
+
+TEST_CASE("rdb file: the base of an append-only file is refused before its first key") {
+  for (const auto& mark : {"\372\10aof-base\xc0"s, "\372\14aof-preamble\xc0"s}) {
+    const auto found = content_of(file_with(mark + "\1\0\1k\1v"s));
+    CHECK(found.trouble.ends_with(aof_remedy));
+    CHECK(found.lines.empty());
+    CHECK(content_of(file_with(mark + "\0\0\1k\1v"s)).trouble == "");
+  }
 }
 
 TEST_CASE(
@@ -128,7 +168,8 @@ TEST_CASE("rdb file: other kinds of files are named") {
      "it is an append-only file (AOF): commands follow at offset 18"},
     {"file appendonly.aof.1.base.rdb seq 1", "it is the manifest"},
     {file_with("") + "x", "bytes follow after the end at offset 18"},
-    {"REDIS0099\xff", "it has RDB version 99"},
+    {"REDIS0000\xff", "it is no RDB file"},
+    {"VALKEY0", "the data ends too early"},
     {"<html>\x1b[0m", "it is no RDB file: it begins with \"<html>\\x1b[0\""}};
   for (const auto& x : cases)
     CHECK(content_of(x[0]).trouble.substr(0, x[1].size()) == x[1]);

@@ -30,7 +30,8 @@ std::vector<std::string> files_of_single_keys() {
           "REDIS0004" + bytes.substr(key->offset, file.offset() - key->offset) + '\xff');
     }
   }
-  result.push_back(sample("7.4.7-unsupported.rdb"));
+  for (const std::string version : {"7.4.7", "8.8.0", "valkey-9.1.0"})
+    result.push_back(sample(version + "-unsupported.rdb"));
   return result;
 }
 
