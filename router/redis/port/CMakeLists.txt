@@ -15,12 +15,14 @@ troupe_library(NAME router_redis_port
     command_stats.cpp
     config_commands.cpp
     connection_io.cpp
+    cross_slots.cpp
     direct_reader_io.cpp
     facts_io.cpp
     info.cpp
     info_feature_io.cpp
     local_shards.cpp
     mailbox_io.cpp
+    monitor_line.cpp
     outcome_reply.cpp
     pipeline.cpp
     pipeline_config.cpp
