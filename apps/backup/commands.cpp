@@ -22,8 +22,6 @@ namespace {
 
 using backup::order;
 
-constexpr auto pause_flag_max = std::chrono::seconds{5};
-
 expected<int> exit_code_of(const error& why) {
   return why ? expected<int>{why} : EXIT_SUCCESS;
 }
@@ -51,7 +49,7 @@ error check_backup_flags(const order& x) {
     return misuse("use either --connect or --data-dir");
   if (x.partial && x.data_directories.empty())
     return misuse("--partial needs --data-dir");
-  if (x.pause_max.count() <= 0 || x.pause_max > pause_flag_max)
+  if (x.pause_max.count() <= 0 || x.pause_max > backup::pause_flag_max)
     return misuse("--pause-max must be from 1 ms to 5 s");
   return check_repository_flags(x);
 }

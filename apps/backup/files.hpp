@@ -28,8 +28,9 @@ sha256_of_file(const std::string& path, progress& shown);
 
 /// Calls `use` with a new private directory in TMPDIR, and removes that afterwards, also if this
 /// process is killed. Removes those that a crash of the machine has left.
-[[nodiscard]] error
-with_scratch_directory(const std::function<error(const std::string&)>& use);
+/// @param place replaces TMPDIR unless it is empty
+[[nodiscard]] error with_scratch_directory(
+  const std::function<error(const std::string&)>& use, const std::string& place = {});
 
 /// Returns the path from the root, for the journal and for alerts.
 [[nodiscard]] std::string full_path(const std::string& path);

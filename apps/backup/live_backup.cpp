@@ -59,16 +59,8 @@ public:
       const auto ids
       = ask_patiently(*client_, router::v1::KeyIdsQuery{}, order_->deadline))
       made_.cluster_key = ids->cluster_key(); // Earlier versions do not tell it.
-    for (auto attempt = 1;; ++attempt) {
-      if (auto why = keep_trying(order_->deadline, [this] { return make_copies(); }))
-        return with_remedy(why);
-      auto why = fetch_copies();
-      if (!why)
-        break;
-      if (!is_passing(why) || attempt == transfers_max)
-        return why;
-      say(fmt::format("{}; the backup makes new copies", sentence_of(why)));
-    }
+    if (auto why = copy_and_fetch())
+      return why;
     const auto finished = finish_backup(*order_, made_, time_ms_);
     if (!finished)
       return finished.error();
@@ -79,8 +71,28 @@ public:
     return {};
   }
 
+  expected<fetched_cut> run_for_export() {
+    is_export_ = true;
+    if (auto why = copy_and_fetch())
+      return why;
+    return fetched_cut{time_ms_, sources_};
+  }
+
 private:
-  [[nodiscard]] static error with_remedy(const error& why) {
+  [[nodiscard]] const char* purpose() const { return is_export_ ? "export" : "backup"; }
+
+  error copy_and_fetch() {
+    for (auto attempt = 1;; ++attempt) {
+      if (auto why = keep_trying(order_->deadline, [this] { return make_copies(); }))
+        return with_remedy(why);
+      auto why = fetch_copies();
+      if (!is_passing(why) || attempt == transfers_max)
+        return why;
+      say(fmt::format("{}; the {} makes new copies", sentence_of(why), purpose()));
+    }
+  }
+
+  [[nodiscard]] error with_remedy(const error& why) const {
     auto remedy = std::string_view{};
     if (why == ec::unreachable)
       remedy
@@ -88,7 +100,8 @@ private:
     else if (why == ec::deadline_exceeded)
       remedy = ". If the nodes are far apart or overloaded, raise --pause-max";
     return fail(
-      code_of(why), fmt::format("no backup was made: {}{}", sentence_of(why), remedy));
+      code_of(why),
+      fmt::format("no {} was made: {}{}", purpose(), sentence_of(why), remedy));
   }
 
   /// Finds the nodes that a cut needs, but that cannot take part.
@@ -130,8 +143,8 @@ private:
         *cluster,
         fmt::format(
           "an earlier version runs on {}, which cannot cut through all shards; make another "
-          "backup when all nodes are upgraded",
-          fmt::join(old_nodes_, ", ")));
+          "{} when all nodes are upgraded",
+          fmt::join(old_nodes_, ", "), purpose()));
     const auto time_ms = copies_.cut(*cluster, shards, order_->pause_max);
     if (time_ms)
       time_ms_ = *time_ms;
@@ -146,6 +159,8 @@ private:
 
   /// Makes the backup that earlier versions make, and remembers to tell the user.
   error copy_without_cut(const shard_places& cluster, std::string why) {
+    if (is_export_)
+      return fail(old_nodes_.empty() ? ec::unauthorized : ec::version_mismatch, why);
     made_.one_cut = false;
     why_no_cut_ = std::move(why);
     time_ms_ = storage::to_wall_ms(time_of_day());
@@ -178,8 +193,9 @@ private:
                                              : contents.error();
     if (contents->is_half_restored)
       return half_restored();
+    sources_ = sources_of(contents->books);
     if (
-      made_.one_cut ? !slots_without(sources_of(contents->books)).empty()
+      made_.one_cut ? !slots_without(sources_).empty()
                     : !is_each_slot_served_once(*contents))
       return fail(ec::wrong_state, "slots have moved during the backup");
     auto shards = std::vector<shard_id>{};
@@ -200,9 +216,10 @@ private:
       return fail(
         ec::corrupt,
         fmt::format(
-          "no backup was made: the copy of shard {} from {} is damaged ({}). That node checks "
+          "no {} was made: the copy of shard {} from {} is damaged ({}). That node checks "
           "its files {}; see docs/operate/damage.md",
-          x.shard.value(), node ? (*node)->node().name.value() : x.node, sentence_of(why),
+          purpose(), x.shard.value(), node ? (*node)->node().name.value() : x.node,
+          sentence_of(why),
           node && (*node)->ask(query, order_->deadline) ? "now" : "at its next scrub"));
     }
     return why;
@@ -230,6 +247,8 @@ private:
   std::vector<std::string> old_nodes_;
   std::string why_no_cut_;
   std::uint64_t time_ms_ = 0;
+  bool is_export_ = false;
+  slot_sources sources_;
   manifest made_;
   std::chrono::steady_clock::time_point begun_at_ = std::chrono::steady_clock::now();
 };
@@ -241,6 +260,13 @@ error back_up_cluster(const order& x) {
   if (auto why = client.connect(x.address(), x.deadline))
     return why;
   return live_backup{x, client}.run();
+}
+
+expected<fetched_cut> fetch_cut(const order& x) {
+  auto client = connection{};
+  if (auto why = client.connect(x.address(), x.deadline))
+    return why;
+  return live_backup{x, client}.run_for_export();
 }
 
 } // namespace troupe::apps::backup

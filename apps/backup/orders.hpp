@@ -3,6 +3,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
+#include "apps/backup/verify.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -37,6 +38,8 @@ struct repository_order {
   friend bool operator==(const repository_order&, const repository_order&) = default;
 };
 
+inline constexpr auto pause_flag_max = std::chrono::seconds{5};
+
 struct order {
   std::optional<actors::address> node;
   std::string directory; ///< Of the backup; or the place of a repository.
@@ -64,6 +67,15 @@ struct order {
 /// Fill `x.directory`, which exists and is empty, and finish the backup.
 [[nodiscard]] error back_up_cluster(const order& x);
 [[nodiscard]] error back_up_directories(const order& x);
+
+struct fetched_cut {
+  std::uint64_t time_ms = 0;
+  slot_sources sources;
+};
+
+/// Fills `x.directory` with all shards as of one cut, or fails. The cluster does not count this
+/// as a backup.
+[[nodiscard]] expected<fetched_cut> fetch_cut(const order& x);
 
 [[nodiscard]] error restore(const order& x);
 [[nodiscard]] error abandon_restore(const order& x);

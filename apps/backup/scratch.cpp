@@ -83,9 +83,11 @@ error use_scratch(
 
 } // namespace
 
-error with_scratch_directory(const std::function<error(const std::string&)>& use) {
+error with_scratch_directory(
+  const std::function<error(const std::string&)>& use, const std::string& place) {
   auto trouble = std::error_code{};
-  const auto above = std::filesystem::temp_directory_path(trouble);
+  const auto above = place.empty() ? std::filesystem::temp_directory_path(trouble)
+                                   : std::filesystem::path{place};
   if (trouble)
     return system_error("cannot use the directory of TMPDIR", trouble.value());
   remove_dead_scratch(above);
