@@ -19,6 +19,7 @@ constexpr auto redis_password_variable = "TROUPE_REDIS_PASSWORD";
 /// An order, and the flags that must be read before they are part of it.
 struct typed_order : redis::order {
   std::string source;
+  std::string set;
   std::string into;
   std::vector<std::string> pairs;
   std::string password_file;
@@ -82,33 +83,52 @@ error run_compare(typed_order& x) {
   return redis::compare_server(x);
 }
 
-/// Adds the flags that all commands have, and those for a server if it has one.
+error run_export(typed_order& x) {
+  if (x.file.empty() || x.file == "-")
+    return fail(ec::invalid_argument, "name the new RDB file");
+  if (x.pause_max.count() <= 0 || x.pause_max > backup::pause_flag_max)
+    return fail(ec::invalid_argument, "--pause-max must be from 1 ms to 5 s");
+  return redis::export_file(x);
+}
+
+/// Adds the flags that all commands have.
+app_command
+with_cluster(const typed_order_ptr& x, error (*run)(typed_order&), app_command result) {
+  result.flags.insert(
+    result.flags.end(),
+    {{"--set", "NAME", "set of databases; the printed Redis URL has 'standalone'",
+      &x->set},
+     {"--connect", "HOST:PORT", "link address of a node [127.0.0.1:7400]", &x->node},
+     {"--timeout", "TIME", "how long a server may be unavailable", &x->deadline},
+     key_file_flag()});
+  result.run = [x, run]() -> expected<int> {
+    auto databases = redis::database_map::parse(x->into, x->pairs, x->set);
+    if (!databases)
+      return databases.error();
+    x->databases = std::move(*databases);
+    x->names_databases = !x->set.empty() || !x->into.empty() || !x->pairs.empty();
+    if (auto why = run(*x))
+      return why;
+    return EXIT_SUCCESS;
+  };
+  return result;
+}
+
+/// Also adds the flags that choose the target, and those for a server if it has one.
 app_command with_target(
   const typed_order_ptr& x, bool has_server, error (*run)(typed_order&),
   app_command result) {
   result.flags.insert(
     result.flags.end(),
-    {{"--connect", "HOST:PORT", "link address of a node [127.0.0.1:7400]", &x->node},
-     {"--into", "DATABASE", "where database 0 goes: NUMBER or SET/NUMBER [0]", &x->into},
-     {"--map", "N=DATABASE", "where database N goes, or N=skip; repeatable", &x->pairs},
-     {"--timeout", "TIME", "how long either side may be unavailable", &x->deadline},
-     key_file_flag()});
+    {{"--into", "DATABASE", "where database 0 goes: NUMBER or SET/NUMBER [0]", &x->into},
+     {"--map", "N=DATABASE", "where database N goes, or N=skip; repeatable", &x->pairs}});
   if (has_server)
     result.flags.insert(
       result.flags.end(),
       {{"--user", "NAME", "user of the Redis", &x->user},
        {"--password-file", "FILE", "its password; or set TROUPE_REDIS_PASSWORD",
         &x->password_file}});
-  result.run = [x, run]() -> expected<int> {
-    auto databases = redis::database_map::parse(x->into, x->pairs);
-    if (!databases)
-      return databases.error();
-    x->databases = std::move(*databases);
-    if (auto why = run(*x))
-      return why;
-    return EXIT_SUCCESS;
-  };
-  return result;
+  return with_cluster(x, run, std::move(result));
 }
 
 app_command import_command() {
@@ -117,7 +137,7 @@ app_command import_command() {
     x, false, run_import,
     {.name = "import",
      .about = "write the keys of an RDB file to a cluster",
-     .flags = {{"file", "FILE.rdb", "a file of Redis 2 to 7.4", &x->file}, {"--replace", "", "flush the target databases first", &x->replace}, {"--merge", "", "keep their keys, unless the file has the same", &x->merge}, {"--restart", "", "do not continue an earlier import", &x->restart}, {"--skip-unsupported", "", "leave out what troupe cannot store", &x->skip_unsupported}, {"--no-compare", "", "do not compare both sides at the end", &x->no_compare}},
+     .flags = {{"file", "FILE.rdb", "a file of Redis or Valkey", &x->file}, {"--replace", "", "flush the target databases first", &x->replace}, {"--merge", "", "keep their keys, unless the file has the same", &x->merge}, {"--restart", "", "do not continue an earlier import", &x->restart}, {"--skip-unsupported", "", "leave out what troupe cannot store", &x->skip_unsupported}, {"--no-compare", "", "do not compare both sides at the end", &x->no_compare}},
      .details
      = "It checks the whole file before it writes. If it is interrupted, run it\n"
        "again: it continues, and writes nothing twice."});
@@ -144,8 +164,7 @@ app_command finish_command() {
      .about = "end 'follow', and let clients write",
      .flags
      = {{"--no-compare", "", "do not compare both sides first", &x->no_compare}, {"--force", "", "take what has arrived; needs neither follower nor Redis", &x->force}},
-     .details
-     = "Stop the writers of the Redis first. Use the --into and --map of 'follow'."});
+     .details = "Stop the writers of the Redis first. Repeat --set, --into and --map."});
 }
 
 app_command compare_command() {
@@ -159,15 +178,33 @@ app_command compare_command() {
      .details = "It changes nothing. The exit code is 1 if they differ."});
 }
 
+app_command export_command() {
+  const auto x = std::make_shared<typed_order>();
+  auto result = app_command{
+    .name = "export",
+    .about = "write the keys of one moment to an RDB file",
+    .details
+    = "Redis 7 and later, and Valkey, load the file. Its folder also needs room for\n"
+      "a backup of the cluster. By default it takes the only set that has keys."};
+  result.flags = {
+    {"file", "FILE.rdb", "the new file", &x->file},
+    {"--replace", "", "replace the file if it exists", &x->replace},
+    {"--pause-max", "TIME", "longest time that requests wait for the cut", &x->pause_max},
+    {"--from", "DATABASE", "what becomes database 0: NUMBER or SET/NUMBER", &x->into},
+    {"--map", "N=DATABASE", "what becomes database N, or N=skip; repeatable", &x->pairs}};
+  return with_cluster(x, run_export, std::move(result));
+}
+
 } // namespace
 
 app_command redis_command() {
   return {
     .name = "redis",
-    .about = "move the data of a Redis into a cluster",
+    .about = "move the data of a Redis into a cluster, or out again",
     .details = "docs/redis/moving-in.md describes it.",
-    .commands
-    = {import_command(), follow_command(), finish_command(), compare_command()}};
+    .commands = {
+      import_command(), follow_command(), finish_command(), compare_command(),
+      export_command()}};
 }
 
 } // namespace troupe::apps

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <utility>
 
@@ -48,6 +49,21 @@ error data_file::create_spool(const std::string& directory) {
   return {};
 }
 
+error data_file::create(const std::string& path) {
+  close();
+  name_ = path;
+  descriptor_
+    = ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+  return descriptor_ < 0 ? system_error("cannot create " + path, errno) : error{};
+}
+
+error data_file::save_as(const std::string& path) {
+  if (::fsync(descriptor_) != 0 || std::rename(name_.c_str(), path.c_str()) != 0)
+    return system_error("cannot write " + path, errno);
+  name_ = path;
+  return {};
+}
+
 expected<std::string_view> data_file::read(std::uint64_t offset) {
   constexpr auto chunk_bytes = std::uint64_t{256} << 10;
   buffer_.resize(chunk_bytes);
@@ -61,14 +77,15 @@ expected<std::string_view> data_file::read(std::uint64_t offset) {
   return std::string_view{buffer_.data(), static_cast<std::size_t>(count)};
 }
 
-error data_file::append(std::string_view bytes) {
+error data_file::write_at(std::uint64_t offset, std::string_view bytes) {
   while (!bytes.empty()) {
     const auto count
-      = ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(size_));
+      = ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (count < 0)
       return system_error("cannot write to " + name_, errno);
     bytes.remove_prefix(static_cast<std::size_t>(count));
-    size_ += static_cast<std::uint64_t>(count);
+    offset += static_cast<std::uint64_t>(count);
+    size_ = std::max(size_, offset);
   }
   return {};
 }

@@ -1,4 +1,4 @@
-/// A file that is read several times: the user's RDB file, or a spool for what a Redis sends.
+/// The user's RDB file, or a spool for what a Redis sends.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -22,6 +22,12 @@ public:
   /// Begins an empty file without a name, which ends with the process. Only its user can read it.
   /// @param directory empty: that for temporary files
   [[nodiscard]] error create_spool(const std::string& directory);
+
+  /// Begins a new file that only its user can read.
+  [[nodiscard]] error create(const std::string& path);
+  /// Makes the content of that file durable, and renames it within its file system.
+  [[nodiscard]] error save_as(const std::string& path);
+
   void close();
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
@@ -29,7 +35,8 @@ public:
   /// Returns at least one byte unless `offset` is the end. Valid until the next call.
   [[nodiscard]] expected<std::string_view> read(std::uint64_t offset);
 
-  [[nodiscard]] error append(std::string_view bytes);
+  [[nodiscard]] error append(std::string_view bytes) { return write_at(size_, bytes); }
+  [[nodiscard]] error write_at(std::uint64_t offset, std::string_view bytes);
   void drop_last(std::uint64_t count) { size_ -= count; }
 
   /// Gives the room of these bytes back, if the file system can do that.
@@ -37,7 +44,7 @@ public:
 
 private:
   int descriptor_ = -1;
-  std::string name_; // For messages.
+  std::string name_; // The path, unless it is a spool.
   std::uint64_t size_ = 0;
   std::uint64_t forgotten_ = 0;
   std::string buffer_;

@@ -12,7 +12,8 @@ namespace troupe::apps::redis {
 
 namespace {
 
-expected<std::optional<database_name>> parse_target(std::string_view text) {
+expected<std::optional<database_name>>
+parse_target(std::string_view text, std::string_view set) {
   if (text == "skip")
     return std::optional<database_name>{};
   const auto slash = text.find('/');
@@ -25,7 +26,7 @@ expected<std::optional<database_name>> parse_target(std::string_view text) {
         "'{}' is no database; use NUMBER or SET/NUMBER, with a number from 0 to {}", text,
         router::databases_per_set - 1));
   return std::optional{database_name{
-    std::string{has_set ? text.substr(0, slash) : ""},
+    std::string{has_set ? text.substr(0, slash) : set},
     static_cast<std::uint32_t>(*number)}};
 }
 
@@ -35,12 +36,13 @@ std::string to_string(const database_name& x) {
   return (x.set.empty() ? "" : x.set + '/') + std::to_string(x.number);
 }
 
-expected<database_map>
-database_map::parse(std::string_view into, const std::vector<std::string>& pairs) {
+expected<database_map> database_map::parse(
+  std::string_view into, const std::vector<std::string>& pairs, const std::string& set) {
   auto all = pairs;
   if (!into.empty())
     all.push_back(fmt::format("0={}", into));
   auto result = database_map{};
+  result.set_ = set;
   result.named_.clear();
   for (const std::string_view pair : all) {
     const auto sign = pair.find('=');
@@ -51,14 +53,14 @@ database_map::parse(std::string_view into, const std::vector<std::string>& pairs
       return fail(
         ec::invalid_argument,
         fmt::format("--map: '{}' is not like 1=4, 1=shop/0 or 1=skip", pair));
-    const auto target = parse_target(pair.substr(sign + 1));
+    const auto target = parse_target(pair.substr(sign + 1), set);
     if (!target)
       return target.error();
     if (!result.named_.emplace(static_cast<std::uint32_t>(*source), *target).second)
       return fail(
         ec::invalid_argument, fmt::format("database {} has two targets", *source));
   }
-  result.named_.emplace(0, database_name{});
+  result.named_.emplace(0, database_name{set});
   const auto sources = result.named_sources();
   if (sources.empty())
     return fail(ec::invalid_argument, "with 0=skip, --map must name a database to copy");
@@ -74,7 +76,7 @@ database_map::target_of(std::uint32_t source) const {
   const auto result
     = named != named_.end()
         ? named->second
-        : database_name{named_.at(0).value_or(database_name{}).set, source};
+        : database_name{named_.at(0).value_or(database_name{set_}).set, source};
   if (!result)
     return result;
   if (result->number >= router::databases_per_set)
@@ -91,6 +93,14 @@ database_map::target_of(std::uint32_t source) const {
           "{0}=skip",
           source, other.first, to_string(*result)));
   return result;
+}
+
+std::optional<std::uint32_t> database_map::source_of(const database_name& target) const {
+  for (const auto& x : named_)
+    if (x.second == target)
+      return x.first;
+  const auto usual = target_of(target.number);
+  return usual && *usual == target ? std::optional{target.number} : std::nullopt;
 }
 
 std::vector<std::uint32_t> database_map::named_sources() const {
@@ -111,7 +121,8 @@ std::string database_map::text() const {
     result += fmt::format(
       "{}--map {}={}", result.empty() ? "" : " ", x.first,
       x.second ? to_string(*x.second) : "skip");
-  return result;
+  // Otherwise the target of database 0 shows the set.
+  return named_.at(0) || set_.empty() ? result : result + " --set " + set_;
 }
 
 } // namespace troupe::apps::redis

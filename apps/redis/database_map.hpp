@@ -28,12 +28,17 @@ public:
   /// Fails with ec::invalid_argument.
   /// @param into the target of database 0, or empty
   /// @param pairs "1=4", "2=shop/0" or "3=skip"
-  [[nodiscard]] static expected<database_map>
-  parse(std::string_view into, const std::vector<std::string>& pairs);
+  /// @param set that of all targets that name none
+  [[nodiscard]] static expected<database_map> parse(
+    std::string_view into, const std::vector<std::string>& pairs,
+    const std::string& set = {});
 
   /// Returns none if the database is skipped. Fails with ec::invalid_argument if it has no place.
   [[nodiscard]] expected<std::optional<database_name>>
   target_of(std::uint32_t source) const;
+
+  /// The inverse of `target_of`. Returns none if no database goes there.
+  [[nodiscard]] std::optional<std::uint32_t> source_of(const database_name& target) const;
 
   /// Database 0 and those that flags name, unless they are skipped. Never empty.
   [[nodiscard]] std::vector<std::uint32_t> named_sources() const;
@@ -45,6 +50,7 @@ public:
   [[nodiscard]] std::string text() const;
 
 private:
+  std::string set_;
   std::map<std::uint32_t, std::optional<database_name>> named_{{0, database_name{}}};
 };
 

@@ -80,7 +80,7 @@ error finish_following(const order& x) {
     return fail(
       ec::not_found,
       fmt::format(
-        "database {} follows no Redis; use the --into and --map of 'troupe redis follow'",
+        "database {} follows no Redis; use the --set, --into and --map of 'troupe redis follow'",
         to_string(x.databases.anchor())));
   // Success would be taken for that of a new follower which still waits for its copy.
   if (!run.is_following())

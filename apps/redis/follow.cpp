@@ -77,6 +77,7 @@ private:
       why = run_.load();
     if (why)
       return why;
+    cluster_.warn_if_unseen(order_.databases.anchor());
     cluster_.call_meanwhile([this] { feed_.pump(); });
     const auto& record = run_.record();
     if (!run_.is_following()) {

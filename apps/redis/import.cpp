@@ -1,8 +1,11 @@
 // Imports an RDB file, or compares a cluster with one.
+#include "apps/backup/files.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/redis/orders.hpp"
 #include "apps/redis/snapshot.hpp"
+
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -12,13 +15,31 @@ namespace {
 
 using backup::say;
 
+/// The mark within a base is not enough: a replica may keep the file of its master as its base.
+error check_is_no_aof(const std::string& path) {
+  const auto is_base = [](const std::string& x) {
+    return x.ends_with(".base.rdb") || x.ends_with(".base.aof");
+  };
+  const auto names = backup::names_in(path);
+  if (!is_base(path) && (!names || std::ranges::none_of(*names, is_base)))
+    return {};
+  return fail(
+    ec::malformed,
+    fmt::format(
+      "cannot use {}: it belongs to an append-only file (AOF), whose base lacks "
+      "all writes since the last rewrite{}; nothing was written",
+      path, router::aof_remedy));
+}
+
 class file_import {
 public:
   explicit file_import(const order& what) : order_{what} {}
 
   /// Writes nothing.
   error open() {
-    auto why = file_.open(order_.file);
+    auto why = check_is_no_aof(order_.file);
+    if (!why)
+      why = file_.open(order_.file);
     if (!why)
       why = snapshot_.check_beginning();
     if (!why)
@@ -35,6 +56,7 @@ public:
   error write() {
     if (auto why = run_.load())
       return why;
+    cluster_.warn_if_unseen(order_.databases.anchor());
     if (run_.is_following())
       return fail(
         ec::already_exists,

@@ -4,6 +4,7 @@
 #include "actors/base/address.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/secret.hpp"
+#include "apps/backup/orders.hpp"
 #include "apps/redis/database_map.hpp"
 
 #include <chrono>
@@ -16,6 +17,8 @@ struct order {
   std::optional<actors::address> node;
   std::chrono::milliseconds deadline{60'000};
   database_map databases;
+  bool names_databases = false; ///< Whether a flag has chosen them.
+  std::chrono::milliseconds pause_max = backup::order{}.pause_max;
 
   std::string file;
   std::optional<actors::address> server;
@@ -37,6 +40,7 @@ struct order {
 
 [[nodiscard]] error import_file(const order& x);
 [[nodiscard]] error compare_file(const order& x);
+[[nodiscard]] error export_file(const order& x);
 
 /// Returns when it was told to finish, or cannot go on.
 [[nodiscard]] error follow_server(const order& x);

@@ -38,6 +38,9 @@ public:
   /// Is called before each question. It must not ask one itself.
   void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
 
+  /// Tells the user if clients of the URL that troupe prints would miss the keys of `x`.
+  void warn_if_unseen(const database_name& x);
+
   [[nodiscard]] expected<target_database> open(const database_name& x);
   [[nodiscard]] error set_followed(const database_name& x, bool is_followed);
   [[nodiscard]] error flush(const database_name& x);

@@ -58,7 +58,7 @@ class Client(Connection):
                 for page in self.pages("SCAN") for key in page}
 
 
-class RedisImportTest(LocalClusterTest):
+class RedisMoveTest(LocalClusterTest):
     def start_cluster(self, nodes=1):
         self.first_up(nodes)
         self.node = self.nodes()[0]
@@ -140,6 +140,8 @@ class RedisImportTest(LocalClusterTest):
         self.assertEqual(process.wait(TIMEOUT), code, process.said())
         self.assertIn(text, process.said())
 
+
+class RedisImportTest(RedisMoveTest):
     def test_files_of_all_versions_are_imported_and_wrong_ones_refused(self):
         self.start_cluster()
         shutil.copy(SAMPLES / "7.0.15.rdb", self.folder / "dump.rdb")
@@ -157,7 +159,7 @@ class RedisImportTest(LocalClusterTest):
         self.assertEqual([self.ours(x)("DBSIZE") for x in (0, 3)], [0, 0])
         self.succeeds(self.run_redis("import", partly, "--skip-unsupported", "--into", 1))
         self.assertEqual(self.ours(1).content(), {b"plain": (b"stays", False)})
-        for i, version in enumerate(("7.0.15", "6.2.6", "7.2.11", "7.4.7")):
+        for i, version in enumerate(("7.0.15", "6.2.6", "7.2.11", "7.4.7", "8.8.0")):
             run = self.run_redis("import", SAMPLES / f"{version}.rdb", "--into", 2 * i,
                                  "--map", f"3={10 + i}")
             self.assertIn("no difference", self.succeeds(run).stdout)

@@ -23,6 +23,25 @@ TEST_CASE("database_map: the anchor is the first database that is copied") {
   CHECK(database_map::parse("skip", {"7=2", "4=3"})->anchor() == database_name{"", 3});
 }
 
+TEST_CASE("database_map: a set applies to all targets that name none") {
+  CHECK(
+    database_map::parse("", {"1=4", "2=other/2"}, "shop")->text()
+    == "--map 0=shop/0 --map 1=shop/4 --map 2=other/2");
+  CHECK(
+    *database_map::parse("skip", {"1=4"}, "shop")->target_of(2)
+    == database_name{"shop", 2});
+}
+
+TEST_CASE("database_map: no two targets have the same source") {
+  const auto map = database_map::parse("3", {"2=skip", "20=shop/5"});
+  CHECK(map->source_of({"", 3}) == 0U);
+  CHECK(map->source_of({"", 4}) == 4U);
+  CHECK(map->source_of({"shop", 5}) == 20U);
+  for (const auto& x :
+       {database_name{"", 0}, database_name{"", 2}, database_name{"shop", 4}})
+    CHECK(!map->source_of(x));
+}
+
 TEST_CASE("database_map: wrong flags are refused") {
   using pairs = std::vector<std::string>;
   for (const auto& x :

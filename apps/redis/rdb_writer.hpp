@@ -1,0 +1,50 @@
+/// Writes stored values of any size to an RDB file of Redis 7.0, in bounded memory.
+#pragma once
+
+#include "apps/redis/data_file.hpp"
+#include "apps/redis/stored_database.hpp"
+#include "router/redis/rdb/dump_payload.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::apps::redis {
+
+class rdb_writer {
+public:
+  /// `file` is empty, and must outlive this object.
+  explicit rdb_writer(data_file& file) : file_{&file} {}
+
+  /// @param number of the database in the file
+  [[nodiscard]] error add(
+    std::uint32_t number, const stored_database& from, std::string_view key,
+    const storage::row_ref& value);
+
+  /// Reads the file once more, for its checksum.
+  [[nodiscard]] error finish();
+
+private:
+  void put_code(router::rdb_code x) { buffer_ += static_cast<char>(x); }
+  void put_value(const storage::row_ref& value);
+  void put_element(const router::value_item& x);
+  void end_elements();
+  void put_group_item(const router::value_item& x);
+  void put_deliveries(std::string_view group_name);
+  void flush();
+  void flush_if_full();
+
+  data_file* file_;
+  std::string buffer_ = "REDIS0010";
+  error trouble_;
+  std::optional<std::uint32_t> selected_;
+
+  // Of the present value.
+  const stored_database* from_ = nullptr;
+  std::string_view key_;
+  router::dump_writer elements_;
+  std::optional<std::uint64_t> count_offset_; // Where the file has room for their count.
+};
+
+} // namespace troupe::apps::redis
