@@ -469,6 +469,10 @@ void http_connection::leave_when_idle() {
     leave();
 }
 
+bool http_connection::is_endless() const {
+  return http2_ ? http2_->is_endless() : exchange_ && exchange_->is_endless();
+}
+
 void http_connection::close_soon() {
   if (std::exchange(phase_, phase::closed) != phase::closed)
     boost::asio::post(all_.context(), [self = shared_from_this()] { self->close(); });
@@ -602,6 +606,12 @@ bool http_connections::has_early_connections() const {
     std::array{&waiting_, &serving_, &idle_http2_, &busy_http2_}, [](const auto* list) {
       return std::ranges::any_of(*list, &http_connection::is_early);
     });
+}
+
+bool http_connections::are_all_endless() const {
+  return waiting_.empty() && idle_http2_.empty()
+         && std::ranges::all_of(serving_, &http_connection::is_endless)
+         && std::ranges::all_of(busy_http2_, &http_connection::is_endless);
 }
 
 void http_connections::await(

@@ -63,6 +63,8 @@ public:
   /// Ends the connection if it has been idle for `drain_idle_min`. HTTP/2 sends GOAWAY.
   void leave_when_idle();
 
+  [[nodiscard]] bool is_endless() const; ///< See `http_exchange`.
+
   /// Keeps the time limits of HTTP/2.
   void tick();
 
@@ -182,6 +184,9 @@ public:
 
   /// Whether a connection is left that has come before the first `leave`.
   [[nodiscard]] bool has_early_connections() const;
+
+  /// Also true without any connection.
+  [[nodiscard]] bool are_all_endless() const;
 
   /// Asks `holds` repeatedly, and then calls `done`, unless it is closed first. One at a time.
   void await(const std::function<bool()>& holds, const std::function<void()>& done);

@@ -39,6 +39,9 @@ public:
   /// The request's body violates the format, and the client gets 400 instead of a response.
   /// The exchange must not use its client, and is destroyed next.
   virtual void body_broken() {}
+
+  /// Whether it may last for as long as its client stays, as a tunnel does.
+  [[nodiscard]] virtual bool is_endless() const { return false; }
 };
 
 struct response_start {

@@ -22,6 +22,7 @@ public:
   void receive(std::string_view input);
   void tick();
   void leave();
+  [[nodiscard]] bool is_endless() const { return server_->is_endless(); }
 
   /// Sends what there is, at the end of this turn.
   void wake();

@@ -164,6 +164,7 @@ public:
 
   [[nodiscard]] bool is_closed() const { return is_closed_; }
   [[nodiscard]] bool is_answered() const { return is_answered_; }
+  [[nodiscard]] bool is_endless() const { return exchange_ && exchange_->is_endless(); }
 
   /// Reports a head that the library has refused.
   /// @pre `is_closed()`
@@ -528,6 +529,11 @@ public:
 
   [[nodiscard]] bool is_over() const override { return is_over_; }
   [[nodiscard]] std::size_t stream_count() const override { return streams_.size(); }
+  [[nodiscard]] bool is_endless() const override {
+    return !streams_.empty() && std::ranges::all_of(streams_, [](const auto& x) {
+      return x.second.is_endless();
+    });
+  }
   [[nodiscard]] std::size_t held_bytes() const override { return in_.held_bytes; }
 
 private:

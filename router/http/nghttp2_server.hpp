@@ -57,6 +57,8 @@ public:
   /// All is said: close the connection.
   [[nodiscard]] virtual bool is_over() const = 0;
   [[nodiscard]] virtual std::size_t stream_count() const = 0;
+  /// It has streams, and the exchanges of all are endless.
+  [[nodiscard]] virtual bool is_endless() const = 0;
   /// The memory of all streams and their exchanges.
   [[nodiscard]] virtual std::size_t held_bytes() const = 0;
 };

@@ -31,16 +31,16 @@ void front_departure::vacate(duration within, const callback& done) {
   const auto until = clock_.now() + within;
   const auto has_only_new
     = [](http_connections& x) { return !x.has_early_connections(); };
-  const auto is_empty = [](http_connections& x) { return !x.has_connections(); };
+  const auto has_only_endless = [](http_connections& x) { return x.are_all_endless(); };
   const auto close_rest = [](http_connections& x) {
     x.close_connections(); // Without the address, their clients would not hear of it.
     return true;
   };
   await(has_only_new, until - std::min(within / 3, last_requests_time), [=, this] {
     ignore_new_clients(until, [=, this] {
-      await(is_empty, std::min(until, clock_.now() + last_requests_time_max), [=, this] {
-        await(close_rest, until, done);
-      });
+      await(
+        has_only_endless, std::min(until, clock_.now() + last_requests_time_max),
+        [=, this] { await(close_rest, until, done); });
     });
   });
 }

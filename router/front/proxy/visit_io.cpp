@@ -171,6 +171,13 @@ void front_visit::upgrade() {
   client_.upgrade();
 }
 
+// An EventSource connects again by itself. A stream that answers a POST must not be cut early.
+bool front_visit::is_endless() const {
+  const auto& head = head_.get();
+  return is_tunnel_
+         || (head.method == "GET" && head.find("accept") == "text/event-stream");
+}
+
 void front_visit::client_ended() {
   has_client_ended_ = true;
   if (phase_ == phase::answering)
@@ -189,7 +196,8 @@ bool front_visit::replaces(const response_head& x) {
   }
   has_accel_fields_ = !route.is_short_form
                       && std::ranges::any_of(x.fields, is_accel_field, &http_field::name);
-  is_stream_ = equals_ignoring_case(x.find("x-accel-buffering"), "no");
+  is_stream_ = route.buffer_response && (has_accel_fields_ || route.is_short_form)
+               && equals_ignoring_case(x.find("x-accel-buffering"), "no");
   if (!route.replace_errors || page_for(x.status) == nullptr)
     return false;
   replacement_ = {x.status};

@@ -63,6 +63,7 @@ public:
   void output_moved() override;
   void client_ended() override;
   void body_broken() override { report_.result.status = 400; }
+  [[nodiscard]] bool is_endless() const override;
 
   // For the exchange that answers:
   void send(const response_part& x) override;

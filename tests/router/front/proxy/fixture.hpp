@@ -112,7 +112,7 @@ public:
   }
 
   [[nodiscard]] front_host host() {
-    auto result = front_host{.loops = {}, .clock = &clock, .lookup = lookup};
+    auto result = front_host{.loops = {}, .clock = front_clock, .lookup = lookup};
     threads.resize(std::max(threads.size(), thread_count));
     for (const auto& x : threads)
       result.loops.push_back(&x.of_node());
@@ -160,6 +160,7 @@ public:
   actors::system_config engine_config{loops};
   caf::actor_system engine{engine_config};
   actors::boottime_clock clock{engine};
+  const actors::node_clock* front_clock = &clock;
   metrics_registry metrics;
   front_rules rules = [] {
     auto result = front_rules{};
