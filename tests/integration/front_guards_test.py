@@ -312,6 +312,15 @@ class Guards(BesideNginxTest):
             self.assertFalse([x for x in trials if x.theirs.passes() and not x.ours.passes()])
         self.assert_no_findings()
 
+    def test_a_session_meets_the_limits_of_both_readings(self) -> None:
+        self.start_both(Configuration(
+            [Location("/", "limit_req zone=all burst=9 nodelay;"),
+             Location("= /login", "limit_req zone=login;")],
+            in_http="".join(f"limit_req_zone $binary_remote_addr zone={x}:1m rate=1r/m;"
+                            for x in ("all", "login"))).text())
+        statuses = {"/login;jsessionid=1": 200, "/login;x": LIMITED, "/login": LIMITED, "/": 200}
+        self.assertEqual({x: self.ours.ask(Probe(x)).status for x in statuses}, statuses)
+
     def test_requests_at_a_time(self) -> None:
         self.start_both(Configuration(
             [Location("/"), Location("/slow/", "limit_conn few 2;"),

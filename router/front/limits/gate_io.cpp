@@ -18,6 +18,12 @@ unsigned kind_of_limit(const limit_rule& x) {
   return x.has_rate ? 2 : 4;
 }
 
+/// Each carried limit has a bit above those of the kinds, so that it counts a request once.
+unsigned bit_of_carried(const gate_request& x, const std::string& name) {
+  const auto found = std::ranges::find(x.carried_limits, name);
+  return found != x.carried_limits.end() ? 8U << (found - x.carried_limits.begin()) : 0;
+}
+
 /// A new version of a limit continues the metrics of the former one.
 class limit_metrics {
 public:
@@ -137,19 +143,25 @@ std::shared_ptr<const limits_gate::setup> limits_gate::current() const {
 limits_gate::passage limits_gate::passage_of(const gate_request& x) const {
   const auto used = current();
   auto way = passage{.result = {.status = x.denial}};
-  for (const auto& name : x.route.named_limits) {
+  const auto add = [&](const std::string& name, bool is_own) {
     const auto found = used->limits.find(name);
     if (found == used->limits.end())
-      continue;
+      return;
     const auto& rule = found->second->rule;
     if (
       (x.met_limits & kind_of_limit(rule)) != 0 || (x.denial != 0 && !rule.counts_denied))
-      continue;
+      return;
     if (const auto value = counted_as(rule, x.facts)) {
-      way.steps.emplace_back(found->second, sip_hash(used->salt, name + " " + *value));
-      way.result.met_limits |= kind_of_limit(rule);
+      const auto bit = bit_of_carried(x, name);
+      if (((x.met_limits | way.result.met_limits) & bit) == 0)
+        way.steps.emplace_back(found->second, sip_hash(used->salt, name + " " + *value));
+      way.result.met_limits |= bit | (is_own ? kind_of_limit(rule) : 0);
     }
-  }
+  };
+  for (const auto& name : x.route.named_limits)
+    add(name, true);
+  for (const auto& name : x.carried_limits)
+    add(name, false);
   return way;
 }
 

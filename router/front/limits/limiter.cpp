@@ -61,7 +61,8 @@ std::optional<limit_verdict> limiter::refuse_early(limit_key key, time_point now
 
 limiter::outcome limiter::request(limit_key key, time_point now, output& out) {
   if (const auto found = active_.find(key);
-      found != active_.end() && found->second >= rule_.active_max)
+      found != active_.end()
+      && found->second >= rule_.active_max / std::max<std::size_t>(fronts_.size(), 1))
     return {counted({.retry_after = 1s})};
   const auto result = rule_.has_rate ? request_token(key, now, out)
                                      : outcome{counted({.is_admitted = true})};

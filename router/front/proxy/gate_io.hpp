@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,7 +28,7 @@ struct gate_verdict {
   std::function<std::string(std::string_view page)> fill_page{};
 
   duration delay{};        ///< Before the request goes on.
-  unsigned met_limits = 0; ///< A bit for each kind of limit that has counted the request.
+  unsigned met_limits = 0; ///< Bits for the limits that have counted the request.
   std::vector<std::shared_ptr<void>> held{}; ///< The request keeps these until it ends.
 };
 
@@ -47,6 +48,7 @@ struct gate_request {
 
   unsigned denial = 0;     ///< The status of the verdict, unless a limit refuses first.
   unsigned met_limits = 0; ///< From the verdicts at earlier routes.
+  std::span<const std::string> carried_limits{}; ///< See `route_walk`.
 };
 
 /// Thread-safe. No function may block.

@@ -10,7 +10,9 @@ namespace troupe::router {
 
 /// `denial` is the status with which the route refuses the request in any case, or 0.
 void front_visit::pass_gates(unsigned denial) {
-  if (!walk_.route()->named_limits.empty() && tools_.gates.limits != nullptr)
+  if (
+    (!walk_.route()->named_limits.empty() || !walk_.carried_limits().empty())
+    && tools_.gates.limits != nullptr)
     return ask_gate(*tools_.gates.limits, denial);
   if (denial != 0)
     return fail({denial});
@@ -38,7 +40,7 @@ void front_visit::ask_gate(front_gate& gate, unsigned denial) {
   };
   const auto verdict = gate.check(
     {about_.plan->rules(), *walk_.route(), walk_.facts(), about_.since, wait, denial,
-     met_limits_});
+     met_limits_, walk_.carried_limits()});
   if (verdict)
     take_verdict(*verdict);
 }

@@ -254,7 +254,7 @@ void front_visit::show_page(unsigned status, const error_page& page) {
   passed_bytes_ = 0;
   error_status_ = status;
   if (page.file.empty())
-    return enter(walk_.go_to_page(page.go_to));
+    return enter(walk_.go_to_page(page.go_to, status));
   auto file = std::make_shared<front_file>();
   file->candidates = {{page.file, {}, file_candidate::kind::file}};
   search(std::move(file), &front_visit::take_page_file);

@@ -153,6 +153,9 @@ private:
       if (const auto& limit = rules_.limits.at(name); !limit.is_short_form)
         say(
           "limit", fmt::format("{}: {} if the request is above it", name, limit.status));
+    for (const auto& name : walk_.carried_limits())
+      if (std::ranges::count(route->named_limits, name) == 0)
+        say("limit", name + ": applies too, for another reading of the path");
     if (!route->room.empty())
       say("room", route->room + ": 503 until it is the visitor's turn");
     if (walk_.needs_password())

@@ -115,8 +115,10 @@ limit_rule read_limit_rule(const toml_entry& x) {
     result.keys_max = static_cast<std::uint32_t>(keys->whole_number(100, 10'000'000));
   if (const auto most = x.find("active_max")) {
     result.active_max = static_cast<std::uint32_t>(most->whole_number(1, 10'000'000));
-    if (!result.is_per_node)
-      most->reject(R"(each node counts its own active requests; add scope = "node")");
+    if (!result.is_per_node && (result.has_rate || !x.has("scope")))
+      most->reject(
+        R"(each node counts its own active requests; add scope = "node", or )"
+        R"(divide the number with scope = "cluster" in a limit without a rate)");
   }
   return result;
 }

@@ -31,7 +31,7 @@ struct limit_rule {
   bool has_rate = true;
   std::uint32_t delay_after
     = 0; ///< The rest of a burst is slowed to the rate. 0: none is.
-  std::uint32_t active_max = 0; ///< Requests at a time. 0: no limit. Needs `is_per_node`.
+  std::uint32_t active_max = 0; ///< Requests at a time. 0: no limit. Nodes divide it.
   unsigned status = 429;
   bool counts_empty = true;   ///< A request without a value counts by its address.
   bool counts_denied = false; ///< Also a request that its route refuses anyway.

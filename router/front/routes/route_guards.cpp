@@ -65,6 +65,11 @@ void route_guards::tolerate(reach x) {
     least_ = reach::servers;
 }
 
+void route_guards::waive_limit(const std::string& name) {
+  sure_checks_.erase("limit " + name);
+  possible_checks_.erase("limit " + name);
+}
+
 bool route_guards::cover(const route_guards& other) const {
   // Of two refusals, an error page may pass only one on.
   if (*this == other && (least_ >= reach::files || most_ < reach::servers))

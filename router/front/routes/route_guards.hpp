@@ -29,6 +29,9 @@ public:
   /// From now on, it is no guard that the way ends with `x`.
   void tolerate(reach x);
 
+  /// From now on, this limit is no guard, because the request meets it at any route.
+  void waive_limit(const std::string& name);
+
   [[nodiscard]] bool cover(const route_guards& other) const;
 
   friend bool operator==(const route_guards&, const route_guards&) = default;

@@ -88,11 +88,10 @@ route_refusal route_walk::go_to(const route_template& where) {
   return go_by(where, route());
 }
 
-route_refusal route_walk::go_to_page(const route_template& where) {
-  if (
-    route() != nullptr && !(route()->internal && search_.is_first)
-    && sent_body_bytes_ > route()->body_bytes_max())
-    sent_body_bytes_ = 0; // This is the page for the 413.
+route_refusal route_walk::go_to_page(const route_template& where, unsigned status) {
+  // nginx discards a body that it has refused, but not one that a server has refused.
+  if (status == 413 && route() != nullptr && sent_body_bytes_ > route()->body_bytes_max())
+    sent_body_bytes_ = 0;
   return go_by(where, nullptr);
 }
 
@@ -190,7 +189,7 @@ std::vector<route_walk::reading> route_walk::readings(std::string_view name) con
   return result;
 }
 
-route_guards route_walk::guards_of(const reading& x) const {
+route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits) const {
   auto trial = *this;
   trial.has_one_reading_ = true;
   trial.search_.left_out = nullptr;
@@ -201,10 +200,17 @@ route_guards route_walk::guards_of(const reading& x) const {
     for (auto refusal = trial.enter({x.found.route}); !trial.has_given_up();
          refusal = trial.go_to(trial.route()->go_to)) {
       is_refused = refusal || trial.screen();
+      for (const auto& name : trial.route()->named_limits) {
+        limits.names.insert(name);
+        limits.keys_differ
+          = limits.keys_differ
+            || trial.key_of(name, trial.facts_.path) != key_of(name, facts_.path);
+      }
       if (!result.add(*trial.route(), *facts_.head, is_refused, trial.needs_password()))
         break;
     }
-  search_.budget = trial.search_.budget;
+  if (!has_given_up())
+    search_.budget = trial.search_.budget;
   if (last_parameters(facts_.path).empty() || facts_.path.find('\\') != std::string::npos)
     return result;
   // A session must not keep /cart;jsessionid=1 from the route for exactly /cart.
@@ -214,19 +220,23 @@ route_guards route_walk::guards_of(const reading& x) const {
   return result;
 }
 
+/// Empty if the key of the limit cannot depend on the path.
+std::string route_walk::key_of(const std::string& limit, const std::string& path) const {
+  const auto& rule = rules_.limits.at(limit);
+  if (!rule.composed_key)
+    return rule.key && rule.key->which == request_key::part::url ? path : "";
+  auto trial = facts_;
+  trial.path = path;
+  return rule.composed_key->text.expand(trial, template_place::plain, search_.budget);
+}
+
 /// Keys of limits read the path as it is written, and an empty key may exempt a request.
 bool route_walk::avoids_limit_of(const reading& x) const {
   if (x.found.route == route_finder::none)
     return false;
   return std::ranges::any_of(
     rules_.routes[x.found.route].named_limits, [&](const std::string& name) {
-      const auto& key = rules_.limits.at(name).composed_key;
-      const auto has_key = [&](const std::string& path) {
-        auto trial = facts_;
-        trial.path = path;
-        return !key->text.expand(trial, template_place::plain, search_.budget).empty();
-      };
-      return key && !has_key(facts_.path) && has_key(x.path);
+      return key_of(name, facts_.path).empty() && !key_of(name, x.path).empty();
     });
 }
 
@@ -243,9 +253,30 @@ bool route_walk::choose_reading(std::string_view name) {
   if (noted_readings_ != nullptr)
     noted_readings_->insert(noted_readings_->end(), all.begin(), all.end());
   auto guards = std::vector<route_guards>{};
+  auto limits = limits_of_readings{};
   guards.reserve(all.size());
   for (const auto& x : all)
-    guards.push_back(guards_of(x));
+    guards.push_back(guards_of(x, limits));
+  if (choose_covering(all, guards))
+    return true;
+  auto carried = carried_limits_;
+  for (const auto& limit : limits.names) {
+    for (auto& x : guards)
+      x.waive_limit(limit);
+    if (std::ranges::count(carried, limit) == 0)
+      carried.push_back(limit);
+  }
+  if (
+    limits.keys_differ || carried.size() > carried_limits_max
+    || !choose_covering(all, guards))
+    return false;
+  carried_limits_ = std::move(carried);
+  return true;
+}
+
+bool route_walk::choose_covering(
+  const std::vector<reading>& all, const std::vector<route_guards>& guards) {
+  facts_.bare = all.front().path;
   const auto covers_all = [&](std::size_t own) {
     for (std::size_t i = 0; i < all.size(); ++i)
       if (all[i].found != all[own].found && !guards[own].cover(guards[i]))

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,7 +49,9 @@ public:
 
   [[nodiscard]] route_refusal begin();
   [[nodiscard]] route_refusal go_to(const route_template& where);
-  [[nodiscard]] route_refusal go_to_page(const route_template& where);
+
+  /// `status` is that of the error.
+  [[nodiscard]] route_refusal go_to_page(const route_template& where, unsigned status);
 
   /// `target` is encoded, or "@NAME".
   [[nodiscard]] route_refusal go_to_target(std::string_view target);
@@ -86,6 +89,13 @@ public:
   }
   [[nodiscard]] const request_facts& facts() const { return facts_; }
 
+  /// The limits of other readings of the path. The request must pass them at whatever route it
+  /// has. The list only grows.
+  [[nodiscard]] const std::vector<std::string>& carried_limits() const {
+    return carried_limits_;
+  }
+  static constexpr std::size_t carried_limits_max = 24;
+
   /// Whether expressions have needed too many steps, which is a 500.
   [[nodiscard]] bool has_given_up() const { return search_.budget.is_spent(); }
 
@@ -104,6 +114,11 @@ public:
   void note_readings(std::vector<reading>& list) { noted_readings_ = &list; }
 
 private:
+  struct limits_of_readings {
+    std::set<std::string> names;
+    bool keys_differ = false; // From those of the path as it is written.
+  };
+
   [[nodiscard]] route_refusal go_by(const route_template& where, const front_route* from);
   [[nodiscard]] route_refusal move_to(std::string_view target, const front_route* from);
   [[nodiscard]] route_refusal find_and_enter(std::string_view name);
@@ -113,9 +128,14 @@ private:
   [[nodiscard]] route_finder::finding
   find_for(std::string_view path, std::string_view name = {}) const;
   [[nodiscard]] std::vector<reading> readings(std::string_view name) const;
-  [[nodiscard]] route_guards guards_of(const reading& x) const;
+  [[nodiscard]] route_guards
+  guards_of(const reading& x, limits_of_readings& limits) const;
+  [[nodiscard]] std::string
+  key_of(const std::string& limit, const std::string& path) const;
   [[nodiscard]] bool avoids_limit_of(const reading& x) const;
   [[nodiscard]] bool choose_reading(std::string_view name);
+  [[nodiscard]] bool choose_covering(
+    const std::vector<reading>& all, const std::vector<route_guards>& guards);
   [[nodiscard]] bool hides_another_route() const;
   [[nodiscard]] std::string with_query(std::string path) const;
   [[nodiscard]] std::string file_of(std::string_view path) const;
@@ -129,6 +149,7 @@ private:
   unsigned step_count_ = 0;
   bool has_one_reading_ = false; // It is a copy that only collects guards.
   std::vector<reading>* noted_readings_ = nullptr;
+  std::vector<std::string> carried_limits_;
 };
 
 } // namespace troupe::router

@@ -258,7 +258,8 @@ struct ruled_gates : two_gates {
     const auto wait
       = [&] { return gate_reply{[&](gate_verdict y) { result = std::move(y); }}; };
     x.with_facts([&](const request_facts& facts) {
-      result = gate.check({rules, route, facts, now, wait, denial, met_limits});
+      result = gate.check(
+        {rules, route, facts, now, wait, denial, met_limits, carried_limits});
     });
     deliver();
     return result.value();
@@ -273,6 +274,7 @@ struct ruled_gates : two_gates {
 
   unsigned denial = 0;
   unsigned met_limits = 0;
+  std::vector<std::string> carried_limits;
 };
 
 TEST_CASE_FIXTURE(ruled_gates, "limits gate: rate_max counts for each address and node") {
@@ -350,6 +352,29 @@ TEST_CASE_FIXTURE(ruled_gates, "limits gate: a request meets each kind of limit 
   CHECK(passed_of_20() == 2);
   met_limits |= ask().met_limits;
   CHECK(passed_of_20() == 20);
+}
+
+TEST_CASE_FIXTURE(
+  ruled_gates, "limits gate: a carried limit counts once, and replaces no other") {
+  read("limits = {user.rate = '3/h', other.rate = '3/h'}\n"
+       "routes = [{prefix = '/a', text = ''},"
+       "{prefix = '/', text = '', limits = ['user', 'other']}]");
+  carried_limits = {"user"};
+  met_limits = ask("/a").met_limits;
+  CHECK(ask().status == 0);
+  for (const auto& x : gate.rows())
+    CHECK(x.counts.admitted == 1);
+  met_limits = 0;
+  CHECK(ask().status == 0);
+  CHECK(passed_of_20("/a") == 1);
+}
+
+TEST_CASE_FIXTURE(
+  ruled_gates, "limits gate: two nodes halve the active_max of a cluster") {
+  read_limit("active_max = 5, scope = 'cluster'");
+  const auto held = std::vector{ask(), ask(), ask()};
+  CHECK(held[1].status == 0);
+  CHECK(held[2].status == 429);
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 #include "tests/router/front/routes/site_world.hpp"
 
 #include <string>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -89,10 +90,11 @@ TEST_CASE("route_guards: no reading leads past an internal route") {
 TEST_CASE("route_guards: error pages, keys of limits and other servers count, too") {
   const auto rules = rules_from(R"(groups.h.servers = ["c:1"]
     maps.k = {of = "{path}", exact = {"/a/login" = "1"}}
+    rooms.r.admit = "1/s"
     limits.l = {key = "{map.k}", rate = "1/s", count_empty = false}
     routes = [{prefix = "/", root = "/d", error_pages.404.go_to = "@app"},
       {name = "app", group = "g", new_path = "/in{path}"}, {prefix = "/admin/", status = 403},
-      {prefix = "/a/", group = "g", limits = "l"}, {exact = "/a/cart", group = "h"}])");
+      {prefix = "/a/", group = "g", limits = "l", room = "r"}, {exact = "/a/cart", group = "h"}])");
   for (const auto* path : {"/admin%3Bx/", "/a/login;x", "/a/cart;x"})
     CHECK(end_of(rules, {path}) == "400");
   CHECK(end_of(rules, {"/a/other;x"}) == "gate");
@@ -129,6 +131,25 @@ TEST_CASE("route_guards: a new path is no third reading") {
     false);
   CHECK(end_of(rules, {"/a;x/b;c.php"}) == "/a/b");
   CHECK(end_of(rules, {"/b/in%3Bx/"}) == "400");
+}
+
+TEST_CASE("route_guards: a request carries the limits of all readings") {
+  for (const std::string like_nginx : {"false", "true"}) {
+    const auto rules = rules_from(R"(
+      limits = {all.rate = "9/s", login.rate = "1/s", page = {key = "{path}", rate = "1/s"}}
+      [[sites]]
+      routes = [{prefix = "/", group = "g", limits = "all"},
+        {exact = "/login", group = "g", limits = "login"}, {exact = "/in", go_to = "/login"},
+        {exact = "/page", group = "g", limits = "page"}]
+      like_nginx = )" + like_nginx);
+    for (const auto* path : {"/login;jsessionid=1", "/in;jsessionid=1"}) {
+      const auto x = walked_request{rules, {path}};
+      CHECK_FALSE(x.refusal);
+      CHECK(x.walk.carried_limits() == std::vector<std::string>{"all", "login"});
+    }
+    CHECK(walked_request{rules, {"/a;s=1"}}.walk.carried_limits().empty());
+    CHECK(end_of(rules, {"/page;s=1"}) == "400"); // Each session would be another key.
+  }
 }
 
 } // namespace

@@ -78,7 +78,7 @@ TEST_CASE("route_walk: like_nginx follows nginx for folders and dropped bodies")
       rules, {.target = path, .method = "PUT", .fields = "Content-Length: 2\r\n"}};
     CHECK(x.walk.refuses_folders());
     x.head.body_bytes = 0;
-    REQUIRE_FALSE(x.walk.go_to_page("/page"));
+    REQUIRE_FALSE(x.walk.go_to_page("/page", 413));
     CHECK(x.walk.screen().status == (path == "/a" ? 413 : 0));
   }
 }
@@ -264,6 +264,17 @@ request_fields = {X-Client = "{client}"})");
   for (const auto* url :
        {"a.test/api", "ftp://a.test/", "http://a b/", "http://a:99999/"})
     CHECK_FALSE(explain_request(rules, {url}));
+}
+
+TEST_CASE("route_walk: only the page for a 413 forgets a body that is too large") {
+  const auto rules = rules_from(
+    "[[sites]]\nlike_nginx = true\nbody_max = '1 B'\nroutes = [{prefix = '/', group = 'g'}]");
+  for (const auto status : {413U, 404U, 503U}) {
+    auto x = walked_request{rules, {.method = "PUT", .fields = "Content-Length: 2\r\n"}};
+    x.head.body_bytes = 0;
+    REQUIRE_FALSE(x.walk.go_to_page("/page", status));
+    CHECK(x.walk.screen().status == (status == 413 ? 0 : 413));
+  }
 }
 
 } // namespace

@@ -76,7 +76,9 @@ inline std::string end_of(const front_rules& rules, const sent_request& sent) {
     const auto& route = *x.walk.route();
     if (x.walk.needs_password())
       return "401";
-    if (!route.named_limits.empty() || !route.room.empty())
+    if (
+      !route.named_limits.empty() || !route.room.empty()
+      || !x.walk.carried_limits().empty())
       return "gate";
     if (!route.group.empty())
       return x.walk.target_for_server().value_or("404");
