@@ -138,6 +138,8 @@ def turns(visitors, arrival):
 
 
 class Room(LocalClusterTest):
+    settings: dict[str, str] = {}
+
     def setUp(self):
         super().setUp()
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -160,7 +162,7 @@ class Room(LocalClusterTest):
                  "--resp", f"127.0.0.1:{self.base + 10 + i}",
                  "--http", f"127.0.0.1:{self.base + 20 + i}"],
                 stderr=log, env=environment(
-                    TROUPE_CLUSTER_FOUNDERS=founders, **key,
+                    TROUPE_CLUSTER_FOUNDERS=founders, **self.settings, **key,
                     TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.fronts[i]}"))
         self.addCleanup(node.wait)
         self.addCleanup(node.kill)
@@ -250,6 +252,7 @@ class Room(LocalClusterTest):
         self.assertTrue(0 < admitted <= VISITORS, admitted)
 
     def test_passes_sessions_and_places_survive_the_loss_of_nodes(self):
+        self.settings = {"TROUPE_STORAGE_FLUSH_AFTER": "1 s"}
         self.key = self.folder / "cluster.key"
         self.succeeds(troupe("key", "init", "--out", self.key))
         self.start_all()
@@ -278,6 +281,12 @@ class Room(LocalClusterTest):
         self.assertEqual([self.ask(0, "/alone", {}).status for _ in range(2)], [200, 503])
 
         self.end(self.running[0].pid)
+        alone = self.start(0)
+        wait_until(self.rooms, "the stored rules")
+        wait_until(lambda: self.ask(0, "/shop", inside).status == 200, "a pass after the start")
+        self.assertEqual(self.ask(0, "/shop", waiting).status, 503)
+
+        self.end(alone.pid)
         self.start_all()
         self.await_rooms(1, 5)
         self.assertEqual(self.ask(1, "/shop", inside).status, 200)

@@ -1,6 +1,7 @@
 #include "router/front/room/desk.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <fmt/format.h>
@@ -11,7 +12,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// No line reaches this number, so the passes of `admit_alone` have no place in it.
+// The passes of `admit_alone` get random numbers from here on. A line never counts so far, so
+// they cannot be mistaken for its places.
 constexpr auto lone_number_min = std::uint64_t{1} << 53;
 
 // Writes are costly, because all nodes copy them. A front that never paused would also make the
@@ -51,9 +53,12 @@ const room_line* room_desk::line(time_point now) {
 
 room_desk::judgement
 room_desk::judge(const room_visitor& x, bool is_ticket_new, const room_moment& at) {
-  const auto ticket
-    = line(at.now) != nullptr ? read_ticket(x.ticket, key_) : std::nullopt;
-  if (!ticket)
+  if (recalled_start_)
+    present_.at = at.now - *recalled_start_;
+  const auto ticket = recalled_start_ || line(at.now) != nullptr
+                        ? read_ticket(x.ticket, key_)
+                        : std::nullopt;
+  if (!ticket || (recalled_start_ && !ticket->is_pass()))
     return {need::number};
   const auto is_pass = ticket->is_pass();
   if (!is_pass && ticket->number > present_.issued)
@@ -213,6 +218,7 @@ room_desk::output room_desk::tick(const room_moment& at) {
 // -- the record
 
 void room_desk::take_record(std::uint64_t version, room_line x) {
+  recalled_start_.reset();
   version_ = version;
   stored_ = std::move(x);
   present_ = stored_;
@@ -268,6 +274,20 @@ room_desk::seen(std::uint64_t version, room_line x, const room_moment& at) {
     begin_write(at);
   else
     end_round(pause_after_read, at);
+  return tick(at);
+}
+
+room_desk::output
+room_desk::recalled(room_line x, const sip_key& cluster_key, const room_moment& at) {
+  if (heard_at_)
+    return tick(at);
+  const auto start = at.now - x.at - std::max(at.wall - x.written, duration{0});
+  recalled_start_ = std::min(recalled_start_.value_or(start), start);
+  key_ = room_key(cluster_key, x.secret);
+  present_ = std::move(x);
+  for (auto i = asking_.begin(); i != asking_.end();)
+    i = settle(i->first, i->second, at) == need::nothing ? asking_.erase(i)
+                                                         : std::next(i);
   return tick(at);
 }
 

@@ -99,6 +99,10 @@ public:
   [[nodiscard]] output seen(std::uint64_t version, room_line x, const room_moment& at);
   [[nodiscard]] output written(std::uint64_t version, const room_moment& at);
 
+  /// Takes a record of any age. Until `seen`, the desk accepts passes by it, but calls nobody.
+  [[nodiscard]] output
+  recalled(room_line x, const sip_key& cluster_key, const room_moment& at);
+
   /// Another front has changed the record first.
   [[nodiscard]] output lost(const room_moment& at);
   [[nodiscard]] output failed(const room_moment& at);
@@ -165,7 +169,8 @@ private:
 
   std::uint64_t version_ = 0;
   room_line stored_;
-  room_line present_; // `stored_`, advanced.
+  room_line present_;                        // `stored_`, advanced.
+  std::optional<time_point> recalled_start_; // When the time of a recalled record was 0.
   std::optional<time_point> heard_at_;
   time_point cut_off_at_ = time_point::max(); // Unless a read succeeds before.
   room_line alone_;                           // Counts the passes of `admit_alone`.

@@ -77,7 +77,26 @@ sip_key room_keeper_state::cluster_key() const {
   return result;
 }
 
+// Any replica answers this read, also without a majority.
+void room_keeper_state::recall(const room_ptr& room) {
+  auto request
+    = read_catalog(storage::catalog_get{catalog_key_of(*room)}, room_desk::hold_max);
+  request.level = storage::read_level::any;
+  ask_data(
+    self_, in_.data, std::move(request), [this, room](const expected<data_reply>& x) {
+      const auto reply = catalog_reply_of(x);
+      if (!reply || reply->entries.empty())
+        return;
+      if (const auto line = decode_line(reply->entries.front().value))
+        perform(room, [&, key = cluster_key()](room_desk& desk, const room_moment& at) {
+          return desk.recalled(*line, key, at);
+        });
+    });
+}
+
 void room_keeper_state::read(const room_ptr& room) {
+  if (!room->status().age)
+    recall(room);
   const auto answered = [this, room](const expected<data_reply>& x) {
     const auto reply = catalog_reply_of(x);
     if (!reply)

@@ -48,6 +48,7 @@ private:
 
   void perform(const room_ptr& room, const shared_room::event& x);
   void read(const room_ptr& room);
+  void recall(const room_ptr& room);
   void write(const room_ptr& room, const room_desk::write& x);
   void read_claims(const room_ptr& room, const room_claim& x, time_point deadline);
   void write_claims(

@@ -312,5 +312,24 @@ TEST_CASE(
   CHECK(x.ask(ticket).outcome == room_outcome::admitted);
 }
 
+TEST_CASE("room_desk: an old record is enough for passes, until they end") {
+  const auto rule = room_rule{.admit = {6, 1min}};
+  auto first = lone_desk{rule};
+  first.pass(1s);
+  const auto old = first.record;
+  const auto pass = first.ask().ticket;
+  const auto ticket = first.ask().ticket;
+  auto x = lone_desk{rule};
+  x.is_down = true;
+  x.at.wall += rule.stay / 2;
+  const auto held = *x.desk.hold({pass}, x.at);
+  x.perform(x.desk.recalled(old, {}, x.at));
+  CHECK(x.answers.at(held).outcome == room_outcome::passed);
+  CHECK(x.ask(ticket).outcome == room_outcome::unavailable);
+  CHECK(x.ask().outcome == room_outcome::unavailable);
+  x.pass(rule.stay * 3 / 4);
+  CHECK(x.ask(pass).outcome == room_outcome::unavailable);
+}
+
 } // namespace
 } // namespace troupe::router
