@@ -74,13 +74,14 @@ std::map<std::string, std::string> comparable_fields(
   for (auto [name, value] : x.fields) {
     if (
       rules.ignored_fields.contains(name)
-      || nginx::is_among(name, "date server etag connection keep-alive transfer-encoding")
+      || nginx::is_among(
+        name, "age cache-status date server etag connection keep-alive transfer-encoding")
       || (x.status >= 300 && nginx::is_among(name, "content-type content-length"))
       || (x.status >= 400 && nginx::is_among(name, "accept-ranges last-modified vary")))
       continue;
     if (name == "location")
       value = resolved_location(value, rules.origin, request.target, x.port);
-    else if (name == "expires")
+    else if (nginx::is_among(name, "expires retry-after"))
       value = "(a time)";
     else if (name == "set-cookie") {
       const auto end = std::min(value.find(';'), value.size());
@@ -162,7 +163,8 @@ std::vector<std::string> differences_of(
   auto theirs = comparable_fields(request, nginx, rules);
   auto own = comparable_fields(request, ours, rules);
   for (const auto& field : own)
-    theirs.try_emplace(field.first);
+    if (field.first != "retry-after") // The limits of nginx send none.
+      theirs.try_emplace(field.first);
   for (const auto& [name, value] : theirs)
     if (value != own[name])
       result.push_back(line(name, value, own[name]));

@@ -77,3 +77,12 @@ TEST_CASE("front compare: the fields of a file do not count for an error page") 
   theirs.status = ours.status = 200;
   CHECK(differences_of({"GET", "/"}, theirs, ours, {"http://a.test"}).size() == 2);
 }
+
+TEST_CASE("front compare: what the cache and the limits add does not count") {
+  const auto bare = seen_response{.status = 503};
+  const auto full = seen_response{
+    .status = 503,
+    .fields = {{"age", "1"}, {"cache-status", "troupe; hit"}, {"retry-after", "2"}}};
+  CHECK(differences_of({"GET", "/"}, bare, full, {"http://a.test"}).empty());
+  CHECK(differences_of({"GET", "/"}, full, bare, {"http://a.test"}).size() == 1);
+}
