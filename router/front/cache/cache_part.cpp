@@ -77,9 +77,8 @@ void tell_own_cache(
   auto reply = OwnCacheQuery::Reply{};
   if (auto* cache = in.node->board->get<shared_cache*>()) {
     auto& row = *reply.mutable_cache();
+    row.set_state(cache->state());
     cache->with_store([&](const page_store& x) {
-      const auto is_on = !cache->is_used() || x.is_trusted(cache->clock().now());
-      row.set_state(is_on ? "on" : "bypassed");
       row.set_objects(x.page_count());
       row.set_bytes(x.bytes());
       row.set_bytes_max(x.bytes_max());

@@ -64,7 +64,6 @@ bool cache_exchange::make_key() {
   return client_.append_origin_key(key);
 }
 
-// A part of a large file must not begin a fetch of all of it.
 page_store::query cache_exchange::query(time_point now) const {
   return {
     .key = cache_.key,
@@ -73,7 +72,6 @@ page_store::query cache_exchange::query(time_point now) const {
     .wait_max = rule().wait_max,
     .since = client_.about().since,
     .flights_max = history_.flights_max(),
-    .may_fetch = !wish_.has_range,
     .is_strict = rule().strict_purges};
 }
 
@@ -135,32 +133,37 @@ void cache_exchange::look(time_point now) {
         refresh(found);
       return send_page(found.page, now, "hit");
     case kind::fetch:
-      return begin_fetch(found);
+      // A part of a large or private file must not begin a fetch of all of it.
+      return begin_fetch(found, wish_.has_range && !found.page && head().method == "GET");
     case kind::wait:
       return;
     case kind::pass:
-      return pass(
-        wish_.has_range ? "fwd=miss; detail=range" : "fwd=miss; detail=unshared");
+      return pass("fwd=miss; detail=unshared");
   }
 }
 
 void cache_exchange::refresh(const page_store::finding& x) {
   if (cache_.has_room_for_fetch())
-    cache_fetch::make(cache_, client_, x, false)->start(nullptr);
+    cache_fetch::make(cache_, client_, x, false, false)->start(nullptr);
   else
     cache_.shared().end(x.flight, {fetch_end::outdated});
 }
 
-void cache_exchange::begin_fetch(const page_store::finding& x) {
+void cache_exchange::fetch_whole(flight_ptr flight) {
+  begin_fetch({.flight = std::move(flight), .is_bypassed = is_bypassed_}, false);
+}
+
+void cache_exchange::begin_fetch(const page_store::finding& x, bool keeps_range) {
   walk_.note_cache_status(x.is_bypassed ? "BYPASS" : x.page ? "EXPIRED" : "MISS");
-  const auto fetch = cache_fetch::make(cache_, client_, x, wait_ != nullptr);
+  const auto fetch = cache_fetch::make(cache_, client_, x, wait_ != nullptr, keeps_range);
   if (!wait_)
     set_alarm(rule().wait_max);
   fetch_ = fetch;
   fetch->start(this);
 }
 
-// A request that has begun its own fetch after `wait_max` takes the page that comes first.
+// The fetch of another request has ended. This request may have begun its own meanwhile, after
+// `wait_max`. Then it takes a page from the other fetch, but ignores any other result.
 void cache_exchange::woken(const fetch_result& x) {
   is_queued_ = false;
   const auto now = cache_.shared().clock().now();

@@ -26,7 +26,10 @@ public:
   void output_moved() override;
   void client_ended() override { client_.abort(); }
 
-  // For its fetch. Both may destroy the exchange.
+  // For its fetch. These three may destroy the exchange.
+
+  /// Goes on with `flight`, after the response to the range has shown that the page can be kept.
+  void fetch_whole(flight_ptr flight);
 
   void send_fetched(const page_ptr& page, bool is_validated, std::string_view cookie);
 
@@ -53,7 +56,7 @@ private:
 
   // These may destroy the exchange, so each call is the last action.
   void look(time_point now);
-  void begin_fetch(const page_store::finding& x);
+  void begin_fetch(const page_store::finding& x, bool keeps_range);
   void woken(const fetch_result& x);
   void ring();
   void pass(std::string_view why);

@@ -5,9 +5,11 @@
 #include "router/front/cache/exchange_io.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/response_fields.hpp"
+#include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <limits>
 #include <utility>
@@ -33,8 +35,22 @@ std::vector<std::string> labels_of_request(const route_walk& walk) {
 
 /// These judge one request and not the page, so they must not remove the page that others get.
 bool is_about_request(unsigned status) {
-  return status == 400 || status == 408 || status == 413 || status == 414 || status == 429
-         || status == 431;
+  return status == 400 || status == 408 || status == 413 || status == 414 || status == 416
+         || status == 429 || status == 431;
+}
+
+/// The size of the whole page, if the fields of a 206 tell it.
+std::optional<std::size_t> complete_length(std::string_view fields) {
+  auto result = std::optional<std::size_t>{};
+  for_each_field(fields, [&](std::string_view name, std::string_view value) {
+    const auto digits = value.substr(value.rfind('/') + 1);
+    if (auto x = std::size_t{0};
+        equals_ignoring_case(name, "content-range")
+        && std::from_chars(digits.data(), digits.data() + digits.size(), x).ec
+             == std::errc{})
+      result = x;
+  });
+  return result;
 }
 
 /// Appends a field to `head`. It points into `line`.
@@ -65,14 +81,16 @@ cache_fetch::cache_fetch(
 
 std::shared_ptr<cache_fetch> cache_fetch::make(
   loop_cache& cache, const cache_client& client, const page_store::finding& found,
-  bool has_waited) {
+  bool has_waited, bool keeps_range) {
   auto result = std::make_shared<cache_fetch>(cache, client, found.flight, found.page);
-  // The origin must send the whole page, whatever this client has or wants.
+  result->has_range_ = keeps_range;
+  // The origin must send the page, whatever this client has.
   auto head = result->head_.get();
   head.method = "GET";
-  std::erase_if(head.fields, [](const http_field& x) {
-    return equals_ignoring_case(x.name, "range")
-           || equals_ignoring_case(x.name, "connect-timeout-ms")
+  std::erase_if(head.fields, [keeps_range](const http_field& x) {
+    if (equals_ignoring_case(x.name, "range") || equals_ignoring_case(x.name, "if-range"))
+      return !keeps_range;
+    return equals_ignoring_case(x.name, "connect-timeout-ms")
            || equals_ignoring_case(x.name.substr(0, 3), "if-");
   });
   // Nor does this client choose the deadline for all. A second fetch gives a slow service more time.
@@ -186,7 +204,28 @@ void cache_fetch::replace() {
     client->replace();
 }
 
+/// Passes the flight on to a fetch of the whole page, if the cache could keep that.
+void cache_fetch::take_range(std::string_view fields) {
+  const auto& clock = cache_.shared().clock();
+  const auto bytes = complete_length(fields);
+  if (!page_of(
+        *about_.where->rule, 200, fields, {asked_, clock.now(), clock.wall_time()}))
+    return;
+  if (!bytes || first_ == nullptr)
+    return end_flight({fetch_end::declined});
+  if (*bytes > page_bytes_max() || !flight_->collects)
+    return end_flight({fetch_end::too_large});
+  auto* first = first_;
+  auto flight = std::exchange(flight_, nullptr);
+  end();
+  first->fetch_whole(std::move(flight));
+}
+
 void cache_fetch::take_head(const response_start& head) {
+  if (head.status == 206 && has_range_ && flight_)
+    take_range(head.fields);
+  if (has_ended_)
+    return;
   take_status(head.status);
   if (first_ != nullptr) {
     auto& report = first_->client().report();
@@ -216,12 +255,16 @@ void cache_fetch::take_head(const response_start& head) {
   relay({status, {}, head.body, is_validated_ ? "" : head.reason});
 }
 
+// A page must fit beside the one that it replaces.
+std::size_t cache_fetch::page_bytes_max() const {
+  return std::min<std::size_t>(
+    about_.where->rule->cache->page_max.bytes, cache_.shared().bytes_max() / 2);
+}
+
 /// Lets the body grow to `bytes`, or ends the flight.
 bool cache_fetch::make_room(std::size_t bytes) {
   auto& shared = cache_.shared();
-  // A page must fit beside the one that it replaces.
-  const auto limit = std::min<std::size_t>(
-    about_.where->rule->cache->page_max.bytes, shared.bytes_max() / 2);
+  const auto limit = page_bytes_max();
   const auto counted = body_->counted_bytes();
   if (bytes > limit || !flight_->collects)
     end_flight({fetch_end::too_large});

@@ -27,7 +27,7 @@ public:
   /// Validates the page of `found`, if it has one. `cache` keeps the fetch until it has ended.
   [[nodiscard]] static std::shared_ptr<cache_fetch> make(
     loop_cache& cache, const cache_client& client, const page_store::finding& found,
-    bool has_waited);
+    bool has_waited, bool keeps_range);
 
   cache_fetch(
     loop_cache& cache, const cache_client& client, flight_ptr flight, page_ptr old);
@@ -57,6 +57,8 @@ public:
 private:
   void watch(duration time);
   [[nodiscard]] bool make_room(std::size_t bytes);
+  [[nodiscard]] std::size_t page_bytes_max() const;
+  void take_range(std::string_view fields);
   void take_status(unsigned status);
   void take_head(const response_start& head);
   void collect(std::string_view data, bool last);
@@ -86,6 +88,7 @@ private:
   std::optional<std::string>
     held_; // What arrives while the client gets what was collected.
   std::string cookie_;
+  bool has_range_ = false;
   bool may_be_cut_ = false;
   bool is_complete_ = false;
   bool is_validated_ = false;

@@ -59,7 +59,8 @@ page_flights::calls page_flights::end(
   const auto tell = [&](const page_flight::waiting& to, const fetch_result& what) {
     result.emplace_back([waiter = to.tell, what] { waiter(what); });
   };
-  // A fetch that began after a request has also begun after each purge that the request follows.
+  // A request must get no page that was purged before it arrived. A fetch that began after its
+  // arrival is safe. An earlier one is safe if the store is sure that no such purge came between.
   const auto tell_if_valid = [&](const page_flight::waiting& to) {
     const auto is_valid = !x.page || flight->began > to.since
                           || (to.is_trusted && to.purge_count <= clean_count);

@@ -38,8 +38,13 @@ cache_metrics::cache_metrics(metrics_registry& registry)
         "troupe_router_front_cache_bytes", "Memory of the responses in the cache.")} {}
 
 void shared_cache::rules_are(const front_rules& rules) {
-  const auto is_used = std::ranges::any_of(
-    rules.routes, [](const front_route& x) { return x.cache.has_value(); });
+  const auto has = [&](bool is_strict) {
+    return std::ranges::any_of(rules.routes, [&](const front_route& x) {
+      return x.cache && x.cache->strict_purges == is_strict;
+    });
+  };
+  untrusted_state_ = !has(true) ? "on" : has(false) ? "partly bypassed" : "bypassed";
+  const auto is_used = has(true) || has(false);
   if (is_used_.exchange(is_used) == is_used)
     return;
   if (!is_used)
@@ -49,6 +54,11 @@ void shared_cache::rules_are(const front_rules& rules) {
 
 std::unique_ptr<cache_of_loop> shared_cache::open(actors::event_loop& loop) {
   return std::make_unique<loop_cache>(*this, loop);
+}
+
+const char* shared_cache::state() {
+  const auto lock = std::lock_guard{mutex_};
+  return store_.is_trusted(clock_.now()) ? "on" : untrusted_state_.load();
 }
 
 void shared_cache::show_size() {

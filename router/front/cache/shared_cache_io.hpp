@@ -48,6 +48,9 @@ public:
   /// Whether a route has a cache.
   [[nodiscard]] bool is_used() const { return is_used_; }
 
+  /// "on", or whether routes ignore their pages because the store may have missed a purge.
+  [[nodiscard]] const char* state();
+
   /// Calls `action` with the store, under the lock.
   template <class Action>
   auto with_store(const Action& action) {
@@ -86,6 +89,7 @@ private:
   cache_metrics metrics_;
   std::function<void()> wake_;
   std::atomic<bool> is_used_ = false;
+  std::atomic<const char*> untrusted_state_ = "on";
 
   std::mutex mutex_; // Guards all below.
   page_store store_;

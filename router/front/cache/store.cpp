@@ -67,13 +67,12 @@ page_store::finding page_store::find(const query& x) {
   if (is_unshared && x.flights_max == 1)
     return {kind::pass};
   const auto is_usable = page && x.now < page->stale_until;
-  auto other = flights_.awaited(
-    std::string{x.key} + variant, x.flights_max,
-    x.may_fetch ? x.now - x.wait_max : time_point::min());
-  if (is_usable && (other || !x.may_fetch))
+  auto other
+    = flights_.awaited(std::string{x.key} + variant, x.flights_max, x.now - x.wait_max);
+  if (is_usable && other)
     return {kind::stale, std::move(page)};
-  if (other || !x.may_fetch)
-    return {other ? kind::wait : kind::pass, {}, other, is_bypassed};
+  if (other)
+    return {kind::wait, {}, other, is_bypassed};
   const auto flight = std::make_shared<page_flight>(page_flight{
     std::string{x.key}, std::move(variant), x.now, purge_count_,
     label_of_url(x.head.host, x.head.target), !is_unshared});

@@ -37,7 +37,6 @@ public:
     duration wait_max;           ///< After this time, one more fetch may begin.
     time_point since = now;      ///< When the request arrived.
     std::size_t flights_max = 1; ///< See `wait_history`.
-    bool may_fetch = true;
     bool is_strict = true; ///< It must get no page whose purge the store may have missed.
   };
 
