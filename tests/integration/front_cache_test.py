@@ -35,6 +35,7 @@ class Page:
     tail: bytes = b""
     is_chunked: bool = False
     has_length: bool = True
+    has_ranges: bool = False
     gate: threading.Event = None  # The answer waits for it.
     seconds: float = 0  # And then takes so long.
 
@@ -73,7 +74,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         tag = dict(page.fields).get("ETag", "none").removeprefix("W/")
         is_known = tag == self.headers.get("If-None-Match", "").removeprefix("W/")
         status = 304 if is_known and page.status == 200 else page.status
-        self.send_response(status)
+        if page.has_ranges and self.headers["Range"] == "bytes=1-2":
+            self.send_response(206)
+            self.send_header("Content-Range", f"bytes 1-2/{size}")
+            parts, size = [page.tail[:2]], 2
+        else:
+            self.send_response(status)
         for name, value in page.fields:
             self.send_header(name, value)
         if page.is_chunked:
@@ -340,7 +346,10 @@ class ThreeNodes(CacheTest):
             self.running[i].kill()
         wait_until(lambda: "fwd=bypass; detail=catalog" in ask(self.fronts[master], "/item").cache,
                    "the end of the lease")
-        self.assertEqual([x["state"] for x in self.json_of("front cache", master)], ["bypassed"])
+        self.assertEqual([x["state"] for x in self.json_of("front cache", master)],
+                         ["partly bypassed"])
+        steps = self.json_of("front explain http://shop.test/lax", master)
+        self.assertRegex(str(steps), "the catalog does not answer.*prefix = ./lax")
 
 
 NGINX = """
@@ -556,6 +565,20 @@ class OneNode(CacheTest):
     def set_rules(self, text):
         (self.folder / "new.toml").write_text(text, encoding="utf-8")
         self.succeeds(self.shell(f"front set '{self.folder}/new.toml'"))
+
+    def test_ranges_fetch_a_whole_page_only_if_it_can_be_kept(self) -> None:
+        self.start("")
+        part = "bytes=1-2"
+        for path, more, ranges in (
+                ("/small", {}, [part, None]), ("/plain", {"has_ranges": False}, [part]),
+                ("/large", {"tail": b"abc" * 3_000_000}, [part] * 8),
+                ("/own", {"fields": [("Cache-Control", "private")]}, [part] * 8)):
+            gate = self.held(path, **{"tail": b"abc", "has_ranges": True, **more})
+            waiting = [send(self.plain, path, {"Range": part}) for _ in range(8)]
+            wait_until(lambda: is_read(*waiting), "all requests")
+            gate.set()
+            self.assertEqual({(x.status, x.body) for x in map(receive, waiting)}, {(206, b"ab")})
+            self.assertEqual([x["Range"] for x in self.asked[path]], ranges)
 
     def test_each_client_gets_the_form_that_it_asks_for(self):
         self.start(route("/zip", "cache = {for = '1 h'}\ngzip = true")

@@ -233,8 +233,9 @@ def _(request, theirs, ours):
             ours.response.fields["content-type"] = [kind]
 
 
-@tolerated("proxy_set_header: differs: it is the id of the trace")
+@tolerated("proxy_set_header: kept")
 def _(request, theirs, ours):
+    """Each proxy draws its own $request_id."""
     for x in theirs.requests + ours.requests:
         x.fields["x-request-id"] = [re.sub("[0-9a-f]{32}", "id", y)
                                     for y in x.fields.get("x-request-id", [])]

@@ -133,6 +133,27 @@ class Files(FrontTls):
         bad = ["AES128-SHA", "AES128-GCM-SHA256", "ECDHE-RSA-AES128-SHA256"]
         self.assertEqual(list(filter(is_accepted, good + bad)), good)
 
+    def test_the_offer_can_be_narrowed(self) -> None:
+        shown = self.make("shop", "DNS:shop.test", key=("rsa:2048",))
+        for key in "tls_ciphers", "tls_curves", "user":
+            self.fails(troupe("node", "--check", "--data-dir", self.folder / "none",
+                              "--front.listen", f"127.0.0.1:{self.base}",
+                              f"--front.{key}", "HIGH"), 2, f"front.{key}")
+        self.found(1, "--front.certificates", f"{self.folder}/shop.crt,{self.folder}/shop.key",
+                   "--front.tls_ciphers", "ECDHE+CHACHA20", "--front.tls_curves", "secp384r1",
+                   "--front.tls_tickets=false", "--front.user", self.folder.owner())
+        self.await_shown("shop.test", shown)
+        for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
+            context = any_certificate()
+            context.maximum_version = version
+            with self.connect(1, "shop.test", context) as client:
+                client.sendall(b"GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n")
+                client.recv(1)
+                self.assertFalse(client.session.has_ticket)
+                self.assertRegex(client.cipher()[0], "^TLS_|CHACHA20")
+            context.set_ecdh_curve("prime256v1")
+            self.assertRaises(ssl.SSLError, self.connect, 1, "shop.test", context)
+
     def test_sites_name_files(self):
         self.found(1)
         self.await_ready()

@@ -1,6 +1,7 @@
 #include "router/front/certificates/certificate_config.hpp"
 
 #include "cluster/keys/published_keys.hpp"
+#include "router/front/routes/tls_choices.hpp"
 
 #include <algorithm>
 
@@ -19,11 +20,32 @@ const std::vector<config_key>& certificate_config::keys() {
     key(
       "ticket_key_life", &c::ticket_key_life, {1s, std::chrono::days{7}},
       "How long all nodes encrypt session tickets with the same key. Shorter limits what a "
-      "stolen key reveals; below 2 h, more clients need a full handshake.")};
+      "stolen key reveals; below 2 h, more clients need a full handshake."),
+    key(
+      "tls_ciphers", &c::tls_ciphers,
+      "Narrows the ciphers of TLS 1.2, as a list of OpenSSL: \"ECDHE+AESGCM\". Empty: ECDHE "
+      "with AES-GCM or ChaCha20-Poly1305. Others cannot be added."),
+    key(
+      "tls_curves", &c::tls_curves,
+      "The curves for the key exchange, for example \"X25519:secp384r1\". Empty: those of "
+      "OpenSSL."),
+    key(
+      "tls_tickets", &c::tls_tickets,
+      "Lets clients resume sessions with tickets. Without them, each connection needs a full "
+      "handshake.")};
   return result;
 }
 
-error certificate_config::validate() const { return check_ranges(keys(), *this); }
+error certificate_config::validate() const {
+  if (!tls_ciphers.empty() && !has_ciphers(front_ciphers, tls_ciphers))
+    return fail(
+      ec::invalid_config,
+      std::string{"front.tls_ciphers must name only ciphers of "} + front_ciphers);
+  if (!tls_curves.empty() && !are_curves(tls_curves))
+    return fail(
+      ec::invalid_config, "front.tls_curves must name curves, such as X25519:secp384r1");
+  return check_ranges(keys(), *this);
+}
 
 const std::vector<config_key>& acme_config::keys() {
   using c = acme_config;

@@ -13,6 +13,9 @@ namespace troupe::router {
 struct certificate_config {
   std::chrono::milliseconds certificate_warning{std::chrono::days{14}};
   std::chrono::milliseconds ticket_key_life{std::chrono::hours{2}};
+  std::string tls_ciphers{};
+  std::string tls_curves{};
+  bool tls_tickets = true;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
   [[nodiscard]] error validate() const;

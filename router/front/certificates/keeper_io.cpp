@@ -2,6 +2,7 @@
 
 #include "router/data/entry_kinds.hpp"
 #include "router/front/certificates/upkeep.hpp"
+#include "router/front/routes/tls_choices.hpp"
 #include "storage/repository/cipher.hpp"
 
 #include <algorithm>
@@ -211,6 +212,8 @@ void certificate_keeper::publish(
   tickets_ = std::move(tickets);
   validity_ = validity_of(all, seconds);
   auto made = std::make_shared<const tls_certificates>(std::move(offer));
+  narrow_offer(
+    *made, in_.config.tls_ciphers, in_.config.tls_curves, in_.config.tls_tickets);
   {
     const auto lock = std::lock_guard{current_mutex_};
     current_.swap(made);

@@ -10,6 +10,7 @@ troupe_library(NAME router_front_import
     groups.cpp
     limits.cpp
     locations.cpp
+    lost_groups.cpp
     maps.cpp
     node_settings.cpp
     options.cpp

@@ -68,7 +68,9 @@ void add_lifetime(verdict_book& book, const directive& block, toml_entries& keys
       book.keep(**x);
     else
       book.differ(
-        **x, x < end ? "a route has one time, the shortest"
+        **x, x < end ? fmt::format(
+               "a route has one time, the shortest: {} instead of {}", toml_time(time),
+               toml_time(time_of(*x)))
                      : "lines from a time of 0 on are left out");
   if (statuses.empty() && !has_any)
     return;

@@ -24,15 +24,22 @@ std::string name_of_zone(const directive& x) {
 }
 
 const directive* zone_of(import_context& context, const directive& x) {
-  for (const auto* zone : context.http.own(x.name + "_zone"))
-    if (name_of_zone(*zone) == name_of_zone(x) && !context.book.is_closed(*zone))
-      return zone;
+  if (const auto* zone = find_zone(context.http, x);
+      zone != nullptr && !context.book.is_closed(*zone))
+    return zone;
   context.book.refuse(
     x, "the zone " + name_of_zone(x) + " is not defined; import the whole nginx.conf");
   return nullptr;
 }
 
 } // namespace
+
+const directive* find_zone(const directive& http, const directive& x) {
+  for (const auto* zone : http.own(x.name + "_zone"))
+    if (name_of_zone(*zone) == name_of_zone(x))
+      return zone;
+  return nullptr;
+}
 
 std::vector<std::string>
 limit_list::add(symbolic_request& request, const directive& block) {
@@ -95,8 +102,10 @@ void limit_list::write(routes_text& into, verdict_book& book) const {
     else if (key != placeholder("client"))
       lines += toml_line("key", toml_text(template_of(key))) + "count_empty = false\n";
     if (zone->name == "limit_conn_zone") {
-      book.differ(*zone, "each node counts for itself, as each nginx does");
-      lines += fmt::format("active_max = {}\nscope = \"node\"\n", most.at_once);
+      book.differ(
+        *zone, "the nodes divide the number, but each admits at least 1; "
+               "write scope = \"node\" if one node gets all clients");
+      lines += fmt::format("active_max = {}\nscope = \"cluster\"\n", most.at_once);
     } else {
       const auto rate
         = replaced(replaced(parameter_of(*zone, "rate="), "r/m", "/min"), "r/s", "/s");

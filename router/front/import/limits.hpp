@@ -44,4 +44,7 @@ private:
   std::vector<limit> limits_;
 };
 
+/// The zone of a `limit_req` or `limit_conn`, or null.
+[[nodiscard]] const directive* find_zone(const directive& http, const directive& x);
+
 } // namespace troupe::nginx

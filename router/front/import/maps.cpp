@@ -3,6 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/front/import/context.hpp"
 #include "router/front/import/steps.hpp"
+#include "router/front/routes/map_file.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -87,6 +88,13 @@ map_draft read_entries(
   return result;
 }
 
+/// nginx does not decode keys.
+std::string encoded_key(const std::string& subject, const std::string& key) {
+  const auto size = apps::path_bytes_in_key(template_of(subject), key);
+  return replaced(replaced(key.substr(0, size), "%", "%25"), "?", "%3F")
+         + key.substr(size);
+}
+
 } // namespace
 
 const map_source* map_list::find(import_context& context, const std::string& name) {
@@ -146,7 +154,7 @@ map_list::add(const directive& origin, const std::string& name, const map_draft&
     patterns += fmt::format("  [{}, {}],\n", toml_text(marked(regex)), written(value));
   lines += patterns.empty() ? "" : toml_line("patterns", "[\n" + patterns + "]");
   for (const auto& [key, value] : x.exact)
-    lines += toml_line("exact." + toml_text(key), written(value));
+    lines += toml_line("exact." + toml_text(encoded_key(x.of, key)), written(value));
   auto& namesakes = added_[name];
   auto& result = namesakes[lines];
   if (!result.empty())

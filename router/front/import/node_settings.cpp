@@ -4,6 +4,7 @@
 #include "actors/base/text.hpp"
 #include "router/front/import/posix_networks.hpp"
 #include "router/front/import/steps.hpp"
+#include "router/front/routes/tls_choices.hpp"
 
 #include <algorithm>
 
@@ -125,6 +126,95 @@ void check_tls_versions(import_context& context) {
       context.book.differ(*x, "the versions are TLS 1.2 and 1.3");
 }
 
+/// Whether a list of ciphers also demands longer keys than Debian's OpenSSL does.
+bool raises_security_level(const std::string& list) {
+  return std::ranges::any_of(std::string_view{"345"}, [&](char x) {
+    return list.find(std::string{"@SECLEVEL="} + x) != list.npos;
+  });
+}
+
+void check_ciphers(import_context& context) {
+  for (const auto* x : everywhere(context.http, "ssl_ciphers proxy_ssl_ciphers"))
+    if (raises_security_level(x->arguments[0]))
+      context.book.refuse(*x, "the security level cannot be raised; remove @SECLEVEL");
+  for (const auto* x : everywhere(context.http, "proxy_ssl_ciphers"))
+    if (router::has_ciphers(x->arguments[0], "DEFAULT"))
+      context.book.differ(*x, "servers are offered only the default ciphers of OpenSSL");
+    else
+      context.book.refuse(
+        *x, "the ciphers for servers cannot be narrowed; let the server do it");
+}
+
+/// Removes from `common` what `x` does not allow. Refuses `x` if nothing would be left.
+void narrow_list(
+  verdict_book& book, const directive& x, const std::vector<std::string>& allowed,
+  std::vector<std::string>& common) {
+  auto rest = common;
+  std::erase_if(rest, [&](const auto& y) { return std::ranges::count(allowed, y) == 0; });
+  if (rest.empty())
+    return book.refuse(
+      x, fmt::format("a node has one list; add one of {}", fmt::join(common, ":")));
+  common = rest;
+  book.differ(x, "a node offers only what it and all such lines allow");
+}
+
+std::string cipher_lines(import_context& context) {
+  const auto usual = router::ciphers_in(router::front_ciphers);
+  auto ciphers = usual;
+  for (const auto* x : everywhere(context.http, "ssl_ciphers"))
+    narrow_list(context.book, *x, router::ciphers_in(x->arguments[0]), ciphers);
+  auto curves = std::vector<std::string>{};
+  for (const auto* x : everywhere(context.http, "ssl_ecdh_curve"))
+    if (const auto& list = x->arguments[0]; router::are_curves(list)) {
+      if (curves.empty())
+        curves = split(list, ':');
+      narrow_list(context.book, *x, split(list, ':'), curves);
+    } else if (list != "auto")
+      context.book.refuse(*x, "OpenSSL does not know these curves; correct them");
+  const auto line = [](std::string_view key, const std::vector<std::string>& all) {
+    return toml_line(key, toml_text(fmt::format("{}", fmt::join(all, ":"))));
+  };
+  return (ciphers == usual ? "" : line("tls_ciphers", ciphers))
+         + (curves.empty() ? "" : line("tls_curves", curves));
+}
+
+std::string tickets_line(import_context& context) {
+  auto result = std::string{};
+  for (const auto* x : everywhere(context.http, "ssl_session_tickets"))
+    if (!context.is_on(*x->parent, x->name, true)) {
+      context.book.differ(
+        *x, "no site resumes sessions, because there is no session cache");
+      result = toml_line("tls_tickets", "false");
+    }
+  return result;
+}
+
+std::string streams_line(import_context& context) {
+  const auto all = everywhere(context.http, "http2_max_concurrent_streams");
+  auto count = std::uint64_t{128};
+  for (const auto* x : all)
+    count
+      = std::clamp<std::uint64_t>(context.amount(*x->parent, x->name, count), 1, count);
+  for (const auto* x : all)
+    if (x->arguments[0] == "0")
+      context.book.refuse(*x, "write a number above 0");
+    else if (number_of(x->arguments[0]) != count || x->parent != &context.http)
+      context.book.differ(*x, fmt::format("the number is {} for all sites", count));
+  return all.empty() ? "" : toml_line("http2_streams_max", std::to_string(count));
+}
+
+/// Another user, such as root, could send files that nginx cannot read.
+std::string user_line(import_context& context) {
+  const auto* x = everywhere(context.http, "root alias").empty()
+                    ? nullptr
+                    : context.use(context.http, "user");
+  if (x == nullptr)
+    return {};
+  context.book.differ(
+    *x, "a node cannot change its user, so it starts only as this one (front.user)");
+  return toml_line("user", toml_text(x->arguments[0]));
+}
+
 std::string tls_setting_lines(import_context& context) {
   auto has_http2 = some_listen_has(context.http, "http2");
   for (const auto* x : everywhere(context.http, "http2"))
@@ -166,7 +256,9 @@ node_settings(import_context& context, const std::vector<listen_address>& addres
   auto lines
     = "[front]\n" + listen_lines(addresses, false) + listen_lines(addresses, true);
   if (std::ranges::any_of(addresses, &listen_address::has_tls))
-    lines += tls_setting_lines(context);
+    lines += tls_setting_lines(context) + cipher_lines(context) + tickets_line(context);
+  lines += streams_line(context) + user_line(context);
+  check_ciphers(context);
   check_tls_versions(context);
   lines += proxy_lines(context);
   lines += time_line(context, "keepalive_timeout", "idle_max", 75'000, 86'400'000);

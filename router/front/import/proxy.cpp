@@ -105,6 +105,10 @@ tls_lines(symbolic_request& request, const directive& block, const proxy_url& ur
   else if (const auto* x = context.use(block, "proxy_ssl_trusted_certificate"))
     result
       += toml_line("tls_ca", toml_text(path_in(context.files.folder, x->arguments[0])));
+  if (verifies)
+    result += toml_line(
+      "tls_verify_depth", std::to_string(std::min<std::uint64_t>(
+                            context.amount(block, "proxy_ssl_verify_depth", 1), 100)));
   if (!context.is_on(block, "proxy_ssl_server_name", false) && !verifies)
     return result;
   const auto* x = context.use(block, "proxy_ssl_name");

@@ -26,7 +26,7 @@ constexpr auto plain_variables
     {"upstream_cache_status", "cache_status"},
     {"proxy_protocol_addr", "client"},
     {"proxy_add_x_forwarded_for", "forwarded_for"},
-    {"request_id", "trace"},
+    {"request_id", "request_id"},
     {"remote_user", "user"},
     {"content_type", "field.content-type"},
     {"content_length", "field.content-length"},
@@ -270,8 +270,7 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
       by,
       "a location needs its result, but a `rewrite` may have changed the path or query "
       "by then; use $request_uri, or move it into the location");
-  if (name == "request_id")
-    context.book.differ(by, "it is the id of the trace, which a client can choose");
+
   if (
     name.ends_with("remote_addr")
     || is_among(name, "proxy_protocol_addr proxy_add_x_forwarded_for"))

@@ -29,6 +29,7 @@ constexpr auto scripts = std::string_view{"server location if server_if"};
 
 constexpr auto translated_rows = std::to_array<translated_row>({
   {"http", "main", 0, 0, true},
+  {"user", "main", 1, 2},
   {"server", "http", 0, 0, true},
   {"upstream", "http", 1, 1, true},
   {"map split_clients", "http", 2, 2, true},
@@ -47,6 +48,8 @@ constexpr auto translated_rows = std::to_array<translated_row>({
    "ignore_invalid_headers set_real_ip_from real_ip_header real_ip_recursive",
    "http server", 1, 1},
   {"ssl_protocols", "http server", 1, many},
+  {"ssl_ciphers ssl_ecdh_curve ssl_session_tickets http2_max_concurrent_streams",
+   "http server", 1, 1},
   {"large_client_header_buffers", "http server", 2, 2},
   {"limit_req_zone limit_conn_zone", "http", 2, 4},
   {"return", scripts, 1, 2},
@@ -65,7 +68,8 @@ constexpr auto translated_rows = std::to_array<translated_row>({
   {"index gzip_types proxy_next_upstream proxy_ignore_headers limit_req", levels, 1,
    many},
   {"proxy_ssl_protocols gzip_proxied", levels, 1, many},
-  {"proxy_cache proxy_cache_key gzip_vary", levels, 1, 1},
+  {"proxy_cache proxy_cache_key gzip_vary proxy_ssl_ciphers proxy_ssl_verify_depth",
+   levels, 1, 1},
   {"proxy_cache_valid proxy_cache_use_stale proxy_cache_bypass proxy_no_cache", levels, 1,
    many},
   {"valid_referers", "server location", 1, many},
@@ -91,12 +95,7 @@ struct fixed_row {
 };
 
 constexpr auto fixed_rows = std::to_array<fixed_row>({
-  {"user", verdict_kind::differs,
-   "files are read as the user of the node; run it as this one"},
-  {"http2_max_concurrent_streams", verdict_kind::differs, "a connection has up to 128"},
-  {"proxy_ssl_verify_depth", verdict_kind::differs,
-   "a chain of any length can lead to the trusted certificate"},
-  {"ssl_session_tickets=off", verdict_kind::differs, "sessions are resumed with tickets"},
+
   {"pid daemon master_process worker_* events use multi_accept accept_mutex* pcre_jit env "
    "load_module lock_file thread_pool timer_resolution working_directory debug_* ssl_engine",
    verdict_kind::not_needed, "it concerns the processes of nginx"},
@@ -164,8 +163,7 @@ constexpr auto fixed_rows = std::to_array<fixed_row>({
    "only attempts_max limits the attempts"},
   {"proxy_cookie_flags", verdict_kind::refused,
    "flags of cookies cannot be changed; let the server set them"},
-  {"ssl_ciphers ssl_ecdh_curve proxy_ssl_ciphers", verdict_kind::differs,
-   "the load balancer chooses the ciphers and curves of TLS 1.2 and 1.3 itself"},
+
   {"ssl_conf_command", verdict_kind::refused, "OpenSSL cannot be configured; remove it"},
   {"ssl_stapling ssl_early_data", verdict_kind::differs,
    "there is no OCSP stapling and no early data"},

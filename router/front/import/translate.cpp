@@ -2,6 +2,7 @@
 
 #include "actors/base/text.hpp"
 #include "router/front/import/context.hpp"
+#include "router/front/import/lost_groups.hpp"
 #include "router/front/import/sites.hpp"
 #include "router/front/import/survey.hpp"
 #include "router/front/routes/front_file.hpp"
@@ -63,6 +64,7 @@ translate(std::string_view text, const std::string& path, const import_options& 
   if (blocks.empty())
     return translation{"", book.all()};
   book.keep(*blocks[0]);
+  refuse_lost_groups(*blocks[0], book);
   for (std::size_t i = 1; i < blocks.size(); ++i)
     book.refuse(*blocks[i], "there can be only one; join them");
   auto steps_left = steps_of_import + steps_of_directive * book.all().size();

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -170,6 +171,21 @@ void file_exchange::take_piece() {
   if (left_ == 0)
     return client_.finish();
   read_on();
+}
+
+error check_front_user(const std::string& name) {
+  if (name.empty())
+    return {};
+  auto entry = passwd{};
+  auto space = std::string(16'384, '\0');
+  passwd* found = nullptr;
+  ::getpwnam_r(name.c_str(), &entry, space.data(), space.size(), &found);
+  if (found != nullptr && found->pw_uid == ::geteuid())
+    return {};
+  return fail(
+    ec::invalid_config,
+    "front.user: run the node as " + name
+      + ", or remove the setting if routes may send what the node's own user can read");
 }
 
 } // namespace troupe::router

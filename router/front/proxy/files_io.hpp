@@ -4,6 +4,7 @@
 /// than its client takes them.
 #pragma once
 
+#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/proxy/worker_io.hpp"
@@ -98,5 +99,8 @@ private:
   std::uint64_t left_ = 0; // Bytes to send.
   bool reading_ = false;
 };
+
+/// Fails with ec::invalid_config unless `name` is empty or the user of this process.
+[[nodiscard]] error check_front_user(const std::string& name);
 
 } // namespace troupe::router

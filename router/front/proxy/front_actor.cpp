@@ -44,7 +44,7 @@ void front_actor_state::start(const front_actor_environment& environment) {
     announce();
   if (!environment.has_port)
     return;
-  used_ = {environment.front->used_rules, environment.front->used_version};
+  used_ = {*environment.front->used_rules(), environment.front->used_version};
   show_doubts();
   const auto has_file = [](const auto& x) { return !x.second.tls_ca.empty(); };
   if (std::ranges::any_of(used_.rules.groups, has_file))
@@ -207,7 +207,7 @@ void front_actor_state::applied(const expected<router::checked_rules_ptr>& check
   if (checked) {
     environment_.front->change(*checked);
     used_ = {rules.rules, rules.version};
-    environment_.front->used_rules = rules.rules;
+    environment_.front->use(rules.rules);
     environment_.front->used_version = rules.version;
     show_doubts();
     show_unreadable((*checked)->unreadable);

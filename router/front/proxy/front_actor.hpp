@@ -41,14 +41,25 @@ class open_front {
 public:
   router::front_rules file_rules; ///< Set before the port opens.
 
-  /// At first those of the file. They outlive the actor, which alone uses them once the port is open.
-  router::front_rules used_rules;
+  // These outlive the actor, which alone uses them.
   std::uint64_t used_version = 0;
   std::map<registry::owner_id, std::vector<router::registration>> registered;
   std::vector<router::registration> added; ///< Those of the catalog.
 
   /// Whether it uses the stored rules, or knows that there are none. It serves nobody before.
   std::atomic<bool> has_rules = false;
+
+  /// At first those of the file.
+  [[nodiscard]] std::shared_ptr<const router::front_rules> used_rules() const {
+    const auto lock = std::lock_guard{mutex_};
+    return used_rules_;
+  }
+
+  void use(const router::front_rules& rules) {
+    auto copy = std::make_shared<const router::front_rules>(rules);
+    const auto lock = std::lock_guard{mutex_};
+    used_rules_.swap(copy);
+  }
 
   [[nodiscard]] bool has_port() const {
     const auto lock = std::lock_guard{mutex_};
@@ -105,6 +116,8 @@ public:
 private:
   mutable std::mutex mutex_;
   router::front_port* port_ = nullptr;
+  std::shared_ptr<const router::front_rules> used_rules_
+    = std::make_shared<const router::front_rules>();
 };
 
 struct check_front_rules {

@@ -12,6 +12,7 @@
 #include "router/front/routes/front_file.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <string>
 #include <utility>
@@ -136,8 +137,11 @@ parts::shown view_steps(const std::vector<router::explained_step>& steps) {
   return {json + "]", std::move(table)};
 }
 
-parts::asked as_node(parts::asked in) {
-  in.others = [self = in.self, deadline = in.deadline](
+// After this time, `front explain` takes the rules that the node uses.
+constexpr auto explain_catalog_deadline = duration{std::chrono::seconds{3}};
+
+parts::asked as_node(parts::asked in, duration deadline) {
+  in.others = [self = in.self, deadline](
                 const std::string& method, const std::string& body,
                 const parts::receiver<std::string>& done) {
     self
@@ -165,19 +169,27 @@ error run_explain(
   query.set_limit(1);
   const auto* front = in.node->board->get<open_front*>();
   request.is_for_viewer = in.is_viewer;
+  const auto deadline = front->has_rules
+                          ? std::min(in.deadline / 2, explain_catalog_deadline)
+                          : in.deadline;
   // The way of a request depends on the values that a viewer's copy of the routes lacks.
-  as_node(in).ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
-    if (!found)
+  as_node(in, deadline).ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
+    if (!found && !front->has_rules)
       return to(found.error());
     const auto explain = [=]() -> expected<parts::shown> {
-      const auto rules = found->versions_size() > 0
+      const auto rules = found && found->versions_size() > 0
                            ? parse_front_rules(found->versions(0).text(), "front")
-                           : expected<router::front_rules>{front->file_rules};
+                           : expected<router::front_rules>{
+                             found ? front->file_rules : *front->used_rules()};
       if (!rules)
         return rules.error();
-      const auto steps = router::explain_request(*rules, request);
+      auto steps = router::explain_request(*rules, request);
       if (!steps)
         return steps.error();
+      if (!found)
+        steps->insert(
+          steps->begin(),
+          {"rules", "those that this node uses, because the catalog does not answer"});
       return view_steps(*steps);
     };
     actors::in_worker<parts::shown>(

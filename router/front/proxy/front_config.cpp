@@ -30,9 +30,15 @@ std::vector<config_key> keys_of_ports() {
       "loops", &c::loops, {0, 256},
       "Threads of the load balancer. 0: one for each core, but at most 32. More threads serve "
       "more requests; fewer leave more processor time to the rest of the node."),
+    key("http2", &c::http2, "Lets clients use HTTP/2."),
     key(
-      "http2", &c::http2,
-      "Lets clients use HTTP/2, with up to 128 requests at a time on one connection."),
+      "http2_streams_max", &c::http2_streams_max, {1, 128},
+      "Most requests at a time on one connection of HTTP/2. Fewer limit the work that one "
+      "client can cause."),
+    key(
+      "user", &c::user,
+      "The node refuses to start as another user than this one, so that routes send only files "
+      "that this user can read. Empty: any user."),
     key(
       "certificates", &c::certificates,
       "Certificates for HTTPS. Each path is a PEM file with a certificate, its chain and "

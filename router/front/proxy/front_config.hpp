@@ -23,6 +23,8 @@ struct front_config {
   std::vector<actors::address> more_tls_listen{};
   std::uint32_t loops = 0;
   bool http2 = true;
+  std::uint32_t http2_streams_max = 128;
+  std::string user{};
   std::vector<std::string> certificates{};
   std::chrono::milliseconds certificates_interval{10'000};
   std::string routes{};

@@ -16,6 +16,7 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/front/proxy/address_actor.hpp"
 #include "router/front/proxy/admin.pb.h"
+#include "router/front/proxy/files_io.hpp"
 #include "router/front/proxy/front_actor.hpp"
 #include "router/front/proxy/front_commands.hpp"
 #include "router/front/proxy/front_config.hpp"
@@ -183,6 +184,8 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<router::front_config>();
   if (!config.is_on())
     return {std::make_unique<no_port>(*in.board)};
+  if (auto why = router::check_front_user(config.user))
+    return why;
   auto file = front_file_text{};
   auto rules = config.routes.empty()
                  ? expected<router::front_rules>{router::front_rules{}}
@@ -191,7 +194,8 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
     return rules.error();
   in.board->put(std::move(file));
   auto& shared = *in.board->get<open_front*>();
-  shared.used_rules = shared.file_rules = *rules;
+  shared.file_rules = *rules;
+  shared.use(*rules);
   auto checked = router::check_rules(std::move(*rules), router::rules_origin::stored);
   if (!checked)
     return checked.error();
@@ -394,6 +398,8 @@ error check_front_files(const config_set& all) {
   const auto& config = all.of<router::front_config>();
   if (!config.is_on())
     return {};
+  if (auto why = router::check_front_user(config.user))
+    return why;
   if (!config.routes.empty()) {
     const auto rules = read_front_file(config.routes);
     if (auto why = rules ? router::check_routes(*rules) : rules.error())

@@ -22,7 +22,6 @@ namespace troupe::router {
 namespace {
 
 constexpr auto client_fields_max = std::size_t{1'000};
-constexpr auto client_streams_max = std::uint32_t{128};
 constexpr auto busy_client_pause_max = std::chrono::seconds{2};
 
 struct wanted_address {
@@ -57,7 +56,7 @@ http_client_limits client_limits_of(const front_config& config) {
   if (config.http2)
     result.http2 = {
       .connections_max = config.connections_max,
-      .streams_max = client_streams_max,
+      .streams_max = config.http2_streams_max,
       .idle_max = config.idle_max,
       .allows_outer_blanks = false};
   return result;

@@ -40,6 +40,7 @@ make_client_context(const front_group& group, const std::string& pem) {
   if (!group.tls_verify)
     return result;
   SSL_CTX_set_verify(x, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_verify_depth(x, static_cast<int>(group.tls_verify_depth));
   const auto is_loaded = group.tls_ca.empty() ? SSL_CTX_set_default_verify_paths(x) == 1
                                               : trust_authorities(x, pem);
   ERR_clear_error(); // The end of the text is an error for OpenSSL.
@@ -61,10 +62,10 @@ front_tls_client::of(const front_group& group) {
   static auto known = std::map<std::string, std::weak_ptr<const front_tls_client>>{};
   const auto lock = std::lock_guard{mutex};
   std::erase_if(known, [](const auto& x) { return x.second.expired(); });
-  auto& entry = known
-    [has_file           ? "file " + *pem
-     : group.tls_verify ? "system"
-                        : "anybody"];
+  const auto trusted = has_file           ? "file " + *pem
+                       : group.tls_verify ? "system"
+                                          : "anybody";
+  auto& entry = known[std::to_string(group.tls_verify_depth) + trusted];
   if (auto found = entry.lock())
     return {std::move(found)};
   auto result = std::make_shared<front_tls_client>();

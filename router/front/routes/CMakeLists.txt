@@ -36,5 +36,6 @@ troupe_library(NAME router_front_routes
     room_file.cpp
     route_checks_file.cpp
     route_file.cpp
+    tls_choices.cpp
   DEPS troupe::registry troupe::router_balance troupe::router_http Crypt::crypt PCRE2::pcre2
-    RE2::re2)
+    RE2::re2 troupe::storage_repository OpenSSL::SSL)

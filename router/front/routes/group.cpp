@@ -143,6 +143,9 @@ const std::vector<config_key>& front_group::keys() {
     key("tls", &c::tls, "Use TLS to the servers."),
     key("tls_name", &c::tls_name, "The name that their certificates must have."),
     key("tls_verify", &c::tls_verify, "Check their certificates."),
+    key(
+      "tls_verify_depth", &c::tls_verify_depth, {0, 100},
+      "Most intermediate certificates in a chain."),
     key("tls_ca", &c::tls_ca, "The file with the authorities that sign them.")};
   return result;
 }

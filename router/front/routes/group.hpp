@@ -108,6 +108,7 @@ struct front_group {
   bool tls = false;
   std::string tls_name{}; ///< For SNI and verification. Empty: the host of each server.
   bool tls_verify = true;
+  std::uint32_t tls_verify_depth = 100;
   std::string tls_ca{}; ///< A PEM file. Empty: the authorities of the system.
 
   friend bool operator==(const front_group&, const front_group&) = default;

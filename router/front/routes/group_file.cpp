@@ -136,7 +136,7 @@ void doubt_group(
   expect("probe_host", router::is_host(group.probe_host), "is not the name of a host");
   for (const auto* name : {"probe_path", "probe_host", "probe_interval"})
     expect(name, x.has("probe"), R"(has no effect without probe = "http")");
-  for (const auto* name : {"tls_name", "tls_verify", "tls_ca"})
+  for (const auto* name : {"tls_name", "tls_verify", "tls_verify_depth", "tls_ca"})
     expect(name, x.has("tls"), "has no effect without tls = true");
 }
 

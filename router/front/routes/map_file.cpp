@@ -1,6 +1,7 @@
 #include "router/front/routes/map_file.hpp"
 
 #include "actors/base/letter_case.hpp"
+#include "router/front/routes/path.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
 #include "router/http/characters.hpp"
 
@@ -54,6 +55,13 @@ void read_map_patterns(const toml_entry& x, value_map& to) {
   }
 }
 
+std::string read_map_key(const toml_entry& x, const std::string& subject) {
+  const auto path = x.key().substr(0, path_bytes_in_key(subject, x.key()));
+  if (path.find('?') != std::string::npos)
+    x.reject_key(R"(a path has no query; write of = "{path}{?query}")");
+  return router::lower_case(router::percent_decoded(path) + x.key().substr(path.size()));
+}
+
 value_map read_map(const toml_entry& x) {
   x.allow_only({"of", "exact", "patterns", "default", "volatile"});
   auto result = value_map{read_map_value(x.need("of"))};
@@ -66,9 +74,10 @@ value_map read_map(const toml_entry& x) {
     for (const auto& entry : exact->entries()) {
       if (router::check_no_delimiters(entry.key()))
         entry.reject_key("an expression belongs into patterns, without ~");
-      if (!result.exact.emplace(router::lower_case(entry.key()), read_map_value(entry))
+      if (!result.exact.emplace(read_map_key(entry, subject), read_map_value(entry))
              .second)
-        entry.reject_key("the map has this key twice, because it ignores letter case");
+        entry.reject_key(
+          "the map has this key twice, in another letter case or encoding");
     }
   if (const auto patterns = x.find("patterns"))
     read_map_patterns(*patterns, result);
@@ -135,6 +144,14 @@ templates_of(const router::front_route& x, const router::front_rules& rules) {
 }
 
 } // namespace
+
+std::size_t path_bytes_in_key(std::string_view subject, std::string_view key) {
+  static const auto url = *router::text_pattern::compile(
+    R"(^([^{?]|\{(scheme|host|port|method)\})*\{path\}(\{\?query\}|\?\{query\})?$)");
+  if (!url.matches(subject))
+    return 0;
+  return subject.ends_with("{path}") ? key.size() : std::min(key.find('?'), key.size());
+}
 
 void read_maps(const toml_entry& all, router::front_rules& to) {
   auto maps = router::value_maps{};

@@ -4,6 +4,9 @@
 #include "actors/toml/reader.hpp"
 #include "router/front/routes/rules.hpp"
 
+#include <cstddef>
+#include <string_view>
+
 namespace troupe::apps {
 
 void read_maps(const toml_entry& all, router::front_rules& to);
@@ -12,5 +15,10 @@ void read_maps(const toml_entry& all, router::front_rules& to);
 /// `rules` lack. Sets `mapped_templates`.
 void link_maps(
   router::front_route& route, const toml_entry& x, const router::front_rules& rules);
+
+/// How many bytes at the start of an exact key are a part of a URL before its query, and are
+/// therefore percent-decoded. 0 unless `subject` has {path}, and otherwise only parts of a URL.
+[[nodiscard]] std::size_t
+path_bytes_in_key(std::string_view subject, std::string_view key);
 
 } // namespace troupe::apps

@@ -5,6 +5,8 @@
 #include "router/front/routes/value_map.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/cookies.hpp"
+#include "storage/objects/sha256.hpp"
+#include "storage/repository/cipher.hpp"
 
 #include <algorithm>
 #include <array>
@@ -35,6 +37,7 @@ constexpr auto template_names = std::to_array<named_part>({
   {"client", template_part::client},
   {"forwarded_for", template_part::forwarded_for},
   {"trace", template_part::trace},
+  {"request_id", template_part::request_id},
   {"user", template_part::user},
   {"cache_status", template_part::cache_status},
   {"map.", template_part::map},
@@ -143,6 +146,17 @@ std::string forwarded_for(const request_facts& x) {
   return result.append(x.client);
 }
 
+/// The id is kept as the value of no map, so that requests without one pay nothing for it.
+std::string request_id_of(const request_facts& x) {
+  for (const auto* kept = x.map_values.get(); kept != nullptr; kept = kept->next.get())
+    if (kept->map == nullptr)
+      return kept->pieces.front().text;
+  auto result = storage::hex_digits_of(storage::unpredictable_bytes(16));
+  x.map_values = std::make_shared<kept_map_value>(
+    kept_map_value{nullptr, {{.text = result}}, x.map_values});
+  return result;
+}
+
 std::string value_of(const template_piece& x, const request_facts& in) {
   if (x.value)
     return *x.value;
@@ -172,6 +186,8 @@ std::string value_of(const template_piece& x, const request_facts& in) {
       return forwarded_for(in);
     case template_part::trace:
       return std::string{in.trace};
+    case template_part::request_id:
+      return request_id_of(in);
     case template_part::user:
       return login_of(head).value_or(basic_login{}).user;
     case template_part::field:
@@ -261,6 +277,7 @@ template_piece origin_of_captures(const std::vector<template_piece>& subject) {
       case template_part::port:
       case template_part::client:
       case template_part::trace:
+      case template_part::request_id:
         return 1;
       case template_part::target:
         return 3;

@@ -77,6 +77,7 @@ public:
     client,
     forwarded_for,
     trace,
+    request_id,
     user,
     field,
     has_field,

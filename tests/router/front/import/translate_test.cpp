@@ -73,6 +73,7 @@ TEST_CASE(
     = with("proxy_cache_valid 5m; proxy_cache_valid 404 5m; proxy_cache_valid 410 1m;"
            "proxy_cache_use_stale error timeout; proxy_cache_key $host$request_uri;");
   check_has(timed, "for = \"1 min\"");
+  check_has(timed, R"("1 min" instead of "5 min")");
   check_has(timed, "statuses = [200, 301, 302, 404, 410]");
   check_has(with("proxy_cache_valid any 1m;"), "statuses = \"any\"");
   check_lacks(with("proxy_cache_valid 404 0; proxy_cache_valid any 1m;"), "statuses");
@@ -462,6 +463,7 @@ TEST_CASE("nginx import: a zone becomes one named limit, with its strictest numb
     "burst = 3\nstatus = 429\n");
   const auto both = with("limit_conn c 7; limit_req zone=z;");
   check_has(both, "key = \"{field.key}\"\ncount_empty = false\nactive_max = 7\n");
+  check_has(both, "scope = \"cluster\"");
   check_has(both, R"(limits = ["z", "c"])");
   check_lacks(with("limit_req zone=z; limit_req_dry_run on;"), "limits");
   check_has(with("limit_req zone=z burst=x;"), "limit_req: refused");
@@ -520,6 +522,65 @@ TEST_CASE("nginx import: a general difference is told only if it concerns the fi
   CHECK(count("server { return 301 /a; }") == 3);
   CHECK(count("server { absolute_redirect off; return 301 /a; }") == 2);
   CHECK(count("server { location / { proxy_pass http://a; } }") == 5);
+}
+
+TEST_CASE("nginx import: TLS and HTTP/2 are no wider than in nginx") {
+  const auto with = [](const std::string& text) {
+    return of_server(
+      "listen 443 ssl http2; ssl_certificate a; ssl_certificate_key b;"
+      "location / { proxy_pass https://a; }"
+      + text);
+  };
+  const auto certbot = with(
+    "ssl_session_cache shared:a:10m; ssl_session_timeout 1440m; ssl_session_tickets off;"
+    "ssl_protocols TLSv1.2 TLSv1.3; ssl_prefer_server_ciphers off; ssl_dhparam d;"
+    "ssl_ciphers ECDHE+AESGCM:ECDHE+CHACHA20:DHE-RSA-AES128-GCM-SHA256;");
+  check_has(certbot, "tls_tickets = false");
+  check_lacks(certbot, "tls_ciphers");
+  check_lacks(certbot, "refused");
+  check_has(
+    with("ssl_ciphers aRSA+AES256;"), "tls_ciphers = \"ECDHE-RSA-AES256-GCM-SHA384\"");
+  check_has(with("ssl_ecdh_curve secp384r1;"), "tls_curves = \"secp384r1\"");
+  check_has(with("http2_max_concurrent_streams 8;"), "http2_streams_max = 8\n");
+  check_has(with("proxy_ssl_verify on;"), "tls_verify_depth = 1\n");
+  check_has(
+    with("proxy_ssl_verify on; proxy_ssl_verify_depth 2;"), "tls_verify_depth = 2\n");
+  check_lacks(
+    with("proxy_ssl_ciphers HIGH:!aNULL:!MD5; ssl_ecdh_curve auto;"), "refused");
+  for (const auto* text :
+       {"ssl_ciphers AES128-SHA;", "ssl_ciphers HIGH:@SECLEVEL=3;", "ssl_ecdh_curve x;",
+        "proxy_ssl_ciphers AES256;", "http2_max_concurrent_streams 0;"})
+    check_has(with(text), ": refused: ");
+}
+
+TEST_CASE("nginx import: files are read as the user of nginx") {
+  check_has(report_of("user www; http { server { root /srv; } }"), "#   user = \"www\"");
+  check_lacks(report_of("user www; http { server { return 204; } }"), "user = ");
+}
+
+TEST_CASE("nginx import: a group that a map may replace is refused") {
+  const auto with = [](const std::string& text) {
+    return report_of(
+      "map $http_a $m { ~(?<g>a) 1; } map $m $n { 1 2; } map $http_a $mm { a 1; }"
+      "limit_req_zone $m zone=z:1m rate=1r/s; server { location ~ ^/(?<p>.)(?<g>.) {"
+      + text + "} }");
+  };
+  for (const auto* text :
+       {"return 200 $1$m;", "set $a $n; return 200 $1;", "rewrite (.) /$m/$1;",
+        "if ($m) { set $a 1; } if ($1 = a) { return 403; }",
+        "limit_req zone=z; proxy_pass http://a/$1;",
+        "proxy_pass http://a; proxy_set_header A $1; proxy_set_header B $m;"})
+    check_has(with(text), "refused: nginx loses $1");
+  check_has(with("return 200 $m$g;"), "rename its group");
+  for (const auto* text :
+       {"return 200 $mm$1;", "return 200 $m$p;", "set $a $1; return 200 $m$a;",
+        "set $a $m; rewrite (.) /$a/$1;", "proxy_pass http://a/$1; add_header A $m;"})
+    check_lacks(with(text), "refused");
+}
+
+TEST_CASE("nginx import: the keys of a map for the path are not decoded") {
+  check_has(
+    report_of("map $uri $m { /a%20?b 1; } server { return 200 $m; }"), "\"/a%2520%3Fb\"");
 }
 
 } // namespace troupe::nginx::test

@@ -1,9 +1,12 @@
+#include "router/front/proxy/tls_client_io.hpp"
 #include "tests/router/front/proxy/fixture.hpp"
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+
+#include <openssl/ssl.h>
 
 namespace troupe::router {
 namespace {
@@ -196,6 +199,16 @@ TEST_CASE_FIXTURE(
   const auto client = connect();
   REQUIRE(client.send(ask("/a/")));
   CHECK(says(read_head(server.accept()), "X-Forwarded-For: 127.0.0.1\r\n"));
+}
+
+TEST_CASE("front groups: the same authorities can have different depths") {
+  auto kept = std::vector<std::shared_ptr<const front_tls_client>>{};
+  for (const auto depth : {0U, 2U}) {
+    kept.push_back(*front_tls_client::of({.tls = true, .tls_verify_depth = depth}));
+    auto* session = kept.back()->begin("a.test", {});
+    CHECK(SSL_get_verify_depth(session) == static_cast<int>(depth));
+    SSL_free(session);
+  }
 }
 
 } // namespace

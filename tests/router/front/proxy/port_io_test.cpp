@@ -315,5 +315,14 @@ TEST_CASE_FIXTURE(
   }
 }
 
+TEST_CASE_FIXTURE(front_fixture, "front_port: HTTP/2 announces its limit of streams") {
+  open({.http2_streams_max = 7});
+  const auto client = connect();
+  REQUIRE(client.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+  const auto settings
+    = client.receive(static_cast<unsigned char>(client.receive(9).at(2)));
+  CHECK(says(settings, {"\0\3\0\0\0\7", 6}));
+}
+
 } // namespace
 } // namespace troupe::router

@@ -55,6 +55,7 @@ TEST_CASE("maps: mistakes are named") {
          {"maps.a = {of = '', patterns = [['~^/a', '']]}", "without the ~"},
          {"maps.a = {of = '', exact = {'~^/a' = ''}}", "belongs into patterns"},
          {"maps.a = {of = '', patterns = [['(a)', '/$1']]}", "write {1}"},
+         {"maps.a = {of = '{path}', exact = {'/a?b' = ''}}", "a path has no query"},
          {"maps.a.of = '$uri'", "must be a template"},
          {"maps.a = {of = '', exact = {a = '', A = ''}}", "this key twice"},
          {"maps.a = {of = '', patterns = ['a', 'b']}", "a list of pairs"},
@@ -72,6 +73,27 @@ TEST_CASE("maps: viewers see neither keys nor values") {
     apps::without_field_values(
       R"(maps.a.exact = {key='v', "k\"=" = "v", 'k\' = 'v', "" = 'v'})")
     == R"(maps.a.exact = {"***1"="***", "***2" = "***", "***3" = "***", "***4" = "***"})");
+}
+
+TEST_CASE("maps: the path in a key may be percent-encoded") {
+  const auto rules = rules_from(R"(
+    maps.a = {of = "{path}", exact = {"/a%20b" = "1", "/c%3F" = "2", "/9%" = "3"}}
+    maps.b = {of = "{host}{path}{?query}", exact = {"a.test/a%20b?q=%20" = "4"}}
+    maps.c = {of = "{target}", exact = {"/a%20b" = "5"}}
+    routes = [{prefix = "/", text = "{map.a}{map.b}{map.c}"}])");
+  CHECK(end_of(rules, {"/a%20b"}) == "15");
+  CHECK(end_of(rules, {"/c%3f"}) == "2");
+  CHECK(end_of(rules, {"/9%25"}) == "3");
+  CHECK(end_of(rules, {"/a%20b?q=%20"}) == "14");
+}
+
+TEST_CASE("maps: a request has one id, also in a map") {
+  const auto rules = rules_from(R"(maps.a = {of = "", default = "{request_id}"}
+    routes = [{prefix = "/", text = "{map.a}{request_id}"}])");
+  const auto both = end_of(rules, {});
+  REQUIRE(both.size() == 64);
+  CHECK(both.substr(0, 32) == both.substr(32));
+  CHECK(end_of(rules, {}) != both);
 }
 
 } // namespace

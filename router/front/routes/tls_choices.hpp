@@ -1,0 +1,29 @@
+/// Narrows what the load balancer offers in a handshake of TLS. Lists are those of OpenSSL.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+class tls_certificates;
+
+/// The ciphers of TLS 1.2 that `make_tls_context` offers.
+inline constexpr auto front_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
+
+/// The names of the ciphers with certificates that `list` allows in TLS 1.2. Empty if it is not
+/// valid.
+[[nodiscard]] std::vector<std::string> ciphers_in(const std::string& list);
+
+/// Whether `list` allows all ciphers of `part`, which has some.
+[[nodiscard]] bool has_ciphers(const std::string& list, const std::string& part);
+
+[[nodiscard]] bool are_curves(const std::string& list);
+
+/// An empty list changes nothing.
+/// @pre no connection uses `x` yet. The lists are valid, and `ciphers` outlives all handshakes.
+void narrow_offer(
+  const tls_certificates& x, const std::string& ciphers, const std::string& curves,
+  bool has_tickets);
+
+} // namespace troupe::router
