@@ -24,7 +24,7 @@ from beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
 from guard_configurations import (BURST_MAX, PASSWORD, REAL_IP, TOKEN_SECONDS, TRUSTED,
                                   Configuration, Generator, Location)
 from guard_requests import LOGIN, Probe, probes
-from local_cluster import TIMEOUT, wait_until
+from local_cluster import TIMEOUT, troupe, wait_until
 from seeds import SEED
 
 CONFIGURATIONS, REQUESTS_EACH = (200, 500) if os.environ.get("GUARDS") == "full" else (15, 200)
@@ -273,6 +273,7 @@ class Guards(BesideNginxTest):
                 return configuration, run.stdout
             reasons = re.findall(r"\w+: refused.*|invalid_config.*", run.stderr)
             self.assertTrue(reasons, f"{run}\n{configuration.text()}")
+            self.assertNotRegex(run.stderr, "routes file cannot have|invalid_config")
             print("not imported:", reasons[0])
             self.counts["not imported"] += 1
         self.fail("no configuration can be imported")
@@ -320,6 +321,14 @@ class Guards(BesideNginxTest):
                             for x in ("all", "login"))).text())
         statuses = {"/login;jsessionid=1": 200, "/login;x": LIMITED, "/login": LIMITED, "/": 200}
         self.assertEqual({x: self.ours.ask(Probe(x)).status for x in statuses}, statuses)
+
+    def test_routes_insist_on_the_field_with_the_address(self) -> None:
+        self.start_both(Configuration([Location("/")]).text())
+        file = self.srv / "other.toml"
+        run = self.imported(Configuration([Location("/")], in_http=TRUSTED).text())
+        file.write_text(run.stdout, "utf-8")
+        self.fails(troupe("shell", "--connect", self.nodes()[0]["link"], "-c", f"front set {file}"),
+                   1, 'need front.real_ip_field = "X-Real-IP"')
 
     def test_requests_at_a_time(self) -> None:
         self.start_both(Configuration(

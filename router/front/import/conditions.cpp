@@ -1,5 +1,7 @@
 #include "router/front/import/conditions.hpp"
 
+#include "router/front/import/steps.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -22,6 +24,38 @@ std::string referer_expression(const std::string& word) {
   const auto path = word.substr(slash);
   return "^https?://" + host
          + (path.empty() ? "(?:[/:]|$)" : "(?::[^/]*)?(?-i:" + literally(path) + ")");
+}
+
+/// nginx asks only the entry whose host fits best, so a wider one does not make up for its path.
+void check_referer_paths(
+  import_context& context, const directive& by, const std::vector<std::string>& entries) {
+  for (const auto& x : entries) {
+    if (x.starts_with('~') || x.find('/') == x.npos)
+      continue;
+    const auto url = "http://" + replaced(x.substr(0, x.find('/')), "*", "x");
+    for (const auto& y : entries) {
+      const auto* host
+        = y.starts_with('~')
+            ? nullptr
+            : context.compile(by, referer_expression(y.substr(0, y.find('/'))), true);
+      if (
+        y != x
+        && (host == nullptr || host->compiled.matches(url) || host->compiled.matches(replaced(url, "/.", "/x."))))
+        context.book.refuse(by, y + " may cover the host of " + x + "; remove one");
+    }
+  }
+}
+
+/// nginx keeps the first value of $invalid_referer, whatever list a later block has.
+void check_referer_lists(symbolic_request& request, const directive& by) {
+  const auto& here = *request.location.block;
+  for (const auto* x : everywhere(*request.server.block, "if set"))
+    if (
+      reads_variable(*x, "invalid_referer") && may_precede(*x, here)
+      && x->inherited("valid_referers") != here.inherited("valid_referers"))
+      request.context.book.refuse(
+        by, "$invalid_referer may still have its value from " + x->place()
+              + "; use one valid_referers for the server");
 }
 
 } // namespace
@@ -74,7 +108,8 @@ bool holds(symbolic_request& request, const directive& x) {
 bool has_valid_referer(symbolic_request& request, const directive& by) {
   auto& context = request.context;
   const auto all = request.location.block->inherited("valid_referers");
-  auto any = std::string{};
+  check_referer_lists(request, by);
+  auto entries = std::vector<std::string>{};
   auto accepts_none = false;
   for (const auto* x : all) {
     context.book.keep(*x);
@@ -84,10 +119,14 @@ bool has_valid_referer(symbolic_request& request, const directive& by) {
       else
         for (const auto& y :
              word == "server_names" ? request.server.hosts : std::vector{word})
-          any += (any.empty() ? "" : "|") + referer_expression(y);
+          entries.push_back(y);
   }
   if (all.empty())
     return true;
+  check_referer_paths(context, *all[0], entries);
+  auto any = std::string{};
+  for (const auto& x : entries)
+    any += (any.empty() ? "" : "|") + referer_expression(x);
   if (!request.equals(by, placeholder("has_field.referer"), {"1"}))
     return accepts_none;
   const auto* test = any.empty() ? nullptr : context.compile(by, any, true);

@@ -14,6 +14,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -86,6 +87,9 @@ struct server_facts {
 
   /// Steps of the server, each with a variable, that run alike on all ways to a location.
   std::set<std::pair<const directive*, std::string>> reliable_steps{};
+
+  std::set<std::tuple<const directive*, std::string, bool, bool>> checked_reads{};
+  std::set<std::string> own_variables{}; ///< Those that a `set` names, in lower case.
 
   /// Refuses `by` unless `has_right_address`.
   void need_address(verdict_book& book, const directive& by) const;

@@ -1,6 +1,7 @@
 #include "router/front/import/limits.hpp"
 
 #include "router/front/import/request.hpp"
+#include "router/front/import/steps.hpp"
 
 #include <algorithm>
 
@@ -30,6 +31,24 @@ const directive* zone_of(import_context& context, const directive& x) {
   context.book.refuse(
     x, "the zone " + name_of_zone(x) + " is not defined; import the whole nginx.conf");
   return nullptr;
+}
+
+/// False if the texts at either end of two different patterns exclude it.
+bool may_be_same_key(const std::string& x, const std::string& y) {
+  const auto is_fixed = [](const std::string& z) {
+    return is_constant(replaced(z, placeholder("client"), ""));
+  };
+  const auto ends_fit = constant_end(x).ends_with(constant_end(y))
+                        || constant_end(y).ends_with(constant_end(x));
+  const auto starts_fit
+    = x.starts_with(constant_start(y)) || y.starts_with(constant_start(x));
+  return !(is_fixed(x) && is_fixed(y)) && starts_fit && ends_fit;
+}
+
+bool has_error_page(const directive& http, std::uint64_t status) {
+  return std::ranges::any_of(everywhere(http, "error_page"), [&](const directive* x) {
+    return std::ranges::count(x->arguments, std::to_string(status)) > 0;
+  });
 }
 
 } // namespace
@@ -63,12 +82,32 @@ limit_list::add(symbolic_request& request, const directive& block) {
       const auto wanted = bounds{
         at_once, delays ? number(parameter_of(*x, "delay=")) + 1 : at_once,
         context.amount(block, kind + "_status", 503)};
-      const auto key
-        = request.without_groups(*x, request.evaluate(*x, zone->arguments[0]));
+      const auto key = request.limit_key(*x, zone->arguments[0]);
+      check_use(context, *x, key, wanted);
       if (!key.empty() && !context.book.is_closed(block))
         result.push_back(add_use(*zone, key, wanted));
     }
   return result;
+}
+
+void limit_list::check_use(
+  import_context& context, const directive& use, const std::string& key,
+  bounds wanted) const {
+  const auto* zone = find_zone(context.http, use);
+  for (const auto& x : limits_) {
+    if (x.zone != zone || key.empty())
+      continue;
+    if (x.key != key && may_be_same_key(x.key, key))
+      context.book.refuse(
+        use,
+        "the key of its zone is formed in several ways, which would count apart; use one `map`");
+    else if (
+      x.key == key && x.strictest.status != wanted.status
+      && has_error_page(context.http, std::min(x.strictest.status, wanted.status)))
+      context.book.refuse(
+        use,
+        "a limit has one status, which chooses the error page; use the same for the whole zone");
+  }
 }
 
 std::string

@@ -12,6 +12,7 @@
 namespace troupe::nginx {
 
 class symbolic_request;
+struct import_context;
 
 class limit_list {
 public:
@@ -40,6 +41,11 @@ private:
 
   [[nodiscard]] std::string
   add_use(const directive& zone, const std::string& key, bounds wanted);
+
+  /// Refuses a use that cannot share the counts or the status of the earlier ones.
+  void check_use(
+    import_context& context, const directive& use, const std::string& key,
+    bounds wanted) const;
 
   std::vector<limit> limits_;
 };

@@ -91,16 +91,17 @@ private:
     for (const auto& name : names)
       if (const auto found = matching_.find(name); found != matching_.end())
         lost_to = found->second;
-    if (lost_to == nullptr)
-      return nullptr;
+
     const auto is_entry = x.parent->name == "map";
     for (const auto& name : names)
-      if (name[0] >= '1' && name[0] <= '9')
+      if (lost_to != nullptr && name[0] >= '1' && name[0] <= '9')
         book_.refuse(
           is_entry ? *x.parent : x,
           "nginx loses $" + name.substr(0, 1) + " when the map at " + lost_to->place()
             + " matches an expression; name the group, as in (?<name>...)");
-      else if (!is_entry && by_group_.contains(name))
+      else if (
+        !is_entry && by_group_.contains(name)
+        && (lost_to != nullptr || sets_variable(http_, name)))
         book_.refuse(
           x, "the map at " + by_group_.at(name)->place() + " sets $" + name
                + " when it matches; rename its group");

@@ -88,6 +88,12 @@ map_draft read_entries(
   return result;
 }
 
+/// Whether it is a URL that reads nothing of its map, and that no new path can change.
+bool is_lasting_url(const std::string& value) {
+  return value.empty()
+         || (is_url(value) && is_constant(replaced(value, placeholder("target"), "")));
+}
+
 /// nginx does not decode keys.
 std::string encoded_key(const std::string& subject, const std::string& key) {
   const auto size = apps::path_bytes_in_key(template_of(subject), key);
@@ -146,7 +152,11 @@ map_list::add(const directive& origin, const std::string& name, const map_draft&
       values.insert(value);
     return toml_text(template_of(value));
   };
-  auto lines = toml_line("of", toml_text(template_of(x.of)))
+  // The reader of routes takes a constant subject for a mistake.
+  const auto subject = is_constant(x.of) && !x.of.empty()
+                         ? add(origin, "constant", {.otherwise = x.of})
+                         : x.of;
+  auto lines = toml_line("of", toml_text(template_of(subject)))
                + toml_line("default", written(x.otherwise))
                + (x.is_volatile ? toml_line("volatile", "true") : "");
   auto patterns = std::string{};
@@ -166,12 +176,32 @@ map_list::add(const directive& origin, const std::string& name, const map_draft&
     &origin, fmt::format("\n[maps.{}] # {}\n{}", own, origin.place(), lines));
   if (std::ranges::all_of(values, is_constant))
     values_[result].assign(values.begin(), values.end());
+  else if (std::ranges::all_of(values, is_lasting_url))
+    of_urls_[result] = x;
   return result;
 }
 
 std::vector<std::string> map_list::values_of(const std::string& pattern) const {
   const auto found = values_.find(pattern);
   return found != values_.end() ? found->second : std::vector<std::string>{};
+}
+
+std::string map_list::number_urls(
+  const directive& origin, const std::string& pattern, std::vector<std::string>& urls) {
+  if (!of_urls_.contains(pattern))
+    return {};
+  auto draft = of_urls_.at(pattern);
+  const auto number = [&](std::string& value) {
+    if (std::ranges::count(urls, value) == 0)
+      urls.push_back(value);
+    value = std::to_string(std::ranges::find(urls, value) - urls.begin());
+  };
+  for (auto& x : draft.exact)
+    number(x.second);
+  for (auto& x : draft.patterns)
+    number(x.second);
+  number(draft.otherwise);
+  return add(origin, "choice", draft);
 }
 
 void map_list::write(routes_text& into) const {

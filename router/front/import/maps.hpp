@@ -49,6 +49,10 @@ public:
   /// Empty unless `pattern` is a map that has only constants.
   [[nodiscard]] std::vector<std::string> values_of(const std::string& pattern) const;
 
+  /// If `pattern` is a map of URLs, fills `urls` and returns a map of their positions there.
+  [[nodiscard]] std::string number_urls(
+    const directive& origin, const std::string& pattern, std::vector<std::string>& urls);
+
   void write(routes_text& into) const;
 
 private:
@@ -57,6 +61,7 @@ private:
     uses_;
   std::map<std::string, std::map<std::string, std::string>> added_; // By name and lines.
   std::map<std::string, std::vector<std::string>> values_;
+  std::map<std::string, map_draft> of_urls_;
   std::vector<std::pair<const directive*, std::string>> tables_;
 };
 

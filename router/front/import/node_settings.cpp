@@ -270,6 +270,10 @@ node_settings(import_context& context, const std::vector<listen_address>& addres
   auto result = std::string{"# Settings for troupe.toml:\n"};
   for (const auto& line : split(lines, '\n'))
     result += line.empty() ? "" : "#   " + line + "\n";
+  // With other values, a client could choose its address. So the routes insist on these.
+  result += context.address_settings.empty() ? "" : "\n[needs]\n";
+  for (const auto& line : split(context.address_settings, '\n'))
+    result += line.starts_with("real_ip_") ? line + "\n" : "";
   return result;
 }
 

@@ -19,7 +19,8 @@ struct listen_address {
 [[nodiscard]] std::string
 address_settings(import_context& context, const directive& server);
 
-/// The section `front` of troupe.toml, as a comment. Sets `context.address_settings`.
+/// The section `front` of troupe.toml, as a comment, and the table `needs`.
+/// Sets `context.address_settings`.
 [[nodiscard]] std::string
 node_settings(import_context& context, const std::vector<listen_address>& addresses);
 

@@ -208,8 +208,11 @@ std::vector<std::string> upgrades_of(symbolic_request& request, const directive&
   const auto is_any = value == placeholder("field.upgrade");
   request.context.book.differ(
     *x, is_any ? "h2c is not passed on"
-               : "only a client's own wish for a WebSocket is passed on");
-  return {is_any ? "*" : "websocket"};
+               : "only a client's own wish for a protocol in `upgrades` is passed on");
+  auto named
+    = is_constant(value) ? std::vector{value} : request.context.maps.values_of(value);
+  std::erase(named, "");
+  return named.empty() ? std::vector<std::string>{is_any ? "*" : "websocket"} : named;
 }
 
 void add_request_fields(
@@ -372,7 +375,7 @@ void answer_with_servers(
     context.book.refuse(
       pass,
       "write http:// or https:// and a server that does not come from the request; a "
-      "`map` can choose between several");
+      "`map` can choose between several, if its values have no variable but $request_uri");
     return;
   }
   for (const auto* x : block.own("try_files"))

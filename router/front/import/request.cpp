@@ -73,7 +73,10 @@ std::string symbolic_request::evaluate(const directive& by, std::string_view tex
 }
 
 std::string symbolic_request::subject(const directive& by, std::string_view text) {
+  // What decides about a field does more than inform.
+  const auto was_in_field = std::exchange(is_in_field_, false);
   auto result = evaluate(by, text);
+  is_in_field_ = was_in_field;
   const auto host = placeholder("host");
   if (
     !server.takes_no_host || server.first_name.empty()
@@ -89,12 +92,17 @@ std::string symbolic_request::chosen(const directive& by, std::string pattern) {
   for (;;) {
     const auto start = constant_start(pattern);
     const auto first = first_placeholder(pattern);
-    const auto values = context.maps.values_of(first);
+    auto values = context.maps.values_of(first);
+    // A URL with variables cannot be compared, so a second map gives its number.
+    const auto numbers = values.empty() && start.empty()
+                           ? context.maps.number_urls(by, first, values)
+                           : "";
     const auto scheme_end = start.find("://");
     if (values.empty() || (scheme_end != start.npos && start.rfind('/') > scheme_end + 2))
       return pattern;
     const auto value = std::find_if(values.begin(), values.end() - 1, [&](const auto& x) {
-      return equals(by, first, {x});
+      return numbers.empty() ? equals(by, first, {x})
+                             : equals(by, numbers, {std::to_string(&x - values.data())});
     });
     pattern.replace(start.size(), first.size(), *value);
   }
@@ -109,6 +117,15 @@ std::string symbolic_request::without_groups(const directive& by, std::string pa
         context.maps.add(
           by, "part", {.of = placeholder("path"), .patterns = {{groups_from_, own}}}));
   return pattern;
+}
+
+std::string symbolic_request::limit_key(const directive& by, std::string_view text) {
+  const auto path = now_.path;
+  if (!now_.is_rewritten)
+    now_.path = placeholder("path");
+  auto result = without_groups(by, evaluate(by, text));
+  now_.path = path;
+  return result;
 }
 
 std::optional<std::string>
@@ -138,7 +155,10 @@ std::string symbolic_request::variable(const directive& by, const std::string& n
   const auto key = router::lower_case(name);
   const auto saved = now_;
   ++depth_;
+  const auto lookups = path_lookups_;
   auto result = assigned(by, key);
+  if (server.own_variables.contains(key))
+    check_other_blocks(by, key, result.has_value(), path_lookups_ > lookups);
   now_ = saved;
   if (const auto* map = result ? nullptr : context.maps.find(context, key))
     result = mapped(by, *map);
@@ -152,6 +172,34 @@ std::string symbolic_request::variable(const directive& by, const std::string& n
             : key);
   --depth_;
   return result ? *result : unknown(by, key);
+}
+
+/// A variable of nginx keeps its value from location to location, which routes cannot do.
+void symbolic_request::check_other_blocks(
+  const directive& by, const std::string& name, bool is_set, bool reads_path) {
+  const auto& all = *server.block;
+  const auto is_early = location.how == location_facts::kind::server;
+  if (!server.checked_reads.emplace(location.block, name, is_set, reads_path).second)
+    return;
+  const auto captures = [&](const directive* x) {
+    return names_group(*x, name) && (x->name != "if" || x->parent != &all)
+           && may_precede(*x, *location.block);
+  };
+  const auto is_carried = !is_set && (is_early ? may_start_again(all) && is_passed_on(all, all, name) : is_passed_on(all, *location.block, name) || is_carried_by_rewrite(all, name) || (follows_other_location() && is_set_in_locations(all, name)));
+  const auto sets = [&](const directive* x) { return sets_variable(*x, name); };
+  if (
+    is_carried
+    || (!is_early && std::ranges::any_of(everywhere(all, "location rewrite if"), captures)))
+    context.book.refuse(
+      by, "$" + name + " may come from another location; set it here"
+            + (is_carried ? "" : ", under a name that no group has"));
+  else if (
+    !is_set && reads_path && !is_early && std::ranges::any_of(all.own("if"), sets)
+    && may_start_again(all))
+    context.book.refuse(
+      by,
+      "$" + name
+        + " may still have the value for an earlier path; let its `if` test $request_uri");
 }
 
 void symbolic_request::check_server_step(
@@ -275,6 +323,10 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
     name.ends_with("remote_addr")
     || is_among(name, "proxy_protocol_addr proxy_add_x_forwarded_for"))
     server.need_address(context.book, by);
+  if (
+    name == "proxy_protocol_addr"
+    && context.address_settings.find("\"proxy_protocol\"") == std::string::npos)
+    context.book.refuse(by, "add set_real_ip_from and `real_ip_header proxy_protocol`");
   if (name == "ssl_early_data") // The load balancer accepts none.
     return "";
   for (const auto& [theirs, ours] : plain_variables)
@@ -311,12 +363,28 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
   return std::nullopt;
 }
 
+/// Whether nginx may have looked the map up for an earlier path, while the routes have not.
+bool symbolic_request::may_be_kept(const directive& by, const map_source& map) const {
+  const auto& readers = map.early_readers;
+  const auto& all = *server.block;
+  if (readers.empty() || now_.is_rewritten)
+    return readers.size() > readers.count(&by);
+  if (now_.is_past)
+    return !everywhere(all, "try_files error_page").empty()
+           || !context.http.own("error_page").empty();
+  const auto precedes = [&](const directive* x) {
+    return readers.contains(x) && is_deferred(*x) && may_precede(*x, *location.block);
+  };
+  return std::ranges::any_of(everywhere(all, "set if"), precedes)
+         && (changes_path(all) || may_start_again(all));
+}
+
 std::string symbolic_request::mapped(const directive& by, const map_source& map) {
   const auto& block = *map.block;
   if (const auto found = kept_maps_.find(&block); found != kept_maps_.end())
     return found->second;
-  const auto is_moved = now_.is_rewritten;
-  if (!is_moved) // All locations share one table, so the request keeps its value.
+  if (!now_
+         .is_rewritten) // All locations share one table, so the request keeps its value.
     now_.path = placeholder("path");
   const auto lookups = path_lookups_;
   auto inputs = std::map<std::string, std::string>{
@@ -327,10 +395,7 @@ std::string symbolic_request::mapped(const directive& by, const map_source& map)
     context.book.refuse(by, "it needs the map at " + block.place());
     return {};
   }
-  const auto& readers = map.early_readers;
-  const auto may_be_old = is_moved ? readers.size() > readers.count(&by)
-    : now_.is_past && !readers.empty() && (!everywhere(*server.block, "try_files error_page").empty() || !context.http.own("error_page").empty());
-  if (may_be_old && path_lookups_ > lookups)
+  if (path_lookups_ > lookups && may_be_kept(by, map))
     context.book.refuse(
       by,
       "nginx may still have the value for an earlier path; add `volatile` to the map at "

@@ -48,6 +48,9 @@ public:
   /// The same value for a map or a limit, which cannot read the groups of a route.
   [[nodiscard]] std::string without_groups(const directive& by, std::string pattern);
 
+  /// The key of a limit, with the same pattern in an exact location as in others.
+  [[nodiscard]] std::string limit_key(const directive& by, std::string_view text);
+
   [[nodiscard]] bool fits(
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
@@ -119,6 +122,9 @@ private:
   [[nodiscard]] std::string variable(const directive& by, const std::string& name);
   void
   check_server_step(const directive& by, const directive& step, const std::string& name);
+  void check_other_blocks(
+    const directive& by, const std::string& name, bool is_set, bool reads_path);
+  [[nodiscard]] bool may_be_kept(const directive& by, const map_source& map) const;
   [[nodiscard]] std::string group(const directive& by, std::size_t number);
   [[nodiscard]] std::optional<std::string>
   assigned(const directive& by, const std::string& name);

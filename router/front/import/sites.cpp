@@ -3,6 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/front/import/locations.hpp"
 #include "router/front/import/node_settings.hpp"
+#include "router/front/import/steps.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -91,13 +92,13 @@ bool read_names(import_context& context, server_facts& into) {
         has_all = false;
       } else if (name.starts_with('.') && consists_of(name.substr(1), "-._"))
         into.hosts.insert(into.hosts.end(), {name.substr(1), "*" + name});
-      else if (name != "_" && consists_of(stem, "-._") && !name.ends_with('.'))
+      else if (consists_of(stem, "-._") && !name.ends_with('.'))
         into.hosts.push_back(name);
       else if (name.starts_with('[') && name.ends_with(']'))
         into.hosts.push_back("~^" + literally(name) + "$");
       else if (name.empty())
         into.hosts.emplace_back(no_host);
-      else if (name != "_")
+      else
         context.book.differ(
           *x, word + " is left out, because no request can have this host");
     }
@@ -142,6 +143,8 @@ private:
   void read_server(const directive& block) {
     book_.keep(block);
     auto& server = servers_.emplace_back(server_draft{{&block}});
+    for (const auto* x : everywhere(block, "set"))
+      server.facts.own_variables.insert(router::lower_case(x->arguments[0]).erase(0, 1));
     server.has_all_names = read_names(context_, server.facts);
     for (const auto* x : block.own("listen"))
       if (const auto port = read_listen(book_, *x))
@@ -287,6 +290,16 @@ private:
           book_.differ(*x, "the 400 for an invalid path may lack it");
   }
 
+  /// nginx tries no expression for a request without a host.
+  std::string written_host(const directive& server, const std::string& host) {
+    if (!host.starts_with('~'))
+      return host == "_" ? "~^_$" : host;
+    const auto regex = host.substr(1);
+    const auto takes_none
+      = host != no_host && context_.compile(server, regex)->compiled.matches("");
+    return "~" + marked(takes_none ? "(?!^$)(?:" + regex + ")" : regex);
+  }
+
   /// A server becomes several sites if its hosts differ between its ports.
   void write_server(const server_draft& server, routes_text& into) {
     const auto& block = *server.facts.block;
@@ -303,10 +316,11 @@ private:
         site.second, [&](std::uint64_t x) { return ports_.at(x).has_tls; });
       if (is_default) {
         std::erase(hosts, no_host);
+        std::erase(hosts, "_");
         note_invalid_paths(block);
       }
       for (auto& x : hosts)
-        x = x.starts_with('~') ? "~" + marked(x.substr(1)) : x;
+        x = written_host(block, x);
       auto head = hosts.empty() ? "" : toml_line("hosts", toml_texts(hosts));
       head += is_default ? toml_line("default", "true") : "";
       head += ports_line(site.second);

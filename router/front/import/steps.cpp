@@ -112,4 +112,34 @@ bool may_be_skipped(const directive& server, const directive& step) {
   });
 }
 
+bool may_start_again(const directive& server) {
+  const auto has_path = [](const directive* x) {
+    const auto& target = x->arguments.back();
+    return !target.starts_with('=') && !target.starts_with('@') && !is_url(target);
+  };
+  return std::ranges::any_of(everywhere(server, "try_files error_page"), has_path)
+         || std::ranges::any_of(server.inherited("error_page"), has_path);
+}
+
+bool may_precede(const directive& x, const directive& here) {
+  const auto* block = &x;
+  while (!is_among(block->name, "location server"))
+    block = block->parent;
+  if (block == &here)
+    return false;
+  for (const auto* outer = here.parent; outer != nullptr; outer = outer->parent)
+    if (outer == &x)
+      return true;
+  return block->name == "server" || changes_location(*block)
+         || !block->inherited("error_page").empty()
+         || std::ranges::any_of(block->own("try_files"), [](const auto* y) {
+              return !y->arguments.back().starts_with('=');
+            });
+}
+
+bool is_deferred(const directive& x) {
+  return x.name == "set"
+         || (x.name == "if" && everywhere(x, "rewrite return break").empty());
+}
+
 } // namespace troupe::nginx

@@ -43,4 +43,14 @@ is_passed_on(const directive& block, const directive& here, const std::string& n
 /// Whether `break`, or `rewrite` with a flag, can end the steps of the server before `step`.
 [[nodiscard]] bool may_be_skipped(const directive& server, const directive& step);
 
+/// Whether `try_files` or `error_page` can let the steps of the server run again.
+[[nodiscard]] bool may_start_again(const directive& server);
+
+/// Whether `x` is outside of the location `here`, but may have run before a request arrives
+/// there. `x` is a directive of the same server, or a location.
+[[nodiscard]] bool may_precede(const directive& x, const directive& here);
+
+/// Whether the import evaluates `x` only if a route needs a variable that it sets.
+[[nodiscard]] bool is_deferred(const directive& x);
+
 } // namespace troupe::nginx

@@ -174,6 +174,10 @@ std::string constant_start(std::string_view pattern) {
   return std::string{pattern.substr(0, pattern.find(name_begin))};
 }
 
+std::string constant_end(std::string_view pattern) {
+  return std::string{pattern.substr(pattern.rfind(name_end) + 1)};
+}
+
 std::string first_placeholder(std::string_view pattern) {
   pattern.remove_prefix(constant_start(pattern).size());
   return std::string{pattern.substr(0, pattern.find(name_end) + 1)};

@@ -49,6 +49,7 @@ using toml_entries = std::map<std::string, std::string>;
 
 /// The text before the first placeholder.
 [[nodiscard]] std::string constant_start(std::string_view pattern);
+[[nodiscard]] std::string constant_end(std::string_view pattern);
 [[nodiscard]] std::string first_placeholder(std::string_view pattern);
 [[nodiscard]] bool is_constant(std::string_view pattern);
 

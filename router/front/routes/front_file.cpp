@@ -108,9 +108,14 @@ class rules_reader {
 public:
   front_rules read(const toml_entry& root) {
     const auto known = toml_entry::names{"groups", "sites", "routes", "error_pages",
-                                         "limits", "rooms", "maps"};
+                                         "limits", "rooms", "maps",   "needs"};
     if (const auto unknown = root.find_unknown(known))
       reject_unknown(*unknown, known);
+    if (const auto needs = root.find("needs")) {
+      needs->allow_only({"real_ip_field", "real_ip_recursive"});
+      result_.real_ip_field = needs->need("real_ip_field").text();
+      result_.real_ip_recursive = needs->need("real_ip_recursive").truth();
+    }
     if (const auto groups = root.find("groups"))
       read_groups(*groups);
     if (const auto maps = root.find("maps"))

@@ -24,6 +24,10 @@ struct front_rules {
   std::map<std::string, room_rule> rooms;
   std::shared_ptr<const value_maps> maps{}; ///< May be null.
 
+  /// The settings of the node that the routes rely on. An empty field: none.
+  std::string real_ip_field{};
+  bool real_ip_recursive = false;
+
   /// For requests that no route takes. Each route has its own copy.
   router::error_pages error_pages;
 

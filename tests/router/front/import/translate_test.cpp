@@ -224,8 +224,7 @@ TEST_CASE("nginx import: a server for one address does not become public") {
 }
 
 TEST_CASE("nginx import: a server that gets no requests does not become the default") {
-  const auto report
-    = report_of("server { return 204; }\nserver { server_name _; return 205; }");
+  const auto report = report_of("server { return 204; }\nserver { return 205; }");
   check_has(report, "n:2: server: differs: it is left out");
   check_lacks(report, "205");
 }
@@ -581,6 +580,81 @@ TEST_CASE("nginx import: a group that a map may replace is refused") {
 TEST_CASE("nginx import: the keys of a map for the path are not decoded") {
   check_has(
     report_of("map $uri $m { /a%20?b 1; } server { return 200 $m; }"), "\"/a%2520%3Fb\"");
+}
+
+TEST_CASE("nginx import: a value that nginx carries to another location is refused") {
+  const auto check = [](const std::string& name, const std::string& text) {
+    const auto head = "map $uri $m { ~^/(?<k>a) 1; } server { location /b { if (" + name
+                      + ") { return 403; } }";
+    check_has(report_of(head + text + "}"), "n:1: if: refused");
+  };
+  check("$g", "if ($uri ~ a) { set $g 1; } location / { try_files $uri /b; }");
+  check("$uri", "if ($g) { return 403; } location / { set $g 1; try_files $uri /b; }");
+  check("$http_a", "location / { set $http_a 1; try_files $uri /b; }");
+  check("$m", "location / { set $m 1; try_files $uri /b; }");
+  check("$m", "location / { set $a $m; try_files $uri /b; }");
+  check("$m", "set $a $m; location / { rewrite ^ /b last; }");
+  check("$k", "set $k ''; if ($m) { return 404; }");
+  check("$t", "set $t ''; rewrite ^/(?<t>a) /b;");
+  check(
+    "$uri", "set $t ''; location ~ (?<t>a) { location ~ c { if ($t) { return 403; } } }");
+  check(
+    "$invalid_referer",
+    "location / { valid_referers a; set $a $invalid_referer; rewrite ^ /b last; }");
+  check("$proxy_protocol_addr", "");
+}
+
+TEST_CASE("nginx import: a map may have a constant subject, or whole URLs") {
+  check_lacks(
+    report_of("map $scheme $m { https 1; } server { add_header A $m; }"), "refused");
+  const auto urls
+    = report_of("map $http_a $m { default http://a$request_uri; b http://b$request_uri; }"
+                "server { location / { proxy_pass $m; } }");
+  check_has(urls, "exact.\"b\" = \"0\"");
+  check_has(urls, "'(*PCRE)^0\\z'}\ngroup = \"b\"");
+  check_has(urls, "group = \"a\"");
+}
+
+TEST_CASE("nginx import: the uses of a zone do not count apart") {
+  const auto with = [](const std::string& key, const std::string& text) {
+    return report_of(
+      "limit_req_zone " + key + " zone=z:1m rate=1r/m; limit_req zone=z; server {" + text
+      + "}");
+  };
+  check_has(with("$k", "set $k $arg_k; if ($http_k) { set $k $http_k; }"), "count apart");
+  check_has(with("$uri", "location / { rewrite ^/a(.*) $1 break; }"), "count apart");
+  for (const auto* part : {"refused", "z-2"})
+    check_lacks(with("$uri", "location = /a {}"), part);
+  check_lacks(
+    with("$server_name$uri", "server_name a; } server { server_name b;"), "refused");
+  check_has(
+    with("a", "error_page 429 = /c; location /a { limit_req_status 429; }"),
+    "a limit has one status");
+}
+
+TEST_CASE("nginx import: odd hosts reach the server that nginx chooses") {
+  check_has(
+    report_of("server {} server { server_name _ ~^a*$; }"),
+    R"x(hosts = ["~^_$", "~(*PCRE)(?!^$)(?:^a*$)"])x");
+}
+
+TEST_CASE("nginx import: no entry for referers hides the path of another") {
+  const auto guard = std::string{" u.a.test/ok/; if ($invalid_referer) { return 403; }"};
+  check_has(of_server("valid_referers *.a.test" + guard), "valid_referers: refused");
+  check_lacks(of_server("valid_referers blocked *.b.test" + guard), "refused");
+}
+
+TEST_CASE("nginx import: a field is not dropped because its map lacks a subject") {
+  check_has(
+    report_of("map $upstream_http_a $m { '' DENY; } server { add_header A $m; }"),
+    "add_header: refused");
+}
+
+TEST_CASE("nginx import: a constant Upgrade allows only that protocol") {
+  check_has(
+    of_server("location / { proxy_pass http://a; proxy_set_header Upgrade tcp;"
+              "proxy_set_header Connection upgrade; }"),
+    "upgrades = [\"tcp\"]");
 }
 
 } // namespace troupe::nginx::test
