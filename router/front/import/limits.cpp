@@ -1,6 +1,7 @@
 #include "router/front/import/limits.hpp"
 
 #include "router/front/import/request.hpp"
+#include "router/front/import/steps.hpp"
 
 #include <algorithm>
 
@@ -24,15 +25,40 @@ std::string name_of_zone(const directive& x) {
 }
 
 const directive* zone_of(import_context& context, const directive& x) {
-  for (const auto* zone : context.http.own(x.name + "_zone"))
-    if (name_of_zone(*zone) == name_of_zone(x) && !context.book.is_closed(*zone))
-      return zone;
+  if (const auto* zone = find_zone(context.http, x);
+      zone != nullptr && !context.book.is_closed(*zone))
+    return zone;
   context.book.refuse(
     x, "the zone " + name_of_zone(x) + " is not defined; import the whole nginx.conf");
   return nullptr;
 }
 
+/// False if the texts at either end of two different patterns exclude it.
+bool may_be_same_key(const std::string& x, const std::string& y) {
+  const auto is_fixed = [](const std::string& z) {
+    return is_constant(replaced(z, placeholder("client"), ""));
+  };
+  const auto ends_fit = constant_end(x).ends_with(constant_end(y))
+                        || constant_end(y).ends_with(constant_end(x));
+  const auto starts_fit
+    = x.starts_with(constant_start(y)) || y.starts_with(constant_start(x));
+  return !(is_fixed(x) && is_fixed(y)) && starts_fit && ends_fit;
+}
+
+bool has_error_page(const directive& http, std::uint64_t status) {
+  return std::ranges::any_of(everywhere(http, "error_page"), [&](const directive* x) {
+    return std::ranges::count(x->arguments, std::to_string(status)) > 0;
+  });
+}
+
 } // namespace
+
+const directive* find_zone(const directive& http, const directive& x) {
+  for (const auto* zone : http.own(x.name + "_zone"))
+    if (name_of_zone(*zone) == name_of_zone(x))
+      return zone;
+  return nullptr;
+}
 
 std::vector<std::string>
 limit_list::add(symbolic_request& request, const directive& block) {
@@ -56,12 +82,32 @@ limit_list::add(symbolic_request& request, const directive& block) {
       const auto wanted = bounds{
         at_once, delays ? number(parameter_of(*x, "delay=")) + 1 : at_once,
         context.amount(block, kind + "_status", 503)};
-      const auto key
-        = request.without_groups(*x, request.evaluate(*x, zone->arguments[0]));
+      const auto key = request.limit_key(*x, zone->arguments[0]);
+      check_use(context, *x, key, wanted);
       if (!key.empty() && !context.book.is_closed(block))
         result.push_back(add_use(*zone, key, wanted));
     }
   return result;
+}
+
+void limit_list::check_use(
+  import_context& context, const directive& use, const std::string& key,
+  bounds wanted) const {
+  const auto* zone = find_zone(context.http, use);
+  for (const auto& x : limits_) {
+    if (x.zone != zone || key.empty())
+      continue;
+    if (x.key != key && may_be_same_key(x.key, key))
+      context.book.refuse(
+        use,
+        "the key of its zone is formed in several ways, which would count apart; use one `map`");
+    else if (
+      x.key == key && x.strictest.status != wanted.status
+      && has_error_page(context.http, std::min(x.strictest.status, wanted.status)))
+      context.book.refuse(
+        use,
+        "a limit has one status, which chooses the error page; use the same for the whole zone");
+  }
 }
 
 std::string
@@ -95,8 +141,10 @@ void limit_list::write(routes_text& into, verdict_book& book) const {
     else if (key != placeholder("client"))
       lines += toml_line("key", toml_text(template_of(key))) + "count_empty = false\n";
     if (zone->name == "limit_conn_zone") {
-      book.differ(*zone, "each node counts for itself, as each nginx does");
-      lines += fmt::format("active_max = {}\nscope = \"node\"\n", most.at_once);
+      book.differ(
+        *zone, "the nodes divide the number, but each admits at least 1; "
+               "write scope = \"node\" if one node gets all clients");
+      lines += fmt::format("active_max = {}\nscope = \"cluster\"\n", most.at_once);
     } else {
       const auto rate
         = replaced(replaced(parameter_of(*zone, "rate="), "r/m", "/min"), "r/s", "/s");

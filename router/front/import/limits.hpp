@@ -12,6 +12,7 @@
 namespace troupe::nginx {
 
 class symbolic_request;
+struct import_context;
 
 class limit_list {
 public:
@@ -41,7 +42,15 @@ private:
   [[nodiscard]] std::string
   add_use(const directive& zone, const std::string& key, bounds wanted);
 
+  /// Refuses a use that cannot share the counts or the status of the earlier ones.
+  void check_use(
+    import_context& context, const directive& use, const std::string& key,
+    bounds wanted) const;
+
   std::vector<limit> limits_;
 };
+
+/// The zone of a `limit_req` or `limit_conn`, or null.
+[[nodiscard]] const directive* find_zone(const directive& http, const directive& x);
 
 } // namespace troupe::nginx
