@@ -25,6 +25,9 @@ constexpr auto attempt_bits = 16U;
 // the link, and asking again would read and send it twice.
 constexpr auto read_patience = 3;
 
+// A write that leaves again before its refusal is read would count as possibly executed.
+constexpr auto after_these_answers = time_point::min();
+
 constexpr auto requests_at_first = std::size_t{16};
 
 template <class T>
@@ -210,6 +213,10 @@ void data_calls::answered(
   for (auto& each : answers)
     if (auto* call = calls_.find(each.id >> attempt_bits))
       take(*call, each, now, out);
+  if (std::ranges::any_of(answers, [](const auto& x) { return x.master.has_value(); }))
+    for (auto& [id, shard] : shards_)
+      if (shard.opens_at == after_these_answers)
+        release(shard, now, out);
   drop_idle_timers();
 }
 
@@ -277,8 +284,14 @@ void data_calls::refused(
   }
   auto& shard = shards_[*x.shard];
   if (follow(shard, x, answer.master)) {
-    hold(x);
-    release(shard, now, out); // In order, with the calls that are held already.
+    // Later calls must not overtake those whose refusal is still on its way.
+    for (const auto number : calls_.numbers())
+      if (
+        auto& y = *calls_.find(number);
+        &y == &x
+        || (y.stage == stage::in_flight && y.shard == x.shard && y.node == x.node && !y.by_slaves))
+        hold(y);
+    shard.opens_at = after_these_answers;
     return;
   }
   if (shard.hinted == x.node)

@@ -49,7 +49,10 @@ answer_status obstacle(turn& t, slot in) {
   t.is_fresh = t.is_fresh || is_fresh(t.s, t.now);
   if (!t.is_fresh)
     return answer_status::no_quorum;
-  if (t.s.master->handover || is_full(t.s) || t.s.master->rows.is_congested())
+  // After Busy, each write would wait for a time of its own, and a pipeline would lose its order.
+  if (t.s.master->handover)
+    return answer_status::not_master;
+  if (is_full(t.s) || t.s.master->rows.is_congested())
     return answer_status::busy;
   return answer_status::ok;
 }
@@ -388,7 +391,7 @@ record_ptr append_result(turn& t, const client_request& request, job_result&& re
     return nullptr;
   auto why = obstacle(t, write.in);
   // A full log does not count: the result has its memory already, and would be overtaken.
-  if (why == answer_status::ok || (why == answer_status::busy && !t.s.master->handover))
+  if (why == answer_status::ok || why == answer_status::busy)
     why = room_for(t, done.effects, result.adds_data);
   if (why == answer_status::ok)
     return append_write(t, write, done);
@@ -442,7 +445,7 @@ void delete_expired(turn& t, const expired_rows& found) {
 }
 
 void delete_reply_rows(turn& t) {
-  if (t.s.master->replies.rows.empty() || !may_append(t))
+  if (t.s.master->replies.rows.empty() || !may_append(t) || is_full(t.s))
     return;
   for (auto& x : take_reply_deletions(t)) {
     x.request = next_own_request(t.s);

@@ -81,6 +81,10 @@ class Promises(RedisClusterTest):
         self.assertEqual(clients[0].command("DBSIZE"), 0)
 
     def test_an_outage_beyond_the_deadline_loses_no_value(self) -> None:
+        wait_until(self.take_through_an_outage, "a command that is executed in an outage")
+
+    def take_through_an_outage(self) -> int:
+        """Returns how many commands the master took before it missed its slaves."""
         master = self.master_of(self.slot)
         other = self.connect(master)
         value = "v" * 1_200_000
@@ -106,14 +110,29 @@ class Promises(RedisClusterTest):
         finally:
             for pid in slaves:
                 os.kill(pid, signal.SIGCONT)
+        taken = 0
         for key, client in clients.items():
             with self.subTest(takes[key]):
                 try:
                     reply = [client.read() for _ in takes[key]][-1]
+                    taken += 1
                 except RespError as refusal:
                     self.assertRegex(str(refusal), "^(TRYAGAIN|CLUSTERDOWN)")
                     reply = [client.command(*words) for words in takes[key]][-1]
                 self.assertTrue(reply in (value, [value], [key, value]))
+        return taken
+
+    def test_a_pipeline_keeps_its_order_in_handovers(self) -> None:
+        shard = next(x["shard"] for x in self.shell("shards")
+                     if any(y["first"] <= self.slot <= y["last"] for y in x["slots"]))
+        client = self.connect(0)
+        with ThreadPoolExecutor(1) as pool:
+            moves = pool.submit(lambda: [self.shell(f"shard transfer {shard}") for _ in range(6)])
+            while not moves.done():
+                send(client, [("INCR", "n")] * 2000)
+                counts = [client.read() for _ in range(2000)]
+                self.assertTrue(counts == sorted(counts))
+            moves.result()
 
     def test_unread_pops_do_not_close_the_connection(self) -> None:
         client, other = self.connect(0), self.connect(0)

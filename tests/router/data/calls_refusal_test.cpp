@@ -56,8 +56,9 @@ TEST_CASE("data_calls: the hint of one who is not taken for the master is not fo
   CHECK(a.call(write_call(2)).value() > 0);
   auto second = a.only(n1);
   a.answer(first, answer_status::not_master, 1ms, n2);
+  CHECK(numbers_in(a.out.dispatches.at(0)) == std::vector<std::uint64_t>{1, 2});
   a.answer(second, answer_status::not_master, 2ms, n3);
-  CHECK(numbers_in(a.out.dispatches[0]) == std::vector<std::uint64_t>{2});
+  CHECK(a.call(write_call(3), 3ms).value() > 0);
   CHECK(a.only(n2).in == slot{1});
 }
 

@@ -99,7 +99,8 @@ TEST_CASE_FIXTURE(fixture, "replica: when a successor fails, the next best may h
     const auto first = successor_of();
     wait({2, 3});
     CHECK(successor_of() != first);
-    CHECK(core.write(some_write(1), now).answers.at(0).status == answer_status::busy);
+    CHECK(
+      core.write(some_write(1), now).answers.at(0).status == answer_status::not_master);
     wait({2, 3});
     CHECK(sent<transfer_now>().empty());
     CHECK(core.write(some_write(2), now).answers.empty());
@@ -119,7 +120,7 @@ TEST_CASE_FIXTURE(fixture, "replica: a successor gets the whole log before it st
   out = core.transfer_to(replica_id{2}, now);
   CHECK(sent<transfer_now>().empty());
   out = core.write(some_write(2), now);
-  CHECK(out.answers.at(0).status == answer_status::busy);
+  CHECK(out.answers.at(0).status == answer_status::not_master);
   acked(2, 4);
   CHECK(sent<transfer_now>().size() == 1);
   CHECK(!holds_lease(core, now));

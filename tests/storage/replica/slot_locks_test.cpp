@@ -159,7 +159,7 @@ TEST_CASE_FIXTURE(locking_master, "slot locks: cuts and handovers do not wait") 
   REQUIRE(core.state().master->handover);
   finish();
   CHECK(out.append.empty());
-  CHECK(out.answers.at(0).status == answer_status::busy);
+  CHECK(out.answers.at(0).status == answer_status::not_master);
 }
 
 TEST_CASE_FIXTURE(locking_master, "slot locks: a worker that is late loses the lock") {
