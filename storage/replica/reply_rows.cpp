@@ -5,8 +5,10 @@
 #include "storage/replica/slot_locks.hpp"
 #include "storage/replica/slot_moves.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <utility>
@@ -21,7 +23,7 @@ namespace {
 constexpr auto client_replies_max = std::uint64_t{64};
 
 constexpr auto counted_replies_max = std::size_t{16'384};
-constexpr auto reply_deletions_max = std::size_t{4'096}; // In one record.
+constexpr auto reply_deletions_min = std::size_t{1'024};
 
 /// Only the Redis port understands the mark. The replies to conditional writes, and those of the
 /// catalog in shard 0, have no removed data.
@@ -34,8 +36,11 @@ bool shard_has_reply_room(replica_state& s, std::size_t bytes) {
   for (; !x.unapplied.empty() && x.unapplied.front().first <= s.applying;
        x.unapplied.pop_front())
     x.unapplied_bytes -= x.unapplied.front().second;
+  // Idle clients never confirm their last reply. Their large ones must not send all others to disk.
+  const auto& most = s.self.dedup.replies;
+  const auto is_small = bytes <= most.client_bytes_max / 1'024;
   return s.dedup.reply_bytes() + x.unapplied_bytes + bytes
-         <= s.self.dedup.replies.bytes_max;
+         <= (is_small ? 2 : 1) * most.bytes_max;
 }
 
 /// This limit only keeps the client's row cheap to copy, so the count need not be exact.
@@ -118,20 +123,25 @@ std::vector<write_record> take_reply_deletions(turn& t) {
   auto& x = t.s.master->replies;
   if (x.rows.empty() || t.now < x.sweep_at)
     return {};
-  x.sweep_at = t.now + std::chrono::seconds{1};
+  // The share lets the deletions keep up with a high rate of new rows.
+  auto left
+    = std::clamp(x.rows.size() / 16, reply_deletions_min, 16 * reply_deletions_min);
+  auto by_slot = std::map<slot, std::vector<effect>>{};
+  for (auto i = x.rows.begin(); i != x.rows.end() && left > 0;) {
+    const auto in = i->second.in;
+    const auto deletes
+      = owns(t.s, in) && !is_locked(*t.s.master, in) && !may_be_repeated(t.s, i->first);
+    if (deletes) {
+      by_slot[in].push_back({reply_row_key(i->first), std::nullopt, space::app});
+      --left;
+    }
+    i = deletes || t.now >= i->second.expires_at ? x.rows.erase(i) : std::next(i);
+  }
+  x.sweep_at = t.now + std::chrono::milliseconds{left == 0 ? 10 : 1'000};
   auto result = std::vector<write_record>{};
-  std::erase_if(x.rows, [&](const auto& entry) {
-    const auto in = entry.second.in;
-    if (!owns(t.s, in) || is_locked(*t.s.master, in) || may_be_repeated(t.s, entry.first))
-      return t.now >= entry.second.expires_at;
-    if (
-      result.empty() || result.back().in != in
-      || result.back().effects.size() == reply_deletions_max)
-      result.emplace_back().in = in;
-    result.back().effects.push_back(
-      {reply_row_key(entry.first), std::nullopt, space::app});
-    return true;
-  });
+  result.reserve(by_slot.size());
+  for (auto& [in, effects] : by_slot)
+    result.push_back({{}, 0, in, std::move(effects), {}});
   return result;
 }
 

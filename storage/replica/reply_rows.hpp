@@ -42,7 +42,7 @@ void place_reply(turn& t, const write_request& request, evaluation& done);
 [[nodiscard]] std::string_view reply_in(const write_view& x);
 
 /// Returns the records that delete rows which nobody will ask for, without request ids.
-/// Cost: O(rows), once a second.
+/// Cost: O(rows), once a second unless more are due than one call takes.
 [[nodiscard]] std::vector<write_record> take_reply_deletions(turn& t);
 
 } // namespace troupe::storage

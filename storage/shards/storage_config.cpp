@@ -175,8 +175,8 @@ std::vector<config_key> store_keys() {
       "storage.reply_bytes_max. A shard uses the limits of its master's node."),
     key.bytes(
       "reply_bytes_max", &c::reply_bytes_max, {kib(64), gib(4)},
-      "The same for all clients of a shard together. Slots that arrive with their replies "
-      "can raise the size to four times as much.")};
+      "The same for all clients of a shard together. Small replies, and those that arrive "
+      "with slots, can raise the size to four times as much.")};
 }
 
 std::vector<config_key> upkeep_keys() {

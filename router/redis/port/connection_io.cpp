@@ -303,7 +303,7 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
 bool resp_connection::inquire(resp_call call, time_point now) {
   const auto deadline = clients_.shared().settings.port.deadline;
   const auto waited = ++call.inquiry_count * deadline;
-  if (phase_ != phase::open || now < call.since + deadline || waited >= inquiry_time_max)
+  if (is_closed() || now < call.since + deadline || waited >= inquiry_time_max)
     return false;
   call.since = now;
   ++call_count_;

@@ -44,7 +44,7 @@ const std::vector<config_key>& resp_port_config::keys() {
       "deadline", &c::deadline, {100ms, 10min},
       "Time limit for executing a command. Longer waits for longer failovers; shorter "
       "frees clients sooner. A pop, script or transaction whose outcome is unknown by then "
-      "waits up to 5 min for it.")
+      "waits up to 5 min in all.")
       .with_alias("door.deadline"),
     key(
       "command_deadline", &c::command_deadline, {100ms, 24h},
