@@ -47,7 +47,7 @@ local_redis_url find_redis_url(const std::vector<local_node>& nodes, bool is_new
   auto client = connection{reach::one_node};
   for (const auto& node : nodes) {
     if (node.standalone_port == 0)
-      continue;
+      return {{}, {"so many nodes leave no room for standalone Redis ports"}};
     const auto why = client.connect(to_string(node.link), url_deadline);
     const auto url = why ? expected<std::string>{why} : ask_redis_url(client);
     if (!url) {

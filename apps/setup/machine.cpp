@@ -297,18 +297,20 @@ void print_usage(
               << "\n";
   if (!x.config.of<node_config>().has(cluster::node_role::access))
     return;
+  const auto client = fmt::format(
+    "REDISCLI_AUTH=$(cat {}) redis-cli{}{}", key, has_tls ? " --tls" : "",
+    has_own_root ? " --cacert " + root : "");
   if (redis_url)
-    std::cout
-      << "Redis URL: " << *redis_url
-      << "\n          Give it to applications, with a key as the password. The port below has"
-         "\n          other data, and spreads database 0 over all shards, as Redis Cluster does.\n";
+    std::cout << fmt::format(
+      "Redis URL: {}\n          Applications use it with a key as the password{}:\n          {} -u {}\n"
+      "          The port below has other data, and behaves like a Redis Cluster.\n",
+      *redis_url, has_own_root ? ", and trust the same root" : "", client,
+      as_shell_word(*redis_url));
   else
     std::cerr << "note: this node has no standalone Redis port: "
               << sentence_of(redis_url.error()) << '\n';
   std::cout << fmt::format(
-    "Redis:    REDISCLI_AUTH=$(cat {}) redis-cli{}{} -h {} -p {}\n", key,
-    has_tls ? " --tls" : "", has_own_root ? " --cacert " + root : "",
-    as_shell_word(redis.host), redis.port);
+    "Redis:    {} -h {} -p {}\n", client, as_shell_word(redis.host), redis.port);
 }
 
 } // namespace troupe::apps

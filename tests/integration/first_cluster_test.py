@@ -144,8 +144,7 @@ class FirstCluster(Machines):
         self.fails(self.on("d", f"{curl} {console}api/members"), 22, "401")
         redis = re.search(r"Redis: +(.*)", printed["b"])[1]
         wait_until(lambda: self.on("d", f"{redis} set greeting hello").stdout == "OK\n", "Redis")
-        first, joined = (redis.split(" -h ")[0] + " -u " + re.search(r"rediss://\S+", printed[x])[0]
-                         for x in "ab")
+        first, joined = (re.search(r"REDISCLI.* -u .*", printed[x])[0] for x in "ab")
         wait_until(lambda: self.on("d", f"{first} mset a 1 b 2").stdout == "OK\n", "the Redis URL")
         self.assertEqual(self.on("d", f"{joined} rename a b").stdout, "OK\n")
 

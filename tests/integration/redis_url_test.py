@@ -50,6 +50,9 @@ class RedisUrl(LocalClusterTest):
         self.assertEqual(redis(f"{url}/1", "msetnx", "foo", 3, "bar", 4), "1")
         self.assertEqual(redis(url, "script", "flush"), "OK")
         self.assertEqual(json.loads(self.shell("redis url").stdout), url)
+        for action in "keys", "limit --database 1":
+            run = troupe("shell", "--connect", self.nodes()[0]["link"], "-c", f"redis {action}")
+            self.assertIn(f"for {url}, add --set standalone", run.stdout + run.stderr)
         other = self.folder / "other"
         self.addCleanup(troupe, "down", "--dir", other)
         [other_url] = urls_in(self.succeeds(
@@ -80,7 +83,7 @@ class RedisUrl(LocalClusterTest):
         self.assertIn(remedy, output_of("php", "-r", PHP_TRANSACTION, self.base + 101))
         for words in (("rename", "a", "b"), ("watch", "a", "b"), ("eval", "return 1", 2, "a", "b"),
                       ("eval", "return redis.call('get', 'b')", 1, "a"),
-                      ("eval_ro", "return redis.call('get', 'b')", 1, "a")):
+                      ("eval_ro", "return 1", 2, "a", "b")):
             self.assertIn(remedy, redis(spread, *words), words)
         self.assertEqual(redis(spread, "dbsize"), "0")
         self.succeeds(self.down())

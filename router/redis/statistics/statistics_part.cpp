@@ -284,6 +284,26 @@ std::string_view redis_details() {
   return result;
 }
 
+/// Without --set, these actions concern other data than those behind the node's URL.
+parts::receiver<parts::shown> with_note_on_set(
+  const parts::board& board, const parts::invocation& call,
+  parts::receiver<parts::shown> done) {
+  const auto url = board.get<v1::RedisUrlQuery::Reply>().url();
+  if (url.empty() || call.arguments.empty() || call.has_flag("--set"))
+    return done;
+  const auto is_used
+    = board.get<database_directory*>()->find(standalone_set, 0).has_value();
+  if (call.first_argument() != "limit" && (call.first_argument() != "keys" || !is_used))
+    return done;
+  return [url, done = std::move(done)](expected<parts::shown> x) {
+    if (x)
+      x->text.notes.push_back(
+        {fmt::format("this is the common set; for {}, add --set {}", url, standalone_set),
+         parts::tone::warning});
+    done(std::move(x));
+  };
+}
+
 error run_redis_action(
   const parts::asked& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
@@ -291,7 +311,7 @@ error run_redis_action(
   auto names = std::vector<std::string_view>{};
   for (const auto& x : all_redis_actions()) {
     if (x.name == name)
-      return x.run(in, call, std::move(done));
+      return x.run(in, call, with_note_on_set(*in.node->board, call, std::move(done)));
     names.push_back(x.name);
   }
   return fail(

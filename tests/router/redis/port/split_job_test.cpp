@@ -18,7 +18,8 @@ TEST_CASE_FIXTURE(served_fixture, "split_job: the reply is that of one Redis") {
 }
 
 TEST_CASE_FIXTURE(served_fixture, "split_job: a cluster client gets CROSSSLOT") {
-  CHECK(talk("CLUSTER SLOTS,MGET a b").ends_with("the same slot\r\n"));
+  CHECK(talk("CLUSTER SLOTS,MGET a b")
+          .ends_with("the same slot; give the keys the same {tag}\r\n"));
 }
 
 TEST_CASE_FIXTURE(served_fixture, "split_job: it runs between its neighbours") {
