@@ -50,6 +50,11 @@ resp_clients::resp_clients(
 
 void resp_clients::start() {
   shared_.environment.board->watch(mailbox_);
+  if (auto* hub = shared_.environment.hub)
+    hub->ports().watch([weak = std::weak_ptr{mailbox_}] {
+      if (const auto mailbox = weak.lock())
+        mailbox->visit([](resp_clients& x) { x.take_snapshot(x.now()); });
+    });
   take_snapshot(now());
 }
 

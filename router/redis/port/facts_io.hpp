@@ -36,7 +36,7 @@ struct resp_shared {
   std::atomic<std::uint64_t> last_client_id = 0;
   const peer_ports no_peers{};
   const sentinel_facts sentinel{
-    no_peers,
+    environment.hub != nullptr ? environment.hub->ports() : no_peers,
     settings.port.sentinel_names};
 };
 

@@ -9,6 +9,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/inboxes.hpp"
+#include "router/redis/pubsub/peer_ports.hpp"
 #include "router/redis/values/notes.hpp"
 
 #include <atomic>
@@ -124,6 +125,7 @@ public:
 
   [[nodiscard]] const pubsub_config& config() const { return config_; }
   [[nodiscard]] const actors::node_clock& clock() const { return *clock_; }
+  [[nodiscard]] peer_ports& ports() { return ports_; }
 
 private:
   /// Unlocks.
@@ -133,6 +135,7 @@ private:
   const pubsub_config config_;
   const actors::node_clock* clock_;
   pubsub_metrics metrics_;
+  peer_ports ports_;
   std::atomic<std::int64_t> last_waiter_;
 
   // Copies of the core's, so that masters need no lock while nobody listens.

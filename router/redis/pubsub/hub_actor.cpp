@@ -68,6 +68,10 @@ void pubsub_state::on(const cluster::peer_identity& from, const pubsub_packet& x
 void pubsub_state::on(const cluster::member_news& x) {
   using event = cluster::member_event;
   const auto& node = x.about.node;
+  if (x.what == event::reclaimed)
+    in_.hub->ports().forget(node.id);
+  else if (x.what != event::outlived)
+    in_.hub->ports().member_is(x.about);
   if (x.what == event::joined || x.what == event::restarted || x.what == event::refuted) {
     turn([&](pubsub_hub::access in) {
       in.core.member_is_present(node.id, node.incarnation, in.now, in.out);
@@ -84,6 +88,8 @@ void pubsub_state::on(const cluster::member_news& x) {
 }
 
 void pubsub_state::on(const cluster::link_news& x) {
+  if (x.kind == cluster::link_news_kind::leaving)
+    in_.hub->ports().leaves(x.peer.id, x.peer.incarnation);
   turn([&](pubsub_hub::access in) {
     if (x.kind == cluster::link_news_kind::up)
       in.core.link_is_up(x.peer.id, in.now);
