@@ -23,7 +23,7 @@ public:
 
   /// Whether the master must hold the command and its lane back, and ask again soon.
   /// @param is_behind_others other lanes of the slot are held, and came earlier
-  /// @param waited how long the lane has been held
+  /// @param waited how long the command has been held
   [[nodiscard]] virtual bool must_wait(
     const command& what, slot in, bool is_behind_others, duration waited) const = 0;
 };

@@ -91,7 +91,7 @@ struct asked_row {
 
 /// A lane whose requests wait until rows are loaded from disk, or while it is held.
 struct waiting_lane {
-  std::optional<time_point> held_since;
+  std::deque<time_point> arrivals;     ///< Of `requests`, once the lane has been held.
   std::uint64_t load = 0;              ///< The number of the `row_load` under way.
   std::map<row_place, asked_row> rows; ///< For the first request.
   std::vector<asked_row*> loading;     ///< Those of the load under way, in its order.
@@ -250,7 +250,8 @@ struct mastership {
   std::map<lane_id, waiting_lane> loads;
   std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
   watched_rows watched;
-  std::map<slot, std::deque<lane_id>> held; ///< Lanes in `loads`, the oldest first.
+  /// Lanes in `loads`, by the arrival of their first request.
+  std::map<slot, std::multimap<time_point, lane_id>> held;
   std::map<slot, slot_lock> locks;
   std::deque<pending_notes> notes; ///< In the order of their records.
   std::size_t note_bytes = 0;

@@ -110,21 +110,36 @@ bool has_loaded_enough(const waiting_lane& x) {
          || x.round_count >= load_rounds_max;
 }
 
+/// Adds the lane to the held ones if its first request must wait.
+bool holds_again(turn& t, lane_id lane, waiting_lane& waiting) {
+  auto& m = *t.s.master;
+  auto& arrivals = waiting.arrivals;
+  while (arrivals.size()
+         > waiting.requests.size()) // The oldest are executed or have expired.
+    arrivals.pop_front();
+  const auto arrival = arrivals.empty() ? std::nullopt : std::optional{arrivals.front()};
+  // Among the deferred requests, it would lose its time.
+  const auto rests = arrival && !may_take_older(t);
+  if (!rests && !must_hold(t, waiting.requests.front(), arrival))
+    return false;
+  drop_asked_rows(m, waiting);
+  arrivals.resize(waiting.requests.size(), t.now);
+  auto& lanes = m.held[lane.first];
+  lanes.emplace_hint(lanes.lower_bound(arrivals.front()), arrivals.front(), lane);
+  return true;
+}
+
 /// Executes the requests of a lane until one must wait again.
 void resume_lane(turn& t, lane_id lane) {
   auto& m = *t.s.master;
   auto& waiting = m.loads.at(lane);
-  const auto held_since = std::exchange(waiting.held_since, {});
   const auto in = lane.first;
-  while (!waiting.requests.empty() && may_take_older(t) && !is_locked(m, in)) {
-    auto& request = waiting.requests.front();
-    if (must_hold(t, request, held_since)) {
-      drop_asked_rows(m, waiting);
-      waiting.held_since = held_since.value_or(t.now);
-      auto& lanes = m.held[in];
-      lanes.insert(held_since ? lanes.begin() : lanes.end(), lane);
+  while (!waiting.requests.empty() && !is_locked(m, in)) {
+    if (holds_again(t, lane, waiting))
       return;
-    }
+    if (is_resting(m))
+      break;
+    auto& request = waiting.requests.front();
     if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows)) {
       if ((rows.is_overtaxed() || has_loaded_enough(waiting)) && suits_worker(request))
         lock_slot(t, std::move(request));
@@ -251,12 +266,14 @@ void wait_for_load(turn& t, client_request&& request) {
   auto& m = *t.s.master;
   auto& waiting = m.loads.at(lane_of(t.s, request));
   // A hold is short, and a refused request would be overtaken. The host limits their number.
-  if (!waiting.held_since && waiting.requests.size() >= t.s.self.waiting_count_max) {
+  if (waiting.arrivals.empty() && waiting.requests.size() >= t.s.self.waiting_count_max) {
     refuse(t, ticket_of(request), answer_status::busy);
     return;
   }
   m.deadline = std::min(m.deadline, deadline_of(request));
   waiting.requests.push_back(std::move(request));
+  if (!waiting.arrivals.empty())
+    waiting.arrivals.push_back(t.now);
 }
 
 void on_rows_loaded(turn& t, const finished_load& x) {
@@ -274,21 +291,26 @@ void on_rows_loaded(turn& t, const finished_load& x) {
 }
 
 bool must_hold(
-  const turn& t, const client_request& request, std::optional<time_point> held_since) {
+  const turn& t, const client_request& request, std::optional<time_point> arrival) {
   const auto* what = command_of(request);
   if (t.s.order == nullptr || what == nullptr || ticket_of(request) == no_client)
     return false;
   const auto in = slot_of(request);
+  const auto held = t.s.master->held.find(in);
+  const auto is_behind_others
+    = held != t.s.master->held.end() && !held->second.empty()
+      && held->second.begin()->first < arrival.value_or(time_point::max());
   return t.s.order->must_wait(
-    *what, in, !held_since && t.s.master->held.contains(in),
-    t.now - held_since.value_or(t.now));
+    *what, in, is_behind_others, t.now - arrival.value_or(t.now));
 }
 
 void hold_lane(turn& t, client_request&& request) {
+  auto& m = *t.s.master;
   const auto lane = lane_of(t.s, request);
-  t.s.master->loads[lane].held_since = t.now;
-  t.s.master->held[lane.first].push_back(lane);
-  wait_for_load(t, std::move(request));
+  m.deadline = std::min(m.deadline, deadline_of(request));
+  m.held[lane.first].emplace(t.now, lane);
+  m.loads[lane].arrivals.push_back(t.now);
+  m.loads[lane].requests.push_back(std::move(request));
 }
 
 void release_held_lanes(turn& t) {
@@ -296,10 +318,10 @@ void release_held_lanes(turn& t) {
   for (auto i = m.held.begin(); i != m.held.end();) {
     auto& [in, lanes] = *i;
     while (!lanes.empty() && !is_resting(m) && !is_locked(m, in)) {
-      const auto lane = lanes.front();
-      lanes.pop_front();
+      const auto lane = lanes.begin()->second;
+      lanes.erase(lanes.begin());
       resume_lane(t, lane);
-      if (!lanes.empty() && lanes.front() == lane)
+      if (!lanes.empty() && lanes.begin()->second == lane)
         break;
     }
     i = lanes.empty() ? m.held.erase(i) : std::next(i);

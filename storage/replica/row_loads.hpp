@@ -100,10 +100,9 @@ void on_rows_loaded(turn& t, const finished_load& x);
 /// A hold may end without an event of the replica, so the master asks again after this time.
 inline constexpr auto held_lanes_pause = duration{std::chrono::milliseconds{1}};
 
-/// @param held_since none unless its lane is the first of those that are held
+/// @param arrival none unless the request has been held
 [[nodiscard]] bool must_hold(
-  const turn& t, const client_request& request,
-  std::optional<time_point> held_since = {});
+  const turn& t, const client_request& request, std::optional<time_point> arrival = {});
 
 /// @pre its lane is not loading.
 void hold_lane(turn& t, client_request&& request);

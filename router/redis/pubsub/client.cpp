@@ -328,7 +328,7 @@ void pubsub_client::state::advance_blocked(output& out) {
   auto step = blocked_->next(hub_.clock().now());
   hub_.use([&](pubsub_hub::access in) {
     if (step.reply)
-      return in.core.end_wait(id_);
+      return in.core.end_wait(id_, in.out);
     if (step.joins_lines) {
       in.core.wait(id_, blocked_->lines(), blocked_since_us_);
       in.core.confirm(id_, in.now, in.out);

@@ -108,8 +108,8 @@ void pubsub_core::remind(listener_id who, time_point at) {
     alarms_.emplace(at, who);
 }
 
-void pubsub_core::close(listener_id who) {
-  end_wait(who);
+void pubsub_core::close(listener_id who, output& out) {
+  end_wait(who, out);
   for (const auto& x : listeners_[who].subscriptions)
     leave(x, {0, who});
   for (auto& [node, peer] : peers_)

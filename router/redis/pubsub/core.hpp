@@ -93,7 +93,7 @@ public:
 
   /// Joins lines, as far as the limits allow. A lower `since_us` is woken earlier.
   void wait(listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us);
-  void end_wait(listener_id who);
+  void end_wait(listener_id who, output& out);
 
   /// Returns the keys at which the client has got a turn since the last call.
   [[nodiscard]] std::vector<std::string> take_turns(listener_id who);
@@ -104,7 +104,7 @@ public:
   /// Signals `alarm` at that time, instead of the earlier one. `time_point::max()`: never.
   void remind(listener_id who, time_point at);
 
-  void close(listener_id who);
+  void close(listener_id who, output& out);
 
   // -- this node
 
@@ -158,6 +158,7 @@ private:
     std::set<pubsub_topic> lines;
     std::uint64_t since_us = 0;
     std::vector<std::string> turns;
+    bool wakes_next = false;   // It has got the wake-ups of its whole line.
     std::uint64_t barrier = 0; // The number of the one that it waits at.
     time_point alarm = time_point::max();
   };

@@ -19,11 +19,15 @@ void pubsub_core::wait(
       enter(x, {since_us, who});
 }
 
-void pubsub_core::end_wait(listener_id who) {
+void pubsub_core::end_wait(listener_id who, output& out) {
   remind(who, time_point::max());
   auto& client = listeners_[who];
-  for (const auto& x : std::exchange(client.lines, {}))
+  for (const auto& x : std::exchange(client.lines, {})) {
     leave(x, {client.since_us, who});
+    if (client.wakes_next)
+      wake_here({x}, out);
+  }
+  client.wakes_next = false;
   client.barrier = 0;
   client.turns.clear();
 }
@@ -64,7 +68,10 @@ void pubsub_core::tell_blocked(
 }
 
 void pubsub_core::wake_here(const pubsub_letter& x, output& out) {
-  const auto found = local_.find(x.to);
+  // A master of release 0.3 wakes every place. Only the first of them needs to look.
+  const auto first
+    = x.text.empty() ? waiting_.first_competitor({facts_.self, x.to}) : std::nullopt;
+  const auto found = local_.find(first.value_or(x.to));
   if (found == local_.end())
     return;
   const auto signal = x.text == letter_of_turn      ? pubsub_signal::woken
@@ -72,6 +79,7 @@ void pubsub_core::wake_here(const pubsub_letter& x, output& out) {
                       : x.text == letter_of_error   ? pubsub_signal::unblock_with_error
                                                     : pubsub_signal::look;
   for (const auto& [since, who] : found->second) {
+    listeners_[who].wakes_next |= first.has_value();
     auto& turns = listeners_[who].turns;
     if (signal == pubsub_signal::woken && std::ranges::count(turns, x.to.name) == 0)
       turns.push_back(x.to.name);

@@ -48,7 +48,8 @@ pubsub_metrics::pubsub_metrics(metrics_registry& registry)
         "Blocked clients of this node that were told to try again.")},
       missed_turns{registry.make_counter(
         "troupe_pubsub_missed_turns_total",
-        "Blocked clients that masters of this node have awaited for pubsub.turn_deadline in vain.")},
+        "How often masters of this node have stopped waiting for blocked clients, because "
+        "of pubsub.turn_deadline.")},
       closed_slow{closed_subscribers(registry, "slow")}, closed_lost{closed_subscribers(
                                                            registry, "lost")} {}
 
@@ -88,7 +89,12 @@ void pubsub_hub::evaluated(slot in, std::string_view notes) {
 }
 
 bool pubsub_hub::must_wait(const upcoming_use& x) const {
-  return ask([&](const pubsub_core& core) { return core.waiting().must_wait(x); });
+  if (!ask([&](const pubsub_core& core) { return core.waiting().must_wait(x); }))
+    return false;
+  const auto is_overdue = x.waited >= turn_deadlines_max * config_.turn_deadline;
+  if (is_overdue)
+    metrics_.missed_turns.add();
+  return !is_overdue;
 }
 
 bool pubsub_hub::must_yield(std::int64_t waiter, std::string_view key) const {
@@ -108,7 +114,7 @@ listener_id pubsub_hub::open(std::function<void()> wake) {
 void pubsub_hub::close(listener_id who) {
   use([&](access in) {
     inboxes_.close(who);
-    in.core.close(who);
+    in.core.close(who, in.out);
   });
 }
 
@@ -155,7 +161,8 @@ void pubsub_hub::perform(pubsub_core::output& out, std::unique_lock<std::mutex>&
   for (const auto& [who, signal] : out.signals) {
     if (auto task = tasks_.extract(who); !task.empty()) {
       due.push_back(std::move(task.mapped()));
-      core_.close(who);
+      auto nothing = pubsub_core::output{}; // A task has neither topics nor wake-ups.
+      core_.close(who, nothing);
     } else if (inboxes_.signal(who, signal) && signal == pubsub_signal::lost) {
       metrics_.closed_lost.add();
     } else if (signal == pubsub_signal::woken || signal == pubsub_signal::look) {

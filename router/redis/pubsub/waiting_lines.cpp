@@ -10,9 +10,6 @@ namespace troupe::router {
 
 namespace {
 
-/// A command waits for this many deadlines at most, and so does a round.
-constexpr auto turn_deadlines_max = 4;
-
 pubsub_topic first_line_of(std::uint32_t database, std::string_view key = {}) {
   return {topic_kind::key, database, std::string{key}};
 }
@@ -91,6 +88,18 @@ waiting_lines::addresses_of(std::int64_t client) const {
   return result;
 }
 
+std::optional<pubsub_topic> waiting_lines::first_competitor(const address& x) const {
+  const auto place = parse_place_in_line(x.topic.line);
+  if (!place || place->line == line_of_readers || place->line == line_without_turns)
+    return std::nullopt;
+  const auto id = line_id{x.topic.kind, x.topic.scope, x.topic.name, place->line};
+  if (const auto line = lines_.find(id); line != lines_.end())
+    for (const auto& [since_us, number] : line->second.waiters)
+      if (const auto& waiter = waiters_.at(number); waiter.node == x.node)
+        return pubsub_topic{id.kind, id.scope, id.name, waiter.places.at(id)};
+  return std::nullopt;
+}
+
 // -- what masters do
 
 void waiting_lines::evaluated(slot in, std::string_view notes) {
@@ -129,8 +138,6 @@ void waiting_lines::attempted(const note& x) {
 }
 
 bool waiting_lines::must_wait(const upcoming_use& x) const {
-  if (x.waited >= turn_deadlines_max * turn_deadline_)
-    return false;
   const auto shared = round_id{x.in, first_line_of(x.database)};
   if (!x.key) {
     const auto end = rounds_.lower_bound({x.in, first_line_of(x.database + 1)});

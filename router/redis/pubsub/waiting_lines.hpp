@@ -31,6 +31,9 @@
 
 namespace troupe::router {
 
+/// A command waits for this many deadlines at most, and so does a round.
+inline constexpr auto turn_deadlines_max = 4;
+
 class waiting_lines {
 public:
   /// Where a letter reaches a blocked command.
@@ -64,6 +67,9 @@ public:
 
   /// Returns one for each key of the client's command. Cost: O(blocked commands).
   [[nodiscard]] std::vector<address> addresses_of(std::int64_t client) const;
+
+  /// Returns the node's first place in the same line, if its commands take elements away.
+  [[nodiscard]] std::optional<pubsub_topic> first_competitor(const address& x) const;
 
 private:
   using line_id = pubsub_topic;              // With `place_in_line::line`.

@@ -239,14 +239,20 @@ TEST_CASE("held lanes: they keep their order, and other lanes go on") {
   CHECK(x.core.state().master->held.empty());
 }
 
-TEST_CASE_FIXTURE(locking_master, "held lanes: a hold ends without another request") {
+TEST_CASE_FIXTURE(locking_master, "held lanes: each request waits for its own time") {
   send(1, "put k a 1 k");
   send(2, "append k b 1");
   CHECK(out.wake_at <= now + 1ms);
-  out = core.tick(now + 99ms);
+  now += 50ms;
+  send(3, "append k c 2");
+  now += 49ms;
+  send(4, "append k d 1");
   CHECK(out.append.empty());
-  out = core.tick(now + 100ms);
+  out = core.tick(now + 1ms);
   CHECK(appended() == appended_replies{"ab"});
+  commands.held_key.clear();
+  out = core.tick(now + 2ms);
+  CHECK(appended() == appended_replies{"abc", "abcd"});
 }
 
 TEST_CASE_FIXTURE(locking_master, "held lanes: a released command may go to a worker") {

@@ -257,12 +257,17 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(is_held("llen c"));
 }
 
-TEST_CASE_FIXTURE(
-  blocking_fixture, "blocking: the key that a script fills first serves") {
+TEST_CASE_FIXTURE(blocking_fixture, "blocking: the key that is filled first serves") {
   shard.select(3);
   auto& x = block("blmpop 0 3 a b c left");
   run("set a text");
-  run(R"x(eval "redis.call('rpush', 'c', 1) redis.call('rpush', 'b', 2)" 0)x");
+  const auto first = redis_fixture::encoded("rpush c 1");
+  const auto second = redis_fixture::encoded("rpush b 2");
+  shard.write(encode_transaction(
+    {},
+    std::vector{*decode_data_command(first.bytes), *decode_data_command(second.bytes)},
+    shard.origin));
+  settle();
   CHECK(x.received() == "*2 $1 c *1 $1 1 ");
 }
 

@@ -246,7 +246,7 @@ TEST_CASE_FIXTURE(
   CHECK(heard_by(1) == "ab=1");
   CHECK(heard_by(3) == "ab=1 ac=2");
   CHECK(heard_by(4) + heard_by(5) == "");
-  at(1).close(listener_id{2});
+  at(1).close(listener_id{2}, out);
   settle();
   CHECK(at(2).interests().client_count(channel_named("ab")) == 1);
 }
@@ -495,7 +495,7 @@ TEST_CASE_FIXTURE(
   wait(2, 2);
   add();
   CHECK_FALSE(take(2, pubsub_signal::woken));
-  SUBCASE("it closes") { at(1).close(listener_id{1}); }
+  SUBCASE("it closes") { at(1).close(listener_id{1}, out); }
   SUBCASE("its node ends") {
     cut_off(1);
     at(0).link_is_down(id_of(1), incarnation{1}, now, out);
@@ -547,6 +547,19 @@ TEST_CASE_FIXTURE(
   CHECK(take(1, pubsub_signal::look));
   CHECK(take(2, pubsub_signal::look));
   CHECK(out.signals.empty());
+}
+
+TEST_CASE_FIXTURE(
+  core_network, "pubsub_core: a master without turns wakes one client after the other") {
+  wait(1, 1);
+  wait(1, 2);
+  for (const auto& x : at(0).waiting().addresses_of(0))
+    at(0).tell_blocked(x, {}, out);
+  settle();
+  CHECK(take(1, pubsub_signal::look));
+  CHECK(out.signals.empty());
+  at(1).end_wait(listener_id{1}, out);
+  CHECK(take(2, pubsub_signal::look));
 }
 
 } // namespace
