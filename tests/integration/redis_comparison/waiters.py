@@ -26,11 +26,14 @@ class Commands:
     def __init__(self, draw: random.Random) -> None:
         self.draw = draw
         self.main_type = draw.choice(TYPES)
+        # After XTRIM, Redis may send an empty list to a reader that these three wake.
+        self.unused = draw.choice([["XTRIM"], ["RENAME", "COPY", "DESTROY"]])
         self.count = 0
 
     def of_a_type(self, choices: dict[str, list[Words]]) -> Words:
         kind = self.main_type if self.draw.random() < 0.85 else self.draw.choice(list(choices))
-        return self.draw.choice(choices[kind])
+        return self.draw.choice([x for x in choices[kind]
+                                 if not any(word in x for word in self.unused)])
 
     def value(self) -> bytes:
         self.count += 1
@@ -73,9 +76,16 @@ class Commands:
                     ["COPY", key, second, "REPLACE"]]})
 
     def frame(self) -> Plain:
-        commands = [self.other() for _ in range(self.draw.randint(1, 3))]
-        # In one record, XTRIM behind XADD would show an accepted difference.
-        steps = [fixed_step(x) for x in sorted(commands, key=lambda x: x[0] != "XTRIM")]
+        commands = []
+        for _ in range(self.draw.randint(1, 3)):
+            words = self.other()
+            # Redis serves nobody if these replace a value of another type.
+            if words[0] in ("SORT", "ZUNIONSTORE"):
+                commands.append(["DEL", words[-1 if words[0] == "SORT" else 1]])
+            commands.append(words)
+        # Within one record, another order would show the documented differences of streams.
+        ranks = {"XTRIM": 0, "XADD": 1}
+        steps = [fixed_step(x) for x in sorted(commands, key=lambda x: ranks.get(x[0], 2))]
         plain = Plain([fixed_step(x) for x in commands])
         return self.draw.choice([plain, plain, Transaction(steps), Script(steps, 2)])
 
