@@ -5,7 +5,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import TIMEOUT, main, wait_until
+from local_cluster import TIMEOUT, environment, main, wait_until
 from redis_cluster import RedisClusterTest
 from resp_client import Connection, RespError, request_of
 
@@ -135,6 +135,9 @@ class Promises(RedisClusterTest):
             moves.result()
 
     def test_unread_pops_do_not_close_the_connection(self) -> None:
+        self.succeeds(self.down())
+        # The default would close a client that leaves so much unread for 2 s.
+        self.succeeds(self.up(env=environment(TROUPE_LIMITS_CLIENT_MEMORY="2 GiB")))
         client, other = self.connect(0), self.connect(0)
         value = "v" * 2_000_000
         for _ in range(45):  # More than resp.unread_max.
