@@ -182,6 +182,8 @@ bool rdb_file_reader::read_other(rdb_code code) {
     case rdb_code::end:
       read_end();
       return true;
+    case rdb_code::function_library:
+      return false;
     default:
       if (code > last_type_code)
         stop_at_unknown_code(in_, code);
