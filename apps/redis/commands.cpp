@@ -19,9 +19,6 @@ constexpr auto redis_password_variable = "TROUPE_REDIS_PASSWORD";
 /// An order, and the flags that must be read before they are part of it.
 struct typed_order : redis::order {
   std::string source;
-  std::string set;
-  std::string into;
-  std::vector<std::string> pairs;
   std::string password_file;
 };
 using typed_order_ptr = std::shared_ptr<typed_order>;
@@ -96,7 +93,7 @@ app_command
 with_cluster(const typed_order_ptr& x, error (*run)(typed_order&), app_command result) {
   result.flags.insert(
     result.flags.end(),
-    {{"--set", "NAME", "set of databases; the printed Redis URL has 'standalone'",
+    {{"--set", "NAME", "'standalone' (of the printed URL), '-' (common) or another",
       &x->set},
      {"--connect", "HOST:PORT", "link address of a node [127.0.0.1:7400]", &x->node},
      {"--timeout", "TIME", "how long a server may be unavailable", &x->deadline},
@@ -106,7 +103,6 @@ with_cluster(const typed_order_ptr& x, error (*run)(typed_order&), app_command r
     if (!databases)
       return databases.error();
     x->databases = std::move(*databases);
-    x->names_databases = !x->set.empty() || !x->into.empty() || !x->pairs.empty();
     if (auto why = run(*x))
       return why;
     return EXIT_SUCCESS;

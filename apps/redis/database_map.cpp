@@ -42,7 +42,7 @@ expected<database_map> database_map::parse(
   if (!into.empty())
     all.push_back(fmt::format("0={}", into));
   auto result = database_map{};
-  result.set_ = set;
+  result.set_ = set == "-" ? "" : set;
   result.named_.clear();
   for (const std::string_view pair : all) {
     const auto sign = pair.find('=');
@@ -53,14 +53,19 @@ expected<database_map> database_map::parse(
       return fail(
         ec::invalid_argument,
         fmt::format("--map: '{}' is not like 1=4, 1=shop/0 or 1=skip", pair));
-    const auto target = parse_target(pair.substr(sign + 1), set);
+    const auto target = parse_target(pair.substr(sign + 1), result.set_);
     if (!target)
       return target.error();
     if (!result.named_.emplace(static_cast<std::uint32_t>(*source), *target).second)
       return fail(
         ec::invalid_argument, fmt::format("database {} has two targets", *source));
   }
-  result.named_.emplace(0, database_name{set});
+  result.named_.emplace(0, database_name{result.set_});
+  if (const auto& first = result.named_.at(0);
+      !set.empty() && first && first->set != result.set_)
+    return fail(
+      ec::invalid_argument,
+      fmt::format("--set {} contradicts {} for database 0", set, to_string(*first)));
   const auto sources = result.named_sources();
   if (sources.empty())
     return fail(ec::invalid_argument, "with 0=skip, --map must name a database to copy");

@@ -28,7 +28,7 @@ public:
   /// Fails with ec::invalid_argument.
   /// @param into the target of database 0, or empty
   /// @param pairs "1=4", "2=shop/0" or "3=skip"
-  /// @param set that of all targets that name none
+  /// @param set that of all targets that name none; empty or "-" is the common one
   [[nodiscard]] static expected<database_map> parse(
     std::string_view into, const std::vector<std::string>& pairs,
     const std::string& set = {});

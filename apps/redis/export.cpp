@@ -7,10 +7,15 @@
 #include "actors/os/posix_disk.hpp"
 #include "apps/backup/files.hpp"
 #include "apps/backup/orders.hpp"
+#include "apps/backup/shard_copies.hpp"
+#include "apps/base/connection.hpp"
+#include "apps/redis/import_run.hpp"
 #include "apps/redis/orders.hpp"
 #include "apps/redis/rdb_writer.hpp"
 #include "router/redis/commands/import_commands.hpp"
+#include "router/redis/databases/admin.pb.h"
 #include "router/redis/databases/database_list.hpp"
+#include "router/redis/import/record_place.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
 #include "storage/store/rocksdb_copy.hpp"
@@ -40,6 +45,33 @@ error check_export_name(const order& x) {
   return {};
 }
 
+/// Finds a mistyped set before all shards are fetched.
+error check_export_sets(const order& x) {
+  auto unknown = std::set<std::string>{};
+  for (const auto number : x.databases.named_sources())
+    if (const auto set = x.databases.target_of(number)->value().set;
+        !set.empty() && set != router::standalone_set)
+      unknown.insert(set);
+  if (unknown.empty())
+    return {};
+  auto client = connection{};
+  if (auto why = client.connect(x.address(), x.deadline))
+    return why;
+  const auto reply
+    = backup::ask_patiently(client, router::v1::RedisSetsQuery{}, x.deadline);
+  if (!reply)
+    return reply.error();
+  for (const auto& each : reply->sets())
+    unknown.erase(each.name());
+  if (unknown.empty())
+    return {};
+  return fail(
+    ec::invalid_argument,
+    fmt::format(
+      "the cluster has no set '{}'; 'redis sets' in the shell lists them",
+      *unknown.begin()));
+}
+
 class file_export {
 public:
   file_export(const order& what, std::string scratch, backup::fetched_cut cut)
@@ -51,6 +83,8 @@ public:
       why = find_used();
     if (!why)
       why = choose();
+    if (!why)
+      why = warn_of_open_imports();
     auto writer = rdb_writer{file};
     if (!why)
       why = for_each_share(
@@ -60,20 +94,17 @@ public:
 
   void report() const {
     auto total = std::uint64_t{0};
-    auto left_out = std::vector<std::string>{};
     for (const auto& [id, x] : used_) {
       total += x.key_count;
       if (x.number)
         backup::say(fmt::format(
           "database {} of the file has the {} keys of database {}", *x.number,
           x.key_count, to_string(name_of_id(id))));
-      else
-        left_out.push_back(to_string(name_of_id(id)));
     }
-    if (!left_out.empty())
+    if (!left_out_.empty())
       backup::warn(fmt::format(
         "these databases have keys too, and are not in the file: {}",
-        fmt::join(left_out, ", ")));
+        fmt::join(left_out_, ", ")));
     backup::say(fmt::format(
       "exported {} keys as of {}", total,
       iso_time(wall_point{std::chrono::milliseconds{cut_.time_ms}})));
@@ -143,37 +174,59 @@ private:
     });
   }
 
-  /// Without flags, that is the only set that has keys.
+  /// Unless the flags name a set, they mean the only one that has keys.
   [[nodiscard]] expected<database_map> wanted_databases() const {
-    if (order_.names_databases || used_.empty())
+    if (!order_.set.empty() || !order_.databases.anchor().set.empty() || used_.empty())
       return order_.databases;
     auto flags = std::set<std::string>{};
     for (const auto& x : used_) {
       const auto set = name_of_id(x.first).set;
-      flags.insert(set.empty() ? "--from 0 (the common set)" : "--set " + set);
+      flags.insert(set.empty() ? "--set - (the common set)" : "--set " + set);
     }
     if (flags.size() > 1)
       return fail(
         ec::invalid_argument, fmt::format(
                                 "several sets of databases have keys; choose one with {}",
                                 fmt::join(flags, " or ")));
-    return database_map::parse("", {}, name_of_id(used_.begin()->first).set);
+    return database_map::parse(
+      order_.into, order_.pairs, name_of_id(used_.begin()->first).set);
   }
 
   error choose() {
     const auto map = wanted_databases();
     if (!map)
       return map.error();
-    for (const auto number : map->named_sources())
-      if (const auto set = map->target_of(number)->value().set;
-          set != router::standalone_set && !list_.find(set, 0))
-        return fail(
-          ec::invalid_argument,
-          fmt::format(
-            "the cluster has no set '{}'; 'redis sets' in the shell lists them", set));
     for (auto& [id, x] : used_)
-      x.number = map->source_of(name_of_id(id));
+      if (x.number = map->source_of(name_of_id(id)); !x.number)
+        left_out_.push_back(to_string(name_of_id(id)));
+    if (!used_.empty() && left_out_.size() == used_.size())
+      return fail(
+        ec::invalid_argument, fmt::format(
+                                "the chosen databases have no keys, but these have: {}",
+                                fmt::join(left_out_, ", ")));
     return {};
+  }
+
+  [[nodiscard]] error warn_of_open_imports() const {
+    const auto look = [](std::string_view key, const storage::row& value) {
+      if (!key.starts_with(router::import_record_prefix))
+        return false;
+      if (auto x = ImportRecord{};
+          parts::parse(value.bytes, x) && x.stage() == ImportRecord::LOADING)
+        for (const auto& each : x.databases())
+          backup::warn(fmt::format(
+            "an import into database {} has not ended, so keys may be missing there",
+            to_string(name_of(each))));
+      return true;
+    };
+    const auto shard = cut_.sources.at(router::import_record_slot.value()).value();
+    return storage::with_rows_of_copy(
+      backup::shard_path(scratch_, shard), [&](const storage::row_view& rows) {
+        rows.scan(
+          {router::import_record_slot, storage::space::app}, router::import_record_prefix,
+          look);
+        return error{};
+      });
   }
 
   error write_share(const stored_database& from, rdb_writer& to) {
@@ -195,9 +248,12 @@ private:
   backup::fetched_cut cut_;
   router::database_list list_;
   std::map<std::uint32_t, used_database> used_; // Those with keys, by id.
+  std::vector<std::string> left_out_;
 };
 
 error export_through(const order& x, const std::string& scratch) {
+  if (auto why = check_export_sets(x))
+    return why;
   auto cut = backup::fetch_cut(
     {.node = x.node,
      .directory = scratch,

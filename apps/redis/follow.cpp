@@ -74,10 +74,11 @@ private:
   error open() {
     auto why = cluster_.connect(order_.address());
     if (!why)
+      why = cluster_.prepare(order_.databases.anchor());
+    if (!why)
       why = run_.load();
     if (why)
       return why;
-    cluster_.warn_if_unseen(order_.databases.anchor());
     cluster_.call_meanwhile([this] { feed_.pump(); });
     const auto& record = run_.record();
     if (!run_.is_following()) {

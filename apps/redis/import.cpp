@@ -54,9 +54,10 @@ public:
   }
 
   error write() {
+    if (auto why = cluster_.prepare(order_.databases.anchor()))
+      return why;
     if (auto why = run_.load())
       return why;
-    cluster_.warn_if_unseen(order_.databases.anchor());
     if (run_.is_following())
       return fail(
         ec::already_exists,

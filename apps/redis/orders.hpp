@@ -10,14 +10,17 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace troupe::apps::redis {
 
 struct order {
   std::optional<actors::address> node;
   std::chrono::milliseconds deadline{60'000};
-  database_map databases;
-  bool names_databases = false; ///< Whether a flag has chosen them.
+  std::string set;
+  std::string into;
+  std::vector<std::string> pairs;
+  database_map databases; ///< Of these three flags.
   std::chrono::milliseconds pause_max = backup::order{}.pause_max;
 
   std::string file;

@@ -94,9 +94,14 @@ error target::connect(const std::string& address) {
   return why;
 }
 
-void target::warn_if_unseen(const database_name& x) {
+error target::prepare(const database_name& x) {
+  if (x.set == router::standalone_set && !open(x)) {
+    auto creation = rpc::BindRedisKey{};
+    creation.set_set(x.set);
+    return ask(creation, [](const auto&) { return error{}; });
+  }
   if (!x.set.empty())
-    return;
+    return {};
   // Nodes of release 0.3 have neither the question nor that port.
   const auto reply = client_->ask(rpc::RedisUrlQuery{}, question_deadline);
   if (reply && !reply->url().empty())
@@ -104,12 +109,13 @@ void target::warn_if_unseen(const database_name& x) {
       "clients of {} will not see these keys, which go to the databases of the port "
       "resp.listen; for that URL, add --set {}",
       reply->url(), router::standalone_set));
+  return {};
 }
 
 expected<target_database> target::open(const database_name& x) {
   auto query = query_about<rpc::ConfigureRedisDatabase>(x);
   auto result = target_database{x};
-  const auto take = [&result](const auto& reply) {
+  const auto why = ask(query, [&result](const auto& reply) {
     result.terms = {
       reply.id(),
       router::parse_eviction_policy(reply.policy())
@@ -119,17 +125,7 @@ expected<target_database> target::open(const database_name& x) {
       result.home = slot{static_cast<std::uint16_t>(reply.slot())};
     result.is_followed = reply.followed();
     return error{};
-  };
-  auto why = ask(query, take);
-  if (
-    why == ec::not_found
-    && x.set == router::standalone_set) { // It has had no client yet.
-    auto creation = rpc::BindRedisKey{};
-    creation.set_set(x.set);
-    why = ask(creation, [](const auto&) { return error{}; });
-    if (!why)
-      why = ask(query, take);
-  }
+  });
   if (why == ec::not_found)
     return fail(
       ec::invalid_argument,

@@ -38,8 +38,9 @@ public:
   /// Is called before each question. It must not ask one itself.
   void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
 
-  /// Tells the user if clients of the URL that troupe prints would miss the keys of `x`.
-  void warn_if_unseen(const database_name& x);
+  /// Call it before keys go to `x`. Creates the set of the URL that troupe prints, as its first
+  /// client would, or warns if `x` is in the common set, which that URL does not show.
+  [[nodiscard]] error prepare(const database_name& x);
 
   [[nodiscard]] expected<target_database> open(const database_name& x);
   [[nodiscard]] error set_followed(const database_name& x, bool is_followed);

@@ -10,7 +10,6 @@ import signal
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 from typing import Any
 
 from backed_up import BackedUpTest
@@ -93,8 +92,8 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
 
         run = self.succeeds(self.run_redis("import", self.file))
         self.assertRegex(run.stderr, "redis://.* will not see these keys.*--set standalone")
-        self.fails(self.export("--replace"), 2, "--from 0", "--set standalone")
-        self.assertIn("standalone/3", self.succeeds(self.export("--replace", "--from", 0)).stderr)
+        self.fails(self.export("--replace"), 2, "--set -", "--set standalone")
+        self.assertIn("standalone/3", self.succeeds(self.export("--replace", "--set=-")).stderr)
         self.assertEqual(self.load()("DEBUG", "DIGEST"), digest)
 
     def test_followed_and_restored_values_come_back(self) -> None:
@@ -110,12 +109,14 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
         self.succeeds(self.export())
         self.assertEqual(self.load()("DEBUG", "DIGEST"), source("DEBUG", "DIGEST"))
         self.assertEqual(self.theirs()("PEXPIRETIME", 42), LATER)
+        self.assertIn("exported 1 keys", self.succeeds(self.export("--replace", "--from=3")).stdout)
+        self.fails(self.export("--replace", "--set", "-"), 2, "have no keys", "standalone/0")
         self.succeeds(self.run_redis("finish", "--set", "standalone"))
         restored("SET", "flushed", 1)
         restored("FLUSHDB")
         for key, (_, expires) in source.content().items():
             restored("RESTORE", key, LATER * expires, source("DUMP", key), "ABSTTL")
-        self.succeeds(self.export("--replace", "--from", 1, "--map", "3=standalone/3"))
+        self.succeeds(self.export("--replace", "--set", "-", "--from=1", "--map=3=standalone/3"))
         self.assertEqual(self.load()("DEBUG", "DIGEST"), source("DEBUG", "DIGEST"))
 
     def test_no_part_of_an_append_only_file_is_imported(self) -> None:
@@ -207,7 +208,7 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
             run = troupe("key", "make", "--key-file", file, "--name", role, "--role", role)
             return environment(TROUPE_KEY=self.succeeds(run).stdout.strip())
 
-        file = Path(self.folder, "cluster.key")
+        file = self.folder / "cluster.key"
         self.succeeds(troupe("key", "init", "--out", file))
         self.first_up(1, "--key-file", file)
         self.node = self.nodes()[0]

@@ -216,6 +216,8 @@ class RedisImportTest(RedisMoveTest):
                         self.assertEqual(ours("LLEN", key), 10_000)
             process.kill()
             process.wait(TIMEOUT)
+        run = self.run_redis("export", self.folder / "part.rdb", "--pause-max", "2s")
+        self.assertIn("import into database 1 has not ended", self.succeeds(run).stderr)
         said = self.succeeds(self.run_redis(*words)).stdout
         self.assertIn("continuing an earlier import", said)
         self.assertEqual(ours.content(), source.content())

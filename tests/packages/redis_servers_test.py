@@ -1,6 +1,7 @@
 """Data moves in from the newest Redis and Valkey of conda-forge, and back to them."""
 
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -17,8 +18,8 @@ def main() -> None:
         # The two packages exclude each other, and a server in the PATH may be old.
         prefix = Path.cwd() / "yardsticks" / f"newest-{name}"
         program = prefix / "bin" / name
-        if not program.exists():
-            install(prefix, name)
+        shutil.rmtree(prefix, ignore_errors=True)
+        install(prefix, name)
         subprocess.run([program, "--version"], check=True)
         for script, cases in CASES.items():
             choice = [word for case in cases for word in ("-k", case)]

@@ -5,6 +5,7 @@
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/import/import.pb.h"
 #include "router/redis/import/parts.hpp"
+#include "router/redis/import/record_place.hpp"
 #include "router/redis/protocol/parser.hpp"
 #include "storage/model/row_fetch.hpp"
 
@@ -184,10 +185,8 @@ void flush_for_import(
 
 // -- records. They change with each round, which would be too often for the catalog.
 
-constexpr auto import_record_slot = slot{0};
-
 std::string import_record_key(const v1::ImportRecordChange& x) {
-  return "import/" + std::to_string(x.database());
+  return import_record_prefix + std::to_string(x.database());
 }
 
 void answer_with_record(

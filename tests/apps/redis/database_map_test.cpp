@@ -24,6 +24,8 @@ TEST_CASE("database_map: the anchor is the first database that is copied") {
 }
 
 TEST_CASE("database_map: a set applies to all targets that name none") {
+  CHECK(database_map::parse("3", {}, "-")->text() == "--map 0=3");
+  CHECK(!database_map::parse("other/0", {}, "shop"));
   CHECK(
     database_map::parse("", {"1=4", "2=other/2"}, "shop")->text()
     == "--map 0=shop/0 --map 1=shop/4 --map 2=other/2");
