@@ -40,7 +40,7 @@ TEST_CASE("command_replies: a container's subcommands are inside it") {
 }
 
 TEST_CASE("command_replies: bare COMMAND has all") {
-  auto head = "*" + std::to_string(all_commands().size()) + "\r\n*10\r\n$6\r\nappend\r\n";
+  auto head = "*" + std::to_string(all_commands().size()) + "\r\n*10\r\n$3\r\nacl\r\n";
   CHECK(command_info_reply({}).starts_with(head));
 }
 
@@ -50,7 +50,7 @@ TEST_CASE("command_replies: COMMAND DOCS passes over what there is not") {
     == "*2\r\n$4\r\necho\r\n*6\r\n$7\r\nsummary\r\n$21\r\nEcho the given string\r\n"
        "$5\r\nsince\r\n$5\r\n1.0.0\r\n$5\r\ngroup\r\n$10\r\nconnection\r\n");
   CHECK(command_docs_reply(words{"nosuch"}) == "*0\r\n");
-  auto head = "*" + std::to_string(2 * all_commands().size()) + "\r\n$6\r\nappend\r\n";
+  auto head = "*" + std::to_string(2 * all_commands().size()) + "\r\n$3\r\nacl\r\n";
   CHECK(command_docs_reply({}).starts_with(head));
 }
 
