@@ -56,6 +56,8 @@ std::string refusal_to_subscribe(
     if (name.size() > topic_name_bytes_max)
       return error_reply(fmt::format(
         "ERR a channel or pattern may have at most {} bytes", topic_name_bytes_max));
+    if (kind == topic_kind::shard_channel && name == monitor_topic(0).name)
+      return error_reply("ERR this channel is reserved for MONITOR");
     if (kind == topic_kind::pattern || notified_key(name, {}))
       continue;
     if (auto refusal = channel_refusal(name, actors::right::read, rights);

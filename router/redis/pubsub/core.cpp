@@ -120,6 +120,8 @@ void pubsub_core::close(listener_id who) {
 // -- messages
 
 std::int64_t pubsub_core::publish(const letter_ptr& x, time_point now, output& out) {
+  if (x->to == monitor_topic(x->to.scope))
+    return 0; // A client must not forge lines.
   greet_all(now);
   has_published_ = true;
   ++out.published_count;

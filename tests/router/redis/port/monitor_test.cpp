@@ -66,6 +66,12 @@ TEST_CASE_FIXTURE(monitor_fixture, "redis monitor: it sees no secrets") {
     == "AUTH (redacted),HELLO 4 AUTH (redacted) (redacted) SETNAME c,CALL a b (redacted),");
 }
 
+TEST_CASE_FIXTURE(monitor_fixture, "redis monitor: clients cannot use its channel") {
+  CHECK(client.talk("SPUBLISH " + monitor_topic(0).name + " x") == ":0\r\n");
+  CHECK(shown() == R"(SPUBLISH \x01\x02\x03 x,)");
+  CHECK(client.talk("SSUBSCRIBE " + monitor_topic(0).name).starts_with("-ERR this"));
+}
+
 TEST_CASE_FIXTURE(monitor_fixture, "redis monitor: it sees no other set") {
   client.talk("RESET,HELLO 2 SETNAME a,HELLO 2 AUTH default tenant SETNAME a,SET a 1");
   CHECK(client.talk("MONITOR,ACL WHOAMI") == "+OK\r\n" + bulk_reply("tenant"));
@@ -74,7 +80,6 @@ TEST_CASE_FIXTURE(monitor_fixture, "redis monitor: it sees no other set") {
 
 TEST_CASE_FIXTURE(monitor_fixture, "redis monitor: it needs the right to all keys") {
   CHECK(client.talk("AUTH narrow,MONITOR").starts_with("+OK\r\n-NOPERM"));
-  CHECK(client.talk("SSUBSCRIBE " + monitor_topic(0).name).starts_with("-NOPERM"));
   CHECK(client.talk("AUTH viewer,MONITOR").starts_with("+OK\r\n-NOPERM"));
   CHECK(client.talk("AUTH reader,MONITOR") == "+OK\r\n+OK\r\n");
 }
