@@ -282,6 +282,11 @@ void resp_connection::woken() {
   clients_.wants_turn_end(*this);
 }
 
+void resp_connection::announce(const std::string& set, const sentinel_event& x) {
+  if (pipeline_.client().terms.database_set == set && pipeline_.announce(x))
+    clients_.wants_turn_end(*this);
+}
+
 void resp_connection::count_as_blocked(bool x) {
   if (std::exchange(is_counted_as_blocked_, x) != x)
     clients_.shared().metrics.blocked.add(x ? 1 : -1);
@@ -303,7 +308,7 @@ void resp_connection::called(std::uint64_t ticket, std::string reply) {
 bool resp_connection::inquire(resp_call call, time_point now) {
   const auto deadline = clients_.shared().settings.port.deadline;
   const auto waited = ++call.inquiry_count * deadline;
-  if (phase_ != phase::open || now < call.since + deadline || waited >= inquiry_time_max)
+  if (is_closed() || now < call.since + deadline || waited >= inquiry_time_max)
     return false;
   call.since = now;
   ++call_count_;
