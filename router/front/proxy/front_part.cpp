@@ -182,7 +182,7 @@ void tell_of_few_descriptors(
 }
 
 error check_needs(const router::front_rules& rules, const router::front_config& config) {
-  if (!config.is_on() || rules.real_ip_field.empty() || (router::equals_ignoring_case(rules.real_ip_field, config.real_ip_field) && rules.real_ip_recursive == config.real_ip_recursive))
+  if (!config.is_on() || rules.real_ip_field.empty() || (router::equals_ignoring_case(rules.real_ip_field, router::lower_case(config.real_ip_field)) && rules.real_ip_recursive == config.real_ip_recursive))
     return {};
   return fail(
     ec::invalid_config,
