@@ -580,6 +580,15 @@ class OneNode(CacheTest):
             self.assertEqual({(x.status, x.body) for x in map(receive, waiting)}, {(206, b"ab")})
             self.assertEqual([x["Range"] for x in self.asked[path]], ranges)
 
+        gate = self.held("/turns", tail=b"abc", has_ranges=True)
+        first = send(self.plain, "/turns", {"Range": part})
+        self.await_asked("/turns", 1)
+        self.pages["/turns"] = Page([("Set-Cookie", "a=1")], tail=b"abc", has_ranges=True)
+        gate.set()
+        self.assertEqual(receive(first).body, b"ab")
+        self.pages["/odd"] = Page(status=404)
+        self.assertEqual(self.bodies("/odd", {"Range": part}, {}), [1, 2])
+
     def test_each_client_gets_the_form_that_it_asks_for(self):
         self.start(route("/zip", "cache = {for = '1 h'}\ngzip = true")
                    + route("/small", "cache = {for = '1 h', page_max = '1 MiB'}"))

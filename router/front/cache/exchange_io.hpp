@@ -26,10 +26,13 @@ public:
   void output_moved() override;
   void client_ended() override { client_.abort(); }
 
-  // For its fetch. These three may destroy the exchange.
+  // For its fetch. Those that answer may destroy the exchange.
 
   /// Goes on with `flight`, after the response to the range has shown that the page can be kept.
   void fetch_whole(flight_ptr flight);
+
+  [[nodiscard]] bool wants_range() const { return wish_.has_range; }
+  void pass_range() { pass("fwd=miss; detail=range"); }
 
   void send_fetched(const page_ptr& page, bool is_validated, std::string_view cookie);
 

@@ -35,8 +35,8 @@ std::vector<std::string> labels_of_request(const route_walk& walk) {
 
 /// These judge one request and not the page, so they must not remove the page that others get.
 bool is_about_request(unsigned status) {
-  return status == 400 || status == 408 || status == 413 || status == 414 || status == 416
-         || status == 429 || status == 431;
+  return status == 400 || status == 408 || status == 413 || status == 414 || status == 429
+         || status == 431;
 }
 
 /// The size of the whole page, if the fields of a 206 tell it.
@@ -186,7 +186,9 @@ void cache_fetch::fail(unsigned status) {
 void cache_fetch::take_status(unsigned status) {
   if (is_server_error(status))
     fail(status);
-  else if (status >= 500 || is_about_request(status))
+  else if (
+    status >= 500 || is_about_request(status)
+    || (has_range_ && status != 200 && status != 206))
     end_flight({fetch_end::declined});
 }
 
@@ -282,9 +284,13 @@ void cache_fetch::relay(const response_start& head) {
   const auto page = std::exchange(page_, std::nullopt);
   const auto old = std::exchange(old_, nullptr);
   body_.reset();
-  if (first_ == nullptr) {
+  const auto is_whole = !has_range_ && (page ? page->status : head.status) == 200;
+  if (auto* first = first_; first == nullptr || (is_whole && first->wants_range())) {
     cache_.purge_as_told(first_fields_);
-    return end();
+    end();
+    if (first != nullptr)
+      first->pass_range();
+    return;
   }
   cache_.shared().metrics().misses.add();
   auto start = head;
