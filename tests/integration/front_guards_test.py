@@ -24,7 +24,7 @@ from beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
 from guard_configurations import (BURST_MAX, PASSWORD, REAL_IP, TOKEN_SECONDS, TRUSTED,
                                   Configuration, Generator, Location)
 from guard_requests import LOGIN, Probe, probes
-from local_cluster import TIMEOUT, troupe, wait_until
+from local_cluster import TIMEOUT, wait_until
 from seeds import SEED
 
 CONFIGURATIONS, REQUESTS_EACH = (200, 500) if os.environ.get("GUARDS") == "full" else (15, 200)
@@ -322,13 +322,11 @@ class Guards(BesideNginxTest):
         statuses = {"/login;jsessionid=1": 200, "/login;x": LIMITED, "/login": LIMITED, "/": 200}
         self.assertEqual({x: self.ours.ask(Probe(x)).status for x in statuses}, statuses)
 
-    def test_routes_insist_on_the_field_with_the_address(self) -> None:
-        self.start_both(Configuration([Location("/")]).text())
-        file = self.srv / "other.toml"
-        run = self.imported(Configuration([Location("/")], in_http=TRUSTED).text())
-        file.write_text(run.stdout, "utf-8")
-        self.fails(troupe("shell", "--connect", self.nodes()[0]["link"], "-c", f"front set {file}"),
-                   1, 'need front.real_ip_field = "X-Real-IP"')
+    def test_routes_find_the_client_without_settings_of_the_node(self) -> None:
+        configuration, statuses = LOST_GUARDS[-1]
+        routes = self.succeeds(self.imported(configuration.text())).stdout
+        self.set_routes(re.sub(r"#   (trust|real_ip).*\n", "", routes))
+        self.assertEqual({x: self.ours.ask(x).status for x in statuses}, statuses)
 
     def test_requests_at_a_time(self) -> None:
         self.start_both(Configuration(

@@ -135,13 +135,14 @@ class Files(FrontTls):
 
     def test_the_offer_can_be_narrowed(self) -> None:
         shown = self.make("shop", "DNS:shop.test", key=("rsa:2048",))
-        for key in "tls_ciphers", "tls_curves", "user":
+        is_root = self.folder.owner() == "root"
+        for key in ["tls_ciphers", "tls_curves"] + ["allow_root"] * is_root:
             self.fails(troupe("node", "--check", "--data-dir", self.folder / "none",
                               "--front.listen", f"127.0.0.1:{self.base}",
-                              f"--front.{key}", "HIGH"), 2, f"front.{key}")
+                              f"--front.{key}=false"), 2, f"front.{key}")
         self.found(1, "--front.certificates", f"{self.folder}/shop.crt,{self.folder}/shop.key",
                    "--front.tls_ciphers", "ECDHE+CHACHA20", "--front.tls_curves", "secp384r1",
-                   "--front.tls_tickets=false", "--front.user", self.folder.owner())
+                   "--front.tls_tickets=false")
         self.await_shown("shop.test", shown)
         for version in ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3:
             context = any_certificate()

@@ -27,23 +27,25 @@ std::string referer_expression(const std::string& word) {
 }
 
 /// nginx asks only the entry whose host fits best, so a wider one does not make up for its path.
-void check_referer_paths(
-  import_context& context, const directive& by, const std::vector<std::string>& entries) {
-  for (const auto& x : entries) {
-    if (x.starts_with('~') || x.find('/') == x.npos)
+/// Returns the lookaheads that keep `entry` from such hosts.
+std::string hosts_taken_from(
+  import_context& context, const directive& by, const std::string& entry,
+  const std::vector<std::string>& all) {
+  const auto host_of = [](const std::string& x) { return x.substr(0, x.find('/')); };
+  auto result = std::string{};
+  for (const auto& x : all) {
+    if (x == entry || x.starts_with('~') || x == host_of(x))
       continue;
-    const auto url = "http://" + replaced(x.substr(0, x.find('/')), "*", "x");
-    for (const auto& y : entries) {
-      const auto* host
-        = y.starts_with('~')
-            ? nullptr
-            : context.compile(by, referer_expression(y.substr(0, y.find('/'))), true);
-      if (
-        y != x
-        && (host == nullptr || host->compiled.matches(url) || host->compiled.matches(replaced(url, "/.", "/x."))))
-        context.book.refuse(by, y + " may cover the host of " + x + "; remove one");
-    }
+    const auto url = "http://" + replaced(host_of(x), "*", "x");
+    const auto* own = entry.starts_with('~')
+                        ? nullptr
+                        : context.compile(by, referer_expression(host_of(entry)), true);
+    if (
+      own == nullptr || own->compiled.matches(url)
+      || own->compiled.matches(replaced(url, "/.", "/x.")))
+      result += "(?!" + referer_expression(host_of(x)) + ")";
   }
+  return result;
 }
 
 /// nginx keeps the first value of $invalid_referer, whatever list a later block has.
@@ -123,10 +125,10 @@ bool has_valid_referer(symbolic_request& request, const directive& by) {
   }
   if (all.empty())
     return true;
-  check_referer_paths(context, *all[0], entries);
   auto any = std::string{};
   for (const auto& x : entries)
-    any += (any.empty() ? "" : "|") + referer_expression(x);
+    any += (any.empty() ? "" : "|") + hosts_taken_from(context, by, x, entries)
+           + referer_expression(x);
   if (!request.equals(by, placeholder("has_field.referer"), {"1"}))
     return accepts_none;
   const auto* test = any.empty() ? nullptr : context.compile(by, any, true);

@@ -142,8 +142,8 @@ void limit_list::write(routes_text& into, verdict_book& book) const {
       lines += toml_line("key", toml_text(template_of(key))) + "count_empty = false\n";
     if (zone->name == "limit_conn_zone") {
       book.differ(
-        *zone, "the nodes divide the number, but each admits at least 1; "
-               "write scope = \"node\" if one node gets all clients");
+        *zone,
+        "nodes without a moving address divide the number, but each admits at least 1");
       lines += fmt::format("active_max = {}\nscope = \"cluster\"\n", most.at_once);
     } else {
       const auto rate

@@ -203,16 +203,15 @@ std::string streams_line(import_context& context) {
   return all.empty() ? "" : toml_line("http2_streams_max", std::to_string(count));
 }
 
-/// Another user, such as root, could send files that nginx cannot read.
+/// A node that runs as root could send files that nginx cannot read.
 std::string user_line(import_context& context) {
   const auto* x = everywhere(context.http, "root alias").empty()
                     ? nullptr
                     : context.use(context.http, "user");
-  if (x == nullptr)
+  if (x == nullptr || x->arguments[0] == "root")
     return {};
-  context.book.differ(
-    *x, "a node cannot change its user, so it starts only as this one (front.user)");
-  return toml_line("user", toml_text(x->arguments[0]));
+  context.book.differ(*x, "files are read as the user of the node, which cannot be root");
+  return toml_line("allow_root", "false");
 }
 
 std::string tls_setting_lines(import_context& context) {
@@ -270,10 +269,12 @@ node_settings(import_context& context, const std::vector<listen_address>& addres
   auto result = std::string{"# Settings for troupe.toml:\n"};
   for (const auto& line : split(lines, '\n'))
     result += line.empty() ? "" : "#   " + line + "\n";
-  // With other values, a client could choose its address. So the routes insist on these.
-  result += context.address_settings.empty() ? "" : "\n[needs]\n";
+  // With other values, a client could choose its address. So the routes carry these.
+  result += context.address_settings.empty() ? "" : "\n[real_ip]\n";
   for (const auto& line : split(context.address_settings, '\n'))
-    result += line.starts_with("real_ip_") ? line + "\n" : "";
+    result += line.starts_with("real_ip_") || line.starts_with("trusted_proxies")
+                ? line + "\n"
+                : "";
   return result;
 }
 

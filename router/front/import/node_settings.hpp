@@ -19,7 +19,7 @@ struct listen_address {
 [[nodiscard]] std::string
 address_settings(import_context& context, const directive& server);
 
-/// The section `front` of troupe.toml, as a comment, and the table `needs`.
+/// The section `front` of troupe.toml, as a comment, and the table `real_ip`.
 /// Sets `context.address_settings`.
 [[nodiscard]] std::string
 node_settings(import_context& context, const std::vector<listen_address>& addresses);

@@ -262,6 +262,7 @@ symbolic_request::assigned(const directive& by, const std::string& name) {
       return unknown(by, name);
     if (now_.is_past)
       check_server_step(by, *x->source, name);
+    local_lookups_ += now_.is_past || location.block == server.block ? 0 : 1;
     if (!is_if) {
       context.book.keep(*x->source);
       return evaluate(*x->source, x->source->arguments[1]);
@@ -372,11 +373,15 @@ bool symbolic_request::may_be_kept(const directive& by, const map_source& map) c
   if (now_.is_past)
     return !everywhere(all, "try_files error_page").empty()
            || !context.http.own("error_page").empty();
-  const auto precedes = [&](const directive* x) {
-    return readers.contains(x) && is_deferred(*x) && may_precede(*x, *location.block);
-  };
-  return std::ranges::any_of(everywhere(all, "set if"), precedes)
-         && (changes_path(all) || may_start_again(all));
+  return is_read_before(map, true) && (changes_path(all) || may_start_again(all));
+}
+
+bool symbolic_request::is_read_before(const map_source& map, bool only_deferred) const {
+  return std::ranges::any_of(
+    everywhere(*server.block, "set if rewrite try_files"), [&](const directive* x) {
+      return map.early_readers.contains(x) && (!only_deferred || is_deferred(*x))
+             && may_precede(*x, *location.block);
+    });
 }
 
 std::string symbolic_request::mapped(const directive& by, const map_source& map) {
@@ -387,6 +392,7 @@ std::string symbolic_request::mapped(const directive& by, const map_source& map)
          .is_rewritten) // All locations share one table, so the request keeps its value.
     now_.path = placeholder("path");
   const auto lookups = path_lookups_;
+  const auto local_lookups = local_lookups_;
   auto inputs = std::map<std::string, std::string>{
     {"", without_groups(block, subject(block, block.arguments[0]))}};
   for (const auto& name : map.variables)
@@ -395,7 +401,9 @@ std::string symbolic_request::mapped(const directive& by, const map_source& map)
     context.book.refuse(by, "it needs the map at " + block.place());
     return {};
   }
-  if (path_lookups_ > lookups && may_be_kept(by, map))
+  if (
+    (path_lookups_ > lookups && may_be_kept(by, map))
+    || (local_lookups_ > local_lookups && is_read_before(map, false)))
     context.book.refuse(
       by,
       "nginx may still have the value for an earlier path; add `volatile` to the map at "

@@ -125,6 +125,7 @@ private:
   void check_other_blocks(
     const directive& by, const std::string& name, bool is_set, bool reads_path);
   [[nodiscard]] bool may_be_kept(const directive& by, const map_source& map) const;
+  [[nodiscard]] bool is_read_before(const map_source& map, bool only_deferred) const;
   [[nodiscard]] std::string group(const directive& by, std::size_t number);
   [[nodiscard]] std::optional<std::string>
   assigned(const directive& by, const std::string& name);
@@ -143,6 +144,7 @@ private:
   std::size_t depth_ = 0;
   std::size_t lookups_ = 0;
   std::size_t path_lookups_ = 0;
+  std::size_t local_lookups_ = 0; // Of variables that this location sets.
   std::map<const directive*, std::string> kept_maps_;
   bool is_in_field_ = false;
   std::string missing_; // A variable that the field lacks.

@@ -317,7 +317,8 @@ void limits_gate::fronts_are(fronts_by_limit all) {
 void limits_gate::tell_fronts() {
   for (const auto& [name, each] : setup_->limits) {
     const auto lock = std::lock_guard{each->mutex};
-    each->core.fronts_are(self_, fronts_[name]);
+    const auto is_shared = each->rule.has_rate || divides_active_;
+    each->core.fronts_are(self_, is_shared ? fronts_[name] : std::set<node_id>{});
   }
 }
 

@@ -47,6 +47,10 @@ public:
   /// Until then, the node is the only front. `send` is called on any thread.
   void join(const node_id& self, const cluster_id& cluster, courier send);
 
+  /// All clients come to one node at a time, so it gets the whole of an `active_max`.
+  /// Call it before `join`.
+  void has_moving_address() { divides_active_ = false; }
+
   /// Drops the courier.
   void release();
 
@@ -90,6 +94,7 @@ private:
   metrics_registry& metrics_;
   mutable std::mutex mutex_; // Never taken while that of a limit is held.
   std::shared_ptr<const setup> setup_;
+  bool divides_active_ = true;
   node_id self_{};
   fronts_by_limit fronts_;
 };

@@ -4,6 +4,7 @@
 #include "router/front/limits/courier_actor.hpp"
 #include "router/front/limits/parts.hpp"
 #include "router/front/proxy/front_config.hpp"
+#include "router/front/routes/address_lease.hpp"
 
 #include <chrono>
 #include <map>
@@ -26,6 +27,8 @@ constexpr auto own_limits_deadline = duration{std::chrono::seconds{1}};
 void prepare_limits(parts::environment& in) {
   auto* gate = in.make<limits_gate>(
     [&in] { return in.context.clock->now(); }, *in.context.metrics);
+  if (!in.config_of<address_config>().public_address.empty())
+    gate->has_moving_address();
   in.board->put(gate);
   in.board->get<front_gates*>()->limits = gate;
 }

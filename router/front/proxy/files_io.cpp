@@ -11,7 +11,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -173,19 +172,12 @@ void file_exchange::take_piece() {
   read_on();
 }
 
-error check_front_user(const std::string& name) {
-  if (name.empty())
-    return {};
-  auto entry = passwd{};
-  auto space = std::string(16'384, '\0');
-  passwd* found = nullptr;
-  ::getpwnam_r(name.c_str(), &entry, space.data(), space.size(), &found);
-  if (found != nullptr && found->pw_uid == ::geteuid())
+error check_front_user(bool allows_root) {
+  if (allows_root || ::geteuid() != 0)
     return {};
   return fail(
     ec::invalid_config,
-    "front.user: run the node as " + name
-      + ", or remove the setting if routes may send what the node's own user can read");
+    "front.allow_root is false; run the node as another user than root");
 }
 
 } // namespace troupe::router

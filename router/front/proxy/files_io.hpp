@@ -100,7 +100,7 @@ private:
   bool reading_ = false;
 };
 
-/// Fails with ec::invalid_config unless `name` is empty or the user of this process.
-[[nodiscard]] error check_front_user(const std::string& name);
+/// Fails with ec::invalid_config if this process runs as root, but must not.
+[[nodiscard]] error check_front_user(bool allows_root);
 
 } // namespace troupe::router

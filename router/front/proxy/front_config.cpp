@@ -36,9 +36,9 @@ std::vector<config_key> keys_of_ports() {
       "Most requests at a time on one connection of HTTP/2. Fewer limit the work that one "
       "client can cause."),
     key(
-      "user", &c::user,
-      "The node refuses to start as another user than this one, so that routes send only files "
-      "that this user can read. Empty: any user."),
+      "allow_root", &c::allow_root,
+      "Lets a node with a load balancer run as root, although routes can then send any file "
+      "in their folders."),
     key(
       "certificates", &c::certificates,
       "Certificates for HTTPS. Each path is a PEM file with a certificate, its chain and "

@@ -24,7 +24,7 @@ struct front_config {
   std::uint32_t loops = 0;
   bool http2 = true;
   std::uint32_t http2_streams_max = 128;
-  std::string user{};
+  bool allow_root = true;
   std::vector<std::string> certificates{};
   std::chrono::milliseconds certificates_interval{10'000};
   std::string routes{};

@@ -1,4 +1,3 @@
-#include "actors/base/letter_case.hpp"
 #include "actors/base/posix_log_file.hpp"
 #include "actors/base/posix_thread.hpp"
 #include "actors/engine/asio_loop.hpp"
@@ -181,22 +180,11 @@ void tell_of_few_descriptors(
       "remedy", "raise the limit with ulimit -n, or with LimitNOFILE of systemd");
 }
 
-error check_needs(const router::front_rules& rules, const router::front_config& config) {
-  if (!config.is_on() || rules.real_ip_field.empty() || (router::equals_ignoring_case(rules.real_ip_field, router::lower_case(config.real_ip_field)) && rules.real_ip_recursive == config.real_ip_recursive))
-    return {};
-  return fail(
-    ec::invalid_config,
-    fmt::format(
-      "the routes need front.real_ip_field = \"{}\" and front.real_ip_recursive = {}; "
-      "start each node with these settings",
-      rules.real_ip_field, rules.real_ip_recursive));
-}
-
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<router::front_config>();
   if (!config.is_on())
     return {std::make_unique<no_port>(*in.board)};
-  if (auto why = router::check_front_user(config.user))
+  if (auto why = router::check_front_user(config.allow_root))
     return why;
   auto file = front_file_text{};
   auto rules = config.routes.empty()
@@ -204,8 +192,6 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
                  : read_front_file(config.routes, &file.text.emplace());
   if (!rules)
     return rules.error();
-  if (auto why = check_needs(*rules, config))
-    return why;
   in.board->put(std::move(file));
   auto& shared = *in.board->get<open_front*>();
   shared.file_rules = *rules;
@@ -349,8 +335,6 @@ void check_front_text(
     [in, front, done](expected<router::front_rules> rules) {
       if (!rules)
         return done(rules.error());
-      if (auto why = check_needs(*rules, in.node->config_of<router::front_config>()))
-        return done(why);
       in.node->board->put(checked_patterns{rules->patterns});
       if (!front)
         return done({});
@@ -414,13 +398,11 @@ error check_front_files(const config_set& all) {
   const auto& config = all.of<router::front_config>();
   if (!config.is_on())
     return {};
-  if (auto why = router::check_front_user(config.user))
+  if (auto why = router::check_front_user(config.allow_root))
     return why;
   if (!config.routes.empty()) {
     const auto rules = read_front_file(config.routes);
     if (auto why = rules ? router::check_routes(*rules) : rules.error())
-      return why;
-    if (auto why = check_needs(*rules, config))
       return why;
   }
   if (!config.access_log.empty())

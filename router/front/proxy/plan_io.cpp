@@ -130,6 +130,10 @@ void check_rules(
   if (!finder)
     return done(finder.error());
   auto checked = checked_rules{std::move(rules), std::move(*finder)};
+  if (checked.rules.real_ip)
+    for (const auto& x : checked.rules.real_ip->from)
+      if (auto wrong = checked.real_ip_from.add(x))
+        return done(std::move(wrong));
   read_authorities(checked);
   if (origin == rules_origin::proposed && !checked.unreadable.empty())
     return done(fail(ec::invalid_config, checked.unreadable.front()));
@@ -189,6 +193,14 @@ front_plan::front_plan(
     if (!x.group.empty())
       added.servers = groups_.at(x.group);
   }
+}
+
+std::string front_plan::client_of(std::string_view peer, const request_head& head) const {
+  const auto& proxies = checked_->real_ip_from;
+  const auto& table = *rules().real_ip;
+  return proxies.contains(peer)
+           ? client_behind(proxies, peer, head, {table.field, table.is_recursive})
+           : std::string{peer};
 }
 
 bool front_plan::uses(const std::shared_ptr<front_servers>& group) const {

@@ -10,6 +10,7 @@
 #include "router/front/routes/route_finder.hpp"
 #include "router/front/routes/rules.hpp"
 #include "router/front/routes/server_names.hpp"
+#include "router/http/networks_io.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -32,6 +33,8 @@ struct checked_rules {
 
   /// Why groups with TLS are missing in `tls`. Their servers are down.
   std::vector<std::string> unreadable{};
+
+  network_set real_ip_from{}; ///< Of `rules.real_ip`.
 };
 
 using checked_rules_ptr = std::shared_ptr<const checked_rules>;
@@ -98,6 +101,11 @@ public:
 
   [[nodiscard]] const front_rules& rules() const { return checked_->rules; }
   [[nodiscard]] const route_finder& finder() const { return checked_->finder; }
+
+  /// The address of the client behind `peer`.
+  /// @pre the rules have `real_ip`.
+  [[nodiscard]] std::string
+  client_of(std::string_view peer, const request_head& head) const;
 
   /// `route` is an index into `front_rules::routes`.
   [[nodiscard]] const front_location& at(std::size_t route) const {

@@ -38,8 +38,9 @@ std::unique_ptr<http_exchange> front_service::begin(
     front_request{
       .plan = plan,
       .subject = access_subject{head},
-      .client = from_proxy ? client_behind(trusted_, client.address(), head, real_ip_)
-                           : std::string{client.address()},
+      .client = plan->rules().real_ip ? plan->client_of(client.address(), head)
+                : from_proxy ? client_behind(trusted_, client.address(), head, real_ip_)
+                             : std::string{client.address()},
       .since = tools_.clock.now(),
       .trace = trace ? *trace : begin_trace(),
       .begins_trace = !trace},

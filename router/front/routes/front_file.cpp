@@ -13,6 +13,7 @@
 #include "router/front/routes/route_file.hpp"
 #include "router/front/routes/route_finder.hpp"
 #include "router/front/routes/table_file.hpp"
+#include "router/http/characters.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -84,6 +85,24 @@ front_site read_site(const toml_entry& x) {
   return result;
 }
 
+router::real_ip_table read_real_ip(const toml_entry& x) {
+  x.allow_only({"trusted_proxies", "real_ip_field", "real_ip_recursive"});
+  auto result = router::real_ip_table{
+    .field = router::lower_case(x.need("real_ip_field").text()),
+    .is_recursive = x.has("real_ip_recursive") && x.need("real_ip_recursive").truth()};
+  x.check(
+    "real_ip_field", router::is_token(result.field),
+    "must name a field, such as X-Real-IP");
+  for (const auto& item : items_of(x.need("trusted_proxies"))) {
+    if (
+      router::address_rules{}.add(item.text(), true)
+      || router::lower_case(item.text()) == "all")
+      item.reject("write an IP address or a network, such as 10.0.0.0/8");
+    result.from.push_back(item.text());
+  }
+  return result;
+}
+
 /// What routes have that neither they nor their site set.
 front_route defaults_of_sites(front_route result) {
   result.is_short_form = false;
@@ -108,14 +127,11 @@ class rules_reader {
 public:
   front_rules read(const toml_entry& root) {
     const auto known = toml_entry::names{"groups", "sites", "routes", "error_pages",
-                                         "limits", "rooms", "maps",   "needs"};
+                                         "limits", "rooms", "maps",   "real_ip"};
     if (const auto unknown = root.find_unknown(known))
       reject_unknown(*unknown, known);
-    if (const auto needs = root.find("needs")) {
-      needs->allow_only({"real_ip_field", "real_ip_recursive"});
-      result_.real_ip_field = needs->need("real_ip_field").text();
-      result_.real_ip_recursive = needs->need("real_ip_recursive").truth();
-    }
+    if (const auto table = root.find("real_ip"))
+      result_.real_ip = read_real_ip(*table);
     if (const auto groups = root.find("groups"))
       read_groups(*groups);
     if (const auto maps = root.find("maps"))

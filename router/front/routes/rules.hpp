@@ -10,10 +10,18 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 namespace troupe::router {
+
+/// How the address of a client is found, whatever the settings of a node say.
+struct real_ip_table {
+  std::vector<std::string> from{};
+  std::string field{}; ///< In lower case.
+  bool is_recursive = false;
+};
 
 struct front_rules {
   std::map<std::string, front_group> groups;
@@ -24,9 +32,7 @@ struct front_rules {
   std::map<std::string, room_rule> rooms;
   std::shared_ptr<const value_maps> maps{}; ///< May be null.
 
-  /// The settings of the node that the routes rely on. An empty field: none.
-  std::string real_ip_field{};
-  bool real_ip_recursive = false;
+  std::optional<real_ip_table> real_ip{};
 
   /// For requests that no route takes. Each route has its own copy.
   router::error_pages error_pages;

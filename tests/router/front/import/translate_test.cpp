@@ -552,9 +552,10 @@ TEST_CASE("nginx import: TLS and HTTP/2 are no wider than in nginx") {
     check_has(with(text), ": refused: ");
 }
 
-TEST_CASE("nginx import: files are read as the user of nginx") {
-  check_has(report_of("user www; http { server { root /srv; } }"), "#   user = \"www\"");
-  check_lacks(report_of("user www; http { server { return 204; } }"), "user = ");
+TEST_CASE("nginx import: files are not read as root") {
+  check_has(
+    report_of("user www; http { server { root /srv; } }"), "#   allow_root = false");
+  check_lacks(report_of("user www; http { server { return 204; } }"), "allow_root");
 }
 
 TEST_CASE("nginx import: a group that a map may replace is refused") {
@@ -602,6 +603,11 @@ TEST_CASE("nginx import: a value that nginx carries to another location is refus
     "$invalid_referer",
     "location / { valid_referers a; set $a $invalid_referer; rewrite ^ /b last; }");
   check("$proxy_protocol_addr", "");
+  check_has(
+    report_of(
+      "map $a $m { 1 1; } server { location /b { set $a 2; if ($m) { return 403; } }"
+      "location / { set $a 1; if ($m = 2) { return 404; } try_files $uri /b; } }"),
+    "refused: nginx may still have the value");
 }
 
 TEST_CASE("nginx import: a map may have a constant subject, or whole URLs") {
@@ -640,8 +646,8 @@ TEST_CASE("nginx import: odd hosts reach the server that nginx chooses") {
 
 TEST_CASE("nginx import: no entry for referers hides the path of another") {
   const auto guard = std::string{" u.a.test/ok/; if ($invalid_referer) { return 403; }"};
-  check_has(of_server("valid_referers *.a.test" + guard), "valid_referers: refused");
-  check_lacks(of_server("valid_referers blocked *.b.test" + guard), "refused");
+  check_has(of_server("valid_referers *.a.test" + guard), R"((?!^https?://u\.a\.test)");
+  check_lacks(of_server("valid_referers blocked *.b.test" + guard), "(?!^");
 }
 
 TEST_CASE("nginx import: a field is not dropped because its map lacks a subject") {

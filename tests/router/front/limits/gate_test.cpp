@@ -375,6 +375,9 @@ TEST_CASE_FIXTURE(
   const auto held = std::vector{ask(), ask(), ask()};
   CHECK(held[1].status == 0);
   CHECK(held[2].status == 429);
+  gate.has_moving_address();
+  gate.rules_are(rules);
+  CHECK(ask().status == 0);
 }
 
 } // namespace
