@@ -56,6 +56,7 @@ public:
   /// While a document lacks a piece, this has its former version. A restore writes the head and
   /// the pieces one by one, and the node may start again in between.
   [[nodiscard]] const copied_entries& entries() const { return usable_; }
+  [[nodiscard]] bool lacks_piece() const { return usable_ != own_.entries; }
 
   /// Whether the file must be written. Returns true once for each change.
   [[nodiscard]] bool take_change() { return std::exchange(has_changed_, false); }

@@ -160,6 +160,9 @@ void documents_state::stored(std::uint64_t number) {
 
 void documents_state::pass_copy_on(const copied_entries& all) {
   has_passed_copy_ = true;
+  if (own_->copy.lacks_piece())
+    context_->log.warn(
+      "a new text in the catalog is not complete; the former one stays until it is");
   for (const auto& document : copied_) {
     const auto x = document_in(all, document);
     auto& passed = followed_.at(document).passed;
@@ -170,8 +173,7 @@ void documents_state::pass_copy_on(const copied_entries& all) {
       pass_on({x.key, std::move(*text), x.version});
     } else {
       context_->log.warn(
-        "a new text in the catalog is not complete; the former one stays until it is",
-        "name", x.key, "why", text.error());
+        "a text in the catalog cannot be read", "name", x.key, "why", text.error());
     }
   }
 }

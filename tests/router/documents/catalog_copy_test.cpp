@@ -63,9 +63,11 @@ TEST_CASE(
     CHECK(routes_in(x) == "present");
     x.catalog_read(catalog, 30);
     CHECK(routes_in(x) == "present");
+    CHECK(x.lacks_piece());
     catalog[1 - first] = entries_of("restored", 31)[1 - first];
     x.pushed(push_of(catalog));
     CHECK(routes_in(x) == "restored");
+    CHECK_FALSE(x.lacks_piece());
   }
 }
 
