@@ -138,6 +138,8 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
     # -- the story
 
     def test_an_operator_sees_the_cluster_and_acts_on_it(self):
+        self.go("redis")
+        self.sees(f"redis://127.0.0.1:{self.base + 156}")
         self.go("nodes")
         for node in ("n1", "n2", "n3"):
             self.sees(node, "tbody")

@@ -76,8 +76,8 @@ TEST_CASE("load_config: auto sets a limit back to its default") {
   CHECK(refusal_of_values("[limits]\nmemory = 'automatic'") != "none");
 }
 
-TEST_CASE("config_keys: 43 settings are common, among them all that have a short flag") {
-  CHECK(std::ranges::count_if(keys_and_aliases(), is_common) == 43);
+TEST_CASE("config_keys: 45 settings are common, among them all that have a short flag") {
+  CHECK(std::ranges::count_if(keys_and_aliases(), is_common) == 45);
   for (const auto& key : config_keys()) {
     CAPTURE(key.full());
     CHECK((key.flag.empty() || is_common(key)));
