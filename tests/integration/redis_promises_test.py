@@ -11,6 +11,7 @@ from resp_client import Connection, RespError, request_of
 
 POPS = 500
 KILLS = 10
+NOT_EXECUTED = "^(TRYAGAIN|CLUSTERDOWN)"
 WINDOW = """
 local t = redis.call('TIME')
 if redis.call('ZCARD', KEYS[1]) >= 100 then return 0 end
@@ -59,12 +60,16 @@ class Promises(RedisClusterTest):
             self.restart()
 
     def pop_through_a_kill(self, keys: list[str]) -> None:
-        popped = []
+        popped, refused = [], []
 
         def pop(client: Connection, own: list[str]) -> None:
             send(client, [("LPOP", key, 100) for key in own])
             for key in own:
-                popped.append(client.read() == elements_of(key))
+                try:
+                    popped.append(client.read() == elements_of(key))
+                except RespError as refusal:  # The failover has taken long.
+                    self.assertRegex(str(refusal), NOT_EXECUTED)
+                    refused.append(key)
 
         filler = self.connect(0)
         for key in keys:
@@ -73,10 +78,11 @@ class Promises(RedisClusterTest):
         clients = [self.connect(master + 1 + i % 2) for i in range(10)]
         with ThreadPoolExecutor(len(clients)) as pool:
             runs = [pool.submit(pop, x, keys[i::len(clients)]) for i, x in enumerate(clients)]
-            wait_until(lambda: popped, "the first pop")
+            wait_until(lambda: popped or refused, "the first pop")
             self.end(self.pids()[master])
             for run in runs:
                 run.result()
+        popped += [clients[0].command("LPOP", x, 100) == elements_of(x) for x in refused]
         self.assertEqual(popped, [True] * len(keys))
         self.assertEqual(clients[0].command("DBSIZE"), 0)
 
@@ -117,7 +123,7 @@ class Promises(RedisClusterTest):
                     reply = [client.read() for _ in takes[key]][-1]
                     taken += 1
                 except RespError as refusal:
-                    self.assertRegex(str(refusal), "^(TRYAGAIN|CLUSTERDOWN)")
+                    self.assertRegex(str(refusal), NOT_EXECUTED)
                     reply = [client.command(*words) for words in takes[key]][-1]
                 self.assertTrue(reply in (value, [value], [key, value]))
         return taken
@@ -136,11 +142,11 @@ class Promises(RedisClusterTest):
 
     def test_unread_pops_do_not_close_the_connection(self) -> None:
         self.succeeds(self.down())
-        # The default would close a client that leaves so much unread for 2 s.
-        self.succeeds(self.up(env=environment(TROUPE_LIMITS_CLIENT_MEMORY="2 GiB")))
+        self.succeeds(self.up(env=environment(TROUPE_RESP_UNREAD_MAX="1 MiB",
+                                              TROUPE_RESP_OUTPUT_MAX="1 MiB")))
         client, other = self.connect(0), self.connect(0)
-        value = "v" * 2_000_000
-        for _ in range(45):  # More than resp.unread_max.
+        value = "v" * 300_000
+        for _ in range(45):
             client.command("RPUSH", "q", value)
         client.command("LPOP", "absent")  # The port now expects short replies.
         send(client, [("LPOP", "q")] * 45)
