@@ -59,6 +59,16 @@ class RedisUrl(LocalClusterTest):
             troupe("up", "--dir", other, "--nodes", 1, "--base-port", self.base + 50)))
         self.assertEqual(redis(other_url, "dbsize"), "0")
 
+    def test_the_shell_reaches_its_keys(self) -> None:
+        [url] = urls_in(self.first_up(1))
+        redis(url, "set", "colour", "red")
+        self.assertEqual(json.loads(self.shell("get colour --set standalone").stdout), "red")
+        self.assertIsNone(json.loads(self.shell("get colour").stdout))
+        self.succeeds(self.shell("set colour blue --set standalone --database 2"))
+        self.succeeds(self.shell("del colour --set standalone"))
+        self.assertEqual((redis(url, "dbsize"), redis(f"{url}/2", "get", "colour")), ("0", "blue"))
+        self.fails(self.shell("get colour --set absent"), 1, "no such set")
+
     def test_a_terminal_shows_it_first(self) -> None:
         screen, terminal = pty.openpty()
         self.addCleanup(os.close, screen)
@@ -104,6 +114,10 @@ class RedisUrl(LocalClusterTest):
             keys[name] = (self.folder / name).read_text("utf-8").strip()
             self.assertEqual(redis(url, "-a", keys[name], "setnx", "a", name), "1")
         self.assertEqual(redis(self.url_at(101), "-a", keys["shop"], "get", "a"), "shop")
+        for name, own, other in ("shop", "shop", "standalone"), ("blog", "standalone", "shop"):
+            as_app = ("--key-file", self.folder / name)
+            self.assertEqual(json.loads(self.shell(f"get a --set {own}", *as_app).stdout), name)
+            self.fails(self.shell(f"get a --set {other}", *as_app), 1, "not bound to that set")
 
     def test_no_database_looks_empty_after_a_restart(self) -> None:
         self.first_up(1)

@@ -3,6 +3,7 @@
 
 #include "actors/parts/command.hpp"
 
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -14,6 +15,11 @@ struct redis_action {
   std::string_view about;
   parts::command_run run; ///< The first of its arguments is the name.
 };
+
+/// Returns 0 if the flag is absent.
+[[nodiscard]] expected<std::uint32_t> number_of_flag(
+  const parts::invocation& x, std::string_view flag, std::uint32_t least,
+  std::uint32_t most);
 
 /// They use the flags --set and --database.
 [[nodiscard]] std::vector<redis_action> database_actions();

@@ -63,16 +63,14 @@ parts::shown view_binding(const v1::BindRedisKey::Reply&, const parts::invocatio
 }
 
 expected<v1::ConfigureRedisDatabase> ask_limit(const parts::invocation& x) {
-  const auto number = parse_integer(x.value_of("--database"));
-  if (!number)
+  if (!parse_integer(x.value_of("--database")))
     return wrong_usage(limit_usage);
-  if (*number < 0 || *number >= std::int64_t{databases_per_set})
-    return fail(
-      ec::invalid_argument,
-      fmt::format("--database takes a number from 0 to {}", databases_per_set - 1));
+  const auto number = number_of_flag(x, "--database", 0, databases_per_set - 1);
+  if (!number)
+    return number.error();
   auto result = v1::ConfigureRedisDatabase{};
   result.set_set(x.value_of("--set"));
-  result.set_number(static_cast<std::uint32_t>(*number));
+  result.set_number(*number);
   for (auto i = std::size_t{1}; i < x.arguments.size(); ++i)
     result.add_settings(x.arguments[i]);
   return result;
@@ -91,6 +89,19 @@ view_limit(const v1::ConfigureRedisDatabase::Reply& x, const parts::invocation&)
 }
 
 } // namespace
+
+expected<std::uint32_t> number_of_flag(
+  const parts::invocation& x, std::string_view flag, std::uint32_t least,
+  std::uint32_t most) {
+  if (!x.has_flag(flag))
+    return std::uint32_t{0};
+  const auto number = parse_integer(x.value_of(flag));
+  if (!number || *number < least || *number > most)
+    return fail(
+      ec::invalid_argument,
+      fmt::format("{} takes a number from {} to {}", flag, least, most));
+  return static_cast<std::uint32_t>(*number);
+}
 
 std::vector<redis_action> database_actions() {
   return {

@@ -3,43 +3,33 @@
 #include "actors/net/port_budget.hpp"
 #include "actors/parts/awaited_rules.hpp"
 #include "actors/parts/rights_of.hpp"
-#include "actors/parts/view.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "cluster/model/member_meta.hpp"
 #include "router/calls/external_calls_actor.hpp"
-#include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/http/client_certificates_io.hpp"
 #include "router/http/client_tls_config.hpp"
-#include "router/redis/commands/command_rights.hpp"
-#include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/script_log.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/port/call_options.hpp"
+#include "router/redis/port/data_question.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/port/port_io.hpp"
 #include "router/redis/port/sentinel.hpp"
-#include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/pubsub/feature.hpp"
 #include "router/redis/scripts/script_feature.hpp"
-#include "storage/model/key_slot.hpp"
 #include "storage/shards/storage_config.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <variant>
 
 #include <caf/send.hpp>
 
 namespace troupe::router {
 
 namespace {
-
-using namespace std::chrono_literals;
-using parts::tone;
 
 // -- evaluator and port
 
@@ -251,169 +241,6 @@ void tell_url(
   to(std::move(reply));
 }
 
-// Long enough for an election.
-constexpr auto data_deadline = duration{5s};
-
-using execute_answer = parts::answer<v1::DataCommand>;
-
-void reply_with(const execute_answer& to, std::string resp) {
-  auto reply = v1::DataCommand::Reply{};
-  reply.set_resp(std::move(resp));
-  to(std::move(reply));
-}
-
-template <class Request>
-void ask_shard(const parts::asked& in, Request request, const execute_answer& to) {
-  const auto client = in.node->board->get<data_client_actor>();
-  if (!client) {
-    to.fail(fail(
-      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
-                       "status is ready"));
-    return;
-  }
-  request.time_left = data_deadline;
-  // The client enforces the deadline. This longer one only matters if the client ends.
-  in.self->request(client, 2 * data_deadline, std::move(request))
-    .then([to](const data_reply& x) { reply_with(to, x.reply); }, to.failed());
-}
-
-void execute(const parts::asked& in, const v1::DataCommand& x, const execute_answer& to) {
-  if (x.words().empty()) {
-    reply_with(to, error_reply("ERR no command"));
-    return;
-  }
-  const auto words = std::vector<std::string_view>{x.words().begin(), x.words().end()};
-  const auto found = look_up_command(words);
-  if (found.spec == nullptr || !found.spec->is_data()) {
-    reply_with(
-      to,
-      error_reply(
-        found.spec == nullptr ? found.trouble
-                              : "ERR '" + x.words(0) + "' does not read or write data"));
-    return;
-  }
-  auto parsed = parse_data_command(*found.spec, words);
-  if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {
-    reply_with(to, error_reply(wrong->text));
-    return;
-  }
-  auto& command = std::get<data_command>(parsed);
-  command.drop(data_flag::blocks);
-  if (const auto refusal = refusal_of(command, parts::rights_of(in.who, in.node->board));
-      !refusal.empty()) {
-    reply_with(to, refusal);
-    return;
-  }
-  const auto in_slot = common_slot(command);
-  if (!in_slot) {
-    reply_with(
-      to,
-      error_reply(
-        "CROSSSLOT Keys in request don't hash to the same slot; give the keys the same {tag}"));
-    return;
-  }
-  if (is_write(found.spec->id)) {
-    auto request = data_write_request{};
-    request.in = *in_slot;
-    request.what = encode(command);
-    ask_shard(in, std::move(request), to);
-    return;
-  }
-  auto request = data_read_request{};
-  request.in = *in_slot;
-  request.what = encode(command);
-  command.for_each_key([&](std::string_view key) { request.keys.emplace_back(key); });
-  ask_shard(in, std::move(request), to);
-}
-
-// -- output for people
-
-/// Makes a Redis command from a shell command, which has the same name and arguments.
-template <const char* const& Name>
-expected<v1::DataCommand> ask_data(const parts::invocation& call) {
-  auto result = v1::DataCommand{};
-  result.add_words(Name);
-  for (const auto& word : call.arguments)
-    result.add_words(word);
-  return result;
-}
-
-error error_in(std::string_view line) {
-  const auto word = line.substr(0, line.find(' '));
-  const auto code = word == "CLUSTERDOWN"                      ? ec::unreachable
-                    : word == "TRYAGAIN" || word == "DISKFULL" ? ec::busy
-                    : word == "UNKNOWN"                        ? ec::deadline_exceeded
-                    : word == "NOPERM"                         ? ec::unauthorized
-                                                               : ec::invalid_argument;
-  return fail(code, std::string{line});
-}
-
-/// Converts a scalar to JSON.
-std::string json_of(const resp_scalar& x) {
-  if (const auto* text = std::get_if<std::string>(&x))
-    return parts::json_text(*text);
-  if (const auto* number = std::get_if<std::int64_t>(&x))
-    return std::to_string(*number);
-  if (const auto* trouble = std::get_if<resp_error>(&x))
-    return parts::json_text(trouble->text);
-  return "null";
-}
-
-parts::table_cell cell_of(const resp_scalar& x) {
-  if (const auto* text = std::get_if<std::string>(&x))
-    return {*text};
-  const auto json = json_of(x);
-  return json == "null" ? parts::table_cell{"(nil)", tone::faint}
-                        : parts::table_cell{json};
-}
-
-expected<parts::shown>
-view_data(const v1::DataCommand::Reply& x, const parts::invocation&) {
-  const auto reply = read_reply(x.resp());
-  if (!reply)
-    return fail(ec::malformed, "the node's reply is not valid RESP");
-  auto text = parts::text_table{{{}}, {}, "(empty)"};
-  if (const auto* array = std::get_if<resp_array>(&*reply)) {
-    auto json = std::string{"["};
-    for (const auto& element : *array) {
-      json += (json.size() > 1 ? "," : "") + json_of(element);
-      text.rows.push_back({cell_of(element)});
-    }
-    return parts::shown{json + "]", std::move(text)};
-  }
-  const auto& scalar = std::get<resp_scalar>(*reply);
-  if (const auto* trouble = std::get_if<resp_error>(&scalar))
-    return error_in(trouble->text);
-  text.rows.push_back({cell_of(scalar)});
-  return parts::shown{json_of(scalar), std::move(text)};
-}
-
-constexpr const char* get_word = "get";
-constexpr const char* set_word = "set";
-constexpr const char* del_word = "del";
-
-std::vector<parts::command> commands() {
-  using parts::command_effect;
-  return {
-    {.name = get_word,
-     .parameters = {{"KEY", "data", true}},
-     .about = "read a key",
-     .details = "Reads from the master of the key's shard, as a Redis client would.",
-     .run = parts::showing(ask_data<get_word>, view_data)},
-    {.name = set_word,
-     .parameters = {{"KEY", "data", true}, {"VALUE", "data", true}},
-     .about = "write a key",
-     .details = "Answers when the write is as durable as storage.ack demands.",
-     .effect = command_effect::cluster,
-     .run = parts::showing(ask_data<set_word>, view_data)},
-    {.name = del_word,
-     .parameters = {{"KEY", "data", true}},
-     .about = "delete a key, and show how many keys there were",
-     .effect = command_effect::cluster,
-     .run = parts::showing(ask_data<del_word>, view_data)},
-  };
-}
-
 } // namespace
 
 parts::part redis_part() {
@@ -425,9 +252,8 @@ parts::part redis_part() {
     = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,
     .open_port = open_port,
-    .questions
-    = {parts::using_services(parts::answering(execute)), parts::seeing(parts::answering(tell_url))},
-    .commands = commands(),
+    .questions = {data_question(), parts::seeing(parts::answering(tell_url))},
+    .commands = data_shell_commands(),
   };
 }
 

@@ -8,7 +8,6 @@
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/commands/summary_commands.hpp"
 #include "router/redis/databases/directory.hpp"
-#include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/statistics/keyspace_actor.hpp"
 #include "router/redis/statistics/statistics.pb.h"
@@ -201,19 +200,6 @@ void list_keys(
 }
 
 // -- the command
-
-expected<std::uint32_t> number_of_flag(
-  const parts::invocation& x, std::string_view flag, std::uint32_t least,
-  std::uint32_t most) {
-  if (!x.has_flag(flag))
-    return std::uint32_t{0};
-  const auto number = parse_integer(x.value_of(flag));
-  if (!number || *number < least || *number > most)
-    return fail(
-      ec::invalid_argument,
-      fmt::format("{} takes a number from {} to {}", flag, least, most));
-  return static_cast<std::uint32_t>(*number);
-}
 
 expected<v1::RedisKeysQuery> ask_keys(const parts::invocation& x) {
   if (x.arguments.size() > 2)
