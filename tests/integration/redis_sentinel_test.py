@@ -8,7 +8,6 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -66,11 +65,11 @@ class RedisSentinel(LocalClusterTest):
     def others(self, address: str) -> list[str]:
         return [x for x in self.addresses if x != address]
 
-    def start(self, name: str, *command: object, env: Mapping[str, str] | None = None) -> Path:
+    def start(self, name: str, *command: object, **options: Any) -> Path:
         """Returns the file with its output."""
         with open(self.folder / name, "ab") as output:
             process = subprocess.Popen([*map(str, command)], stdout=output, stderr=output,
-                                       start_new_session=True, cwd=self.folder, env=env)
+                                       start_new_session=True, cwd=self.folder, **options)
         self.addCleanup(process.wait)
         self.addCleanup(os.killpg, process.pid, signal.SIGKILL)
         return self.folder / name
@@ -85,7 +84,9 @@ class RedisSentinel(LocalClusterTest):
     def start_redis(self, port: int, config: str, *arguments: str) -> str:
         path = self.folder / f"{port}.conf"
         path.write_text(f"bind 127.0.0.1\nport {port}\n{config}\n", encoding="utf-8")
-        output = self.start(f"{port}.log", "redis-server", path, *arguments)
+        # Debian's redis-tools have the server under another name.
+        output = self.start(f"{port}.log", "redis-server", path, *arguments,
+                            executable="redis-check-rdb")
         wait_until(lambda: re.search(rb"Ready to accept|\+monitor", output.read_bytes()), "Redis")
         return f"127.0.0.1:{port}"
 

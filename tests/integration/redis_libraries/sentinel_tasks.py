@@ -10,7 +10,8 @@ from celery import Celery
 from kombu.exceptions import OperationalError
 
 app = Celery("sentinel_tasks", broker=";".join(f"sentinel://{x}" for x in sys.argv[2:]))
-app.conf.broker_transport_options = {"master_name": "mymaster", "visibility_timeout": 5}
+# A worker looks for overdue tasks when it connects, and then only every 100 s.
+app.conf.broker_transport_options = {"master_name": "mymaster", "visibility_timeout": 1}
 
 
 @app.task
