@@ -151,9 +151,10 @@ class RedisSentinel(LocalClusterTest):
             self.addCleanup(self.end, pid)
         os.kill(pid, how)
         begin = time.monotonic()
-        later = max(numbers(output, "added")) + 5
+        # Five jobs are more than a worker has reserved.
+        due = {verb: len(numbers(output, verb)) + 5 for verb in ("added", "worked")}
         (self.folder / "hold").unlink(missing_ok=True)
-        wait_until(lambda: max(numbers(output, "worked")) >= later, "a job that was added later")
+        wait_until(lambda: all(len(numbers(output, x)) >= due[x] for x in due), "further jobs")
         pause = time.monotonic() - begin
         added = numbers(output, "added")
         wait_until(lambda: added <= numbers(output, "worked"), "all jobs")
