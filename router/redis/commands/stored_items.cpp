@@ -51,10 +51,7 @@ public:
       return pass_next({.kind = item_kind::member, .name = name});
     };
     return through_ranks(x.size(), [&](std::uint64_t from, std::uint64_t to) {
-      if (to - from == x.size())
-        return x.for_each(pass_member);
-      while (from < to && pass_member(x.at(from)))
-        ++from;
+      x.visit(from, to, pass_member);
     });
   }
 

@@ -73,8 +73,9 @@ std::string_view stored_set::at(std::uint64_t rank) const {
   return found ? member_of_set_entry(*found) : std::string_view{};
 }
 
-void stored_set::for_each(const set_visitor& visitor) const {
-  value_.tree().visit(0, size(), tree_direction::forward, [&](const tree_entry& x) {
+void stored_set::visit(
+  std::uint64_t from, std::uint64_t to, const set_visitor& visitor) const {
+  value_.tree().visit(from, to, tree_direction::forward, [&](const tree_entry& x) {
     return visitor(member_of_set_entry(x));
   });
 }

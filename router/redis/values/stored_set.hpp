@@ -52,7 +52,8 @@ public:
   [[nodiscard]] std::string_view at(std::uint64_t rank) const;
 
   /// Visits the members in the order of their ranks.
-  void for_each(const set_visitor& visitor) const;
+  void for_each(const set_visitor& visitor) const { visit(0, size(), visitor); }
+  void visit(std::uint64_t from, std::uint64_t to, const set_visitor& visitor) const;
 
   /// Ascending.
   [[nodiscard]] std::vector<set_member> members() const;
