@@ -56,7 +56,8 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
     def export(self, *flags: object, **options: Any) -> Any:
         return troupe(*self.export_words(*flags), **options)
 
-    def load(self, program: str | None = None) -> Any:
+    def load(self, program: str | None = os.environ.get("SOURCE_REDIS")) -> Any:
+        """Only the same version has the same digest: it depends on how scores are printed."""
         self.start_redis(*STRICT, "--dir", self.out, program=program)
         return self.theirs()
 
@@ -86,8 +87,9 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
         self.assertEqual(run.stderr, "")
         self.assertEqual(self.standalone().content(), source.content())
         self.succeeds(self.export())
+        self.assertEqual(self.load()("DEBUG", "DIGEST"), digest)
         for program in {None, os.environ.get("SOURCE_REDIS")}:
-            self.assertEqual(self.load(program)("DEBUG", "DIGEST"), digest)
+            self.assertEqual(self.load(program).content(), source.content())
             self.assertTrue([details(self.theirs(x)) for x in (0, 1)] == wanted)
 
         run = self.succeeds(self.run_redis("import", self.file))
