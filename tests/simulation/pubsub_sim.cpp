@@ -198,19 +198,19 @@ TEST_CASE_FIXTURE(
   }
 }
 
-TEST_CASE_FIXTURE(
-  waiting_world, "blocking: the waiter of a node that hangs takes nothing") {
+TEST_CASE("blocking: the waiter of a node that hangs takes nothing") {
   auto prompt_count = 0;
   for (std::size_t i = 0; i < 3; ++i) {
-    const auto waiter = send(i, {{"blpop", "q", "0"}});
-    nodes.at(i).pause();
-    const auto writer = send((i + 1) % 3, {{"rpush", "q", "j"}, {"lpop", "q"}});
+    auto world = waiting_world{}; // The same seed gives the same master.
+    const auto waiter = world.send(i, {{"blpop", "q", "0"}});
+    world.nodes.at(i).pause();
+    const auto writer = world.send((i + 1) % 3, {{"rpush", "q", "j"}, {"lpop", "q"}});
     const auto is_prompt = *writer == ":1\r\n$1\r\nj\r\n";
     prompt_count += is_prompt ? 1 : 0;
-    nodes.at(i).resume();
-    nodes.run_for(5s);
+    world.nodes.at(i).resume();
+    world.nodes.run_for(5s);
     if (is_prompt)
-      send(i, {{"rpush", "q", "k"}});
+      world.send(i, {{"rpush", "q", "k"}});
     CHECK(waiter->ends_with(is_prompt ? "k\r\n" : "j\r\n"));
   }
   CHECK(prompt_count == 2); // The third node is the master.
