@@ -65,7 +65,7 @@ error run_follow(typed_order& x) {
 
 error run_finish(typed_order& x) { return redis::finish_following(x); }
 
-error run_compare(typed_order& x) {
+error compare_source(typed_order& x) {
   if (x.source.empty())
     return fail(ec::invalid_argument, "name an RDB file, or a Redis as HOST:PORT");
   auto ignored = std::error_code{}; // Then it is no file.
@@ -78,6 +78,16 @@ error run_compare(typed_order& x) {
   if (auto why = read_server(x))
     return why;
   return redis::compare_server(x);
+}
+
+error run_compare(typed_order& x) {
+  auto why = compare_source(x);
+  if (why != ec::wrong_state || !x.set.empty() || !x.databases.anchor().set.empty())
+    return why;
+  return fail(
+    ec::wrong_state,
+    sentence_of(why)
+      + "\nThis is about the common set; for the printed Redis URL, add --set standalone");
 }
 
 error run_export(typed_order& x) {

@@ -103,8 +103,7 @@ public:
     }
     if (!left_out_.empty())
       backup::warn(fmt::format(
-        "these databases have keys too, and are not in the file: {}",
-        fmt::join(left_out_, ", ")));
+        "these have keys too, and are not in the file: {}", fmt::join(left_out_, ", ")));
     backup::say(fmt::format(
       "exported {} keys as of {}", total,
       iso_time(wall_point{std::chrono::milliseconds{cut_.time_ms}})));
@@ -198,7 +197,7 @@ private:
       return map.error();
     for (auto& [id, x] : used_)
       if (x.number = map->source_of(name_of_id(id)); !x.number)
-        left_out_.push_back(to_string(name_of_id(id)));
+        left_out_.push_back("database " + to_string(name_of_id(id)));
     if (!used_.empty() && left_out_.size() == used_.size())
       return fail(
         ec::invalid_argument, fmt::format(
