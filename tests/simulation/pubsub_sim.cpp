@@ -161,7 +161,7 @@ struct waiting_world {
 
   waiting_world() {
     nodes.start();
-    nodes.run_for(5s);
+    nodes.run_for(30s);
   }
 
   /// Sends the commands at once on a new connection. The result collects their replies.
@@ -205,7 +205,9 @@ TEST_CASE("blocking: the waiter of a node that hangs takes nothing") {
     const auto waiter = world.send(i, {{"blpop", "q", "0"}});
     world.nodes.at(i).pause();
     const auto writer = world.send((i + 1) % 3, {{"rpush", "q", "j"}, {"lpop", "q"}});
-    const auto is_prompt = *writer == ":1\r\n$1\r\nj\r\n";
+    const auto during_pause = *writer;
+    INFO(during_pause, " and in the end ", *writer);
+    const auto is_prompt = during_pause == ":1\r\n$1\r\nj\r\n";
     prompt_count += is_prompt ? 1 : 0;
     world.nodes.at(i).resume();
     world.nodes.run_for(5s);
