@@ -114,8 +114,8 @@ bool has_loaded_enough(const waiting_lane& x) {
 bool holds_again(turn& t, lane_id lane, waiting_lane& waiting) {
   auto& m = *t.s.master;
   auto& arrivals = waiting.arrivals;
-  while (arrivals.size()
-         > waiting.requests.size()) // The oldest are executed or have expired.
+  // The oldest requests are executed or have expired.
+  while (arrivals.size() > waiting.requests.size())
     arrivals.pop_front();
   const auto arrival = arrivals.empty() ? std::nullopt : std::optional{arrivals.front()};
   // Among the deferred requests, it would lose its time.
@@ -137,7 +137,7 @@ void resume_lane(turn& t, lane_id lane) {
   while (!waiting.requests.empty() && !is_locked(m, in)) {
     if (holds_again(t, lane, waiting))
       return;
-    if (is_resting(m))
+    if (!may_take_older(t))
       break;
     auto& request = waiting.requests.front();
     if (auto rows = rows_at_hand{t.s}; !attempt(t, request, rows)) {
