@@ -40,8 +40,11 @@ std::string hosts_taken_from(
     const auto* own = entry.starts_with('~')
                         ? nullptr
                         : context.compile(by, referer_expression(host_of(entry)), true);
+    // A wildcard at the beginning wins over one at the end, and some host fits both.
+    const auto is_outranked
+      = host_of(entry).ends_with('*') && (x.starts_with('*') || x.starts_with('.'));
     if (
-      own == nullptr || own->compiled.matches(url)
+      own == nullptr || is_outranked || own->compiled.matches(url)
       || own->compiled.matches(replaced(url, "/.", "/x.")))
       result += "(?!" + referer_expression(host_of(x)) + ")";
   }

@@ -648,6 +648,8 @@ TEST_CASE("nginx import: no entry for referers hides the path of another") {
   const auto guard = std::string{" u.a.test/ok/; if ($invalid_referer) { return 403; }"};
   check_has(of_server("valid_referers *.a.test" + guard), R"((?!^https?://u\.a\.test)");
   check_lacks(of_server("valid_referers blocked *.b.test" + guard), "(?!^");
+  check_has(
+    of_server("valid_referers www.* *.c.test/ok" + guard), R"((?!^https?://[^/:]+\.c)");
 }
 
 TEST_CASE("nginx import: a field is not dropped because its map lacks a subject") {
