@@ -74,7 +74,7 @@ private:
   error open() {
     auto why = cluster_.connect(order_.address());
     if (!why)
-      why = cluster_.prepare(order_.databases.anchor());
+      why = cluster_.prepare(order_.databases);
     if (!why)
       why = run_.load();
     if (why)

@@ -54,7 +54,7 @@ public:
   }
 
   error write() {
-    if (auto why = cluster_.prepare(order_.databases.anchor()))
+    if (auto why = cluster_.prepare(order_.databases))
       return why;
     if (auto why = run_.load())
       return why;

@@ -94,13 +94,17 @@ error target::connect(const std::string& address) {
   return why;
 }
 
-error target::prepare(const database_name& x) {
-  if (x.set == router::standalone_set && !open(x)) {
+error target::prepare(const database_map& databases) {
+  for (const auto source : databases.named_sources()) {
+    const auto x = databases.target_of(source);
+    if (!x || !*x || (*x)->set != router::standalone_set || open(**x))
+      continue;
     auto creation = rpc::BindRedisKey{};
-    creation.set_set(x.set);
-    return ask(creation, [](const auto&) { return error{}; });
+    creation.set_set((*x)->set);
+    if (auto why = ask(creation, [](const auto&) { return error{}; }))
+      return why;
   }
-  if (!x.set.empty())
+  if (!databases.anchor().set.empty())
     return {};
   // Nodes of release 0.3 have neither the question nor that port.
   const auto reply = client_->ask(rpc::RedisUrlQuery{}, question_deadline);

@@ -40,7 +40,7 @@ public:
 
   /// Call it before keys go to `x`. Creates the set of the URL that troupe prints, as its first
   /// client would, or warns if `x` is in the common set, which that URL does not show.
-  [[nodiscard]] error prepare(const database_name& x);
+  [[nodiscard]] error prepare(const database_map& databases);
 
   [[nodiscard]] expected<target_database> open(const database_name& x);
   [[nodiscard]] error set_followed(const database_name& x, bool is_followed);
