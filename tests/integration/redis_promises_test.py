@@ -1,6 +1,7 @@
 """Popped values reach their client through failovers, and each script has a time of its own."""
 
 import os
+import re
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -26,6 +27,18 @@ def elements_of(name: str) -> list[str]:
 
 def send(client: Connection, commands: list[tuple]) -> None:
     client.socket.sendall(b"".join(request_of(*words) for words in commands))
+
+
+def executed(client: Connection, *commands: tuple) -> object:
+    """Returns the last reply. Repeats the commands while an election refuses them."""
+    deadline = time.monotonic() + TIMEOUT
+    while True:
+        try:
+            return [client.command(*words) for words in commands][-1]
+        except RespError as refusal:
+            if not re.search(NOT_EXECUTED, str(refusal)) or time.monotonic() > deadline:
+                raise
+            time.sleep(0.1)
 
 
 class Promises(RedisClusterTest):
@@ -55,11 +68,14 @@ class Promises(RedisClusterTest):
             self.assertGreaterEqual(int(seconds) * 10**6 + int(micros), before)
 
     def test_large_pops_lose_nothing_when_masters_are_killed(self) -> None:
+        outstanding = 0
         for kill in range(KILLS):
-            self.pop_through_a_kill([f"q{kill}-{i}" for i in range(POPS // KILLS)])
+            outstanding += self.pop_through_a_kill([f"q{kill}-{i}" for i in range(POPS // KILLS)])
             self.restart()
+        self.assertGreater(outstanding, 0)
 
-    def pop_through_a_kill(self, keys: list[str]) -> None:
+    def pop_through_a_kill(self, keys: list[str]) -> int:
+        """Returns how many pops had no reply at the kill."""
         popped, refused = [], []
 
         def pop(client: Connection, own: list[str]) -> None:
@@ -79,12 +95,14 @@ class Promises(RedisClusterTest):
         with ThreadPoolExecutor(len(clients)) as pool:
             runs = [pool.submit(pop, x, keys[i::len(clients)]) for i, x in enumerate(clients)]
             wait_until(lambda: popped or refused, "the first pop")
+            outstanding = len(keys) - len(popped)
             self.end(self.pids()[master])
             for run in runs:
                 run.result()
-        popped += [clients[0].command("LPOP", x, 100) == elements_of(x) for x in refused]
+        popped += [executed(clients[0], ("LPOP", x, 100)) == elements_of(x) for x in refused]
         self.assertEqual(popped, [True] * len(keys))
-        self.assertEqual(clients[0].command("DBSIZE"), 0)
+        self.assertEqual(executed(clients[0], ("DBSIZE",)), 0)
+        return outstanding
 
     def test_an_outage_beyond_the_deadline_loses_no_value(self) -> None:
         wait_until(self.take_through_an_outage, "a command that is executed in an outage")
@@ -124,7 +142,7 @@ class Promises(RedisClusterTest):
                     taken += 1
                 except RespError as refusal:
                     self.assertRegex(str(refusal), NOT_EXECUTED)
-                    reply = [client.command(*words) for words in takes[key]][-1]
+                    reply = executed(client, *takes[key])
                 self.assertTrue(reply in (value, [value], [key, value]))
         return taken
 
@@ -134,10 +152,12 @@ class Promises(RedisClusterTest):
         client = self.connect(0)
         with ThreadPoolExecutor(1) as pool:
             moves = pool.submit(lambda: [self.shell(f"shard transfer {shard}") for _ in range(6)])
+            first = 1
             while not moves.done():
                 send(client, [("INCR", "n")] * 2000)
                 counts = [client.read() for _ in range(2000)]
-                self.assertTrue(counts == sorted(counts))
+                self.assertTrue(counts == list(range(first, first + 2000)))
+                first += 2000
             moves.result()
 
     def test_unread_pops_do_not_close_the_connection(self) -> None:
