@@ -61,10 +61,10 @@ class RedisUrl(LocalClusterTest):
 
     def test_the_shell_reaches_its_keys(self) -> None:
         [url] = urls_in(self.first_up(1))
+        self.succeeds(self.shell("set colour blue --set standalone --database 2"))
         redis(url, "set", "colour", "red")
         self.assertEqual(json.loads(self.shell("get colour --set standalone").stdout), "red")
         self.assertIsNone(json.loads(self.shell("get colour").stdout))
-        self.succeeds(self.shell("set colour blue --set standalone --database 2"))
         self.succeeds(self.shell("del colour --set standalone"))
         self.assertEqual((redis(url, "dbsize"), redis(f"{url}/2", "get", "colour")), ("0", "blue"))
         self.fails(self.shell("get colour --set absent"), 1, "no such set")
@@ -118,6 +118,7 @@ class RedisUrl(LocalClusterTest):
             as_app = ("--key-file", self.folder / name)
             self.assertEqual(json.loads(self.shell(f"get a --set {own}", *as_app).stdout), name)
             self.fails(self.shell(f"get a --set {other}", *as_app), 1, "not bound to that set")
+        self.fails(self.shell("get a", "--key-file", self.folder / "shop"), 1, "not bound")
 
     def test_no_database_looks_empty_after_a_restart(self) -> None:
         self.first_up(1)

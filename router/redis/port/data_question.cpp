@@ -7,6 +7,7 @@
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/databases/actions.hpp"
+#include "router/redis/databases/databases_actor.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/protocol/read_reply.hpp"
@@ -50,23 +51,24 @@ void ask_shard(const parts::asked& in, Request request, const execute_answer& to
     .then([to](const data_reply& x) { reply_with(to, x.reply); }, to.failed());
 }
 
-/// Beside the spread database, a named key reaches what the two usual ports would give it.
+/// A named key reaches what the two usual ports would give it.
 expected<database_place> place_of_command(
   const parts::asked& in, const v1::DataCommand& x, const command_spec& spec) {
-  if (x.set().empty() && x.database() == 0)
-    return database_place{};
   const auto* directory = in.node->board->get<database_directory*>();
   if (!in.who.empty()) {
     const auto bound = directory->set_of(in.who);
-    if (bound != x.set() && (bound != "" || x.set() != standalone_set))
-      return fail(ec::unauthorized, "this key is not bound to that set of databases");
+    if (!bound)
+      return fail(ec::busy, "this node does not know the set of this key yet; try again");
+    if (*bound != x.set() && (!bound->empty() || x.set() != standalone_set))
+      return fail(
+        ec::unauthorized, "this key is not bound to that set of databases; see --set");
   }
   const auto place = directory->find(x.set(), x.database());
   if (!place)
     return fail(
       ec::not_found,
       "there is no such set or database; see 'redis sets' and 'redis create'");
-  if (directory->serves(spec))
+  if (place->home && directory->serves(spec))
     return fail(
       ec::invalid_argument, "only a Redis port takes commands on a whole database");
   if (place->is_followed && is_write(spec.id))
@@ -126,6 +128,22 @@ void execute(const parts::asked& in, const v1::DataCommand& x, const execute_ans
   request.what = encode(command);
   command.for_each_key([&](std::string_view key) { request.keys.emplace_back(key); });
   ask_shard(in, std::move(request), to);
+}
+
+/// The shell may come before the first Redis client, for which the node would read the list of
+/// sets and create the standalone one.
+void open_and_execute(
+  const parts::asked& in, const v1::DataCommand& x, const execute_answer& to) {
+  const auto* directory = in.node->board->get<database_directory*>();
+  const auto databases = in.node->board->get<databases_actor>();
+  const auto set = x.set() == standalone_set ? standalone_set : "";
+  if (!databases || (directory->find(set, 0) && directory->set_of(in.who)))
+    return execute(in, x, to);
+  in.self
+    ->request(databases, 2 * data_deadline, list_edit{[set](database_list& y) {
+                return y.add_set(set);
+              }})
+    .then([in, x, to](caf::ok_atom) { execute(in, x, to); }, to.failed());
 }
 
 // -- output for people
@@ -202,7 +220,7 @@ constexpr const char* del_word = "del";
 } // namespace
 
 parts::question data_question() {
-  return parts::using_services(parts::answering(execute));
+  return parts::using_services(parts::answering(open_and_execute));
 }
 
 std::vector<parts::command> data_shell_commands() {
