@@ -37,7 +37,7 @@ troupe_library(NAME router_redis_port
     transaction_jobs.cpp
   COLD
     admin.proto
-    data_question.cpp
+    data_questions.cpp
     redis_part.cpp
   DEPS troupe::router_calls troupe::router_redis_databases troupe::router_redis_pubsub
     troupe::router_redis_scripts)

@@ -14,7 +14,7 @@
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/port/call_options.hpp"
-#include "router/redis/port/data_question.hpp"
+#include "router/redis/port/data_questions.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/port/port_io.hpp"
 #include "router/redis/port/sentinel.hpp"

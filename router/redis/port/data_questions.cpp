@@ -1,4 +1,4 @@
-#include "router/redis/port/data_question.hpp"
+#include "router/redis/port/data_questions.hpp"
 
 #include "actors/parts/part.hpp"
 #include "actors/parts/rights_of.hpp"
