@@ -92,6 +92,7 @@ class Outcome:
     guards: str = field(default="", compare=False)
     passed_fields: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False)
     strays: bool = field(default=False, compare=False)
+    forwards_body: bool = field(default=False, compare=False)
 
     def passes(self) -> bool:
         return self.status < 300
@@ -139,7 +140,9 @@ class Client:
         arrived = {name_and_value(x) for head in Recorder.heads for x in head[1:]}
         return Outcome(response.status, file + " ".join(map(at_server, Recorder.heads)),
                        response.headers.get("X-Guards", ""), frozenset(sent & arrived),
-                       "X-Strays" in response.headers)
+                       "X-Strays" in response.headers,
+                       any(name in ("content-length", "transfer-encoding") and value != "0"
+                           for name, value in arrived))
 
 
 @dataclass
@@ -165,8 +168,16 @@ class Trial:
             return "a path that nginx lets stray into another folder"
         return ""
 
+    def withholds_body(self) -> bool:
+        """For an error page, nginx reads the chunks of a body, and so finds them too large. troupe
+        fetches the page without reading or sending the body."""
+        return (self.probe.is_chunked and self.theirs.status == 413 and not self.theirs.reached
+                and self.ours.reached.startswith("GET ") and not self.ours.forwards_body)
+
     def fault(self) -> str:
         theirs, ours = self.theirs, self.ours
+        if self.withholds_body():
+            return ""
         if not theirs.passes() and (ours.passes() or ours.reached and not theirs.reached):
             return "passes what nginx " + ("limits" if theirs.status == LIMITED else "refuses")
         if ours.passes() and self.readings[0].status in (401, 403, 444) and ";" in ours.reached:
@@ -285,6 +296,7 @@ class Guards(BesideNginxTest):
             "both pass": theirs.passes() and ours.passes(),
             "both pass with parameters": theirs.passes() and ours.passes() and ";" in ours.reached,
             "both refuse": theirs.status > 400 and ours.status > 400,
+            "an error page without the body, instead of 413": trial.withholds_body(),
             "both limit": theirs.status == LIMITED == ours.status}.items() if holds)
         if theirs.status < 400 <= ours.status:
             self.counts[f"only troupe refuses {trial.reason_to_refuse() or 'others'}"] += 1
