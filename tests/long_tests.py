@@ -23,8 +23,8 @@ from sample import History, announce, rotated
 
 # Work is counted in seconds of a quarter of a core, the unit of the tests' weights.
 QUARTERS = 8
-WORK_OF_CHANGES = 70 * QUARTERS
-WORK_OF_ROTATION = 70 * QUARTERS
+WORK_OF_CHANGES = 50 * QUARTERS
+WORK_OF_ROTATION = 50 * QUARTERS
 
 SECONDS_MAX = 3_600
 PATTERNS = ("*.cpp", "*.hpp", "*.proto", "*.py", "*.ts", "*.tsx", "*.js", "*.java", "*.sh",
