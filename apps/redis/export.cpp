@@ -135,7 +135,7 @@ private:
   }
 
   /// Visits each database that may have keys in each slot.
-  error for_each_share(const share_visitor& each) const {
+  [[nodiscard]] error for_each_share(const share_visitor& each) const {
     auto shares = std::map<shard_id, std::vector<stored_database>>{};
     const auto add = [&](slot in, std::uint32_t id) {
       shares[cut_.sources.at(in.value()).value()].push_back(

@@ -44,7 +44,7 @@ error read_page(
   if (auto why = error_in_reply(reply))
     return why;
   const auto list_at = reply.find('*', 1);
-  const auto malformed = fail(ec::malformed, "the node's list of keys is malformed");
+  auto malformed = fail(ec::malformed, "the node's list of keys is malformed");
   if (!reply.starts_with("*2\r\n$") || list_at == std::string_view::npos)
     return malformed;
   auto list = router::read_reply(reply.substr(list_at));

@@ -26,7 +26,7 @@
 
 namespace troupe::router {
 
-using listener_id = strong<struct listener_id_tag, std::uint64_t>;
+using listener_id = strong<struct pubsub_listener_tag, std::uint64_t>;
 
 /// What a client is told, as bits.
 enum class pubsub_signal : std::uint8_t {

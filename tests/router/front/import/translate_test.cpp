@@ -616,7 +616,7 @@ TEST_CASE("nginx import: a map may have a constant subject, or whole URLs") {
   const auto urls
     = report_of("map $http_a $m { default http://a$request_uri; b http://b$request_uri; }"
                 "server { location / { proxy_pass $m; } }");
-  check_has(urls, "exact.\"b\" = \"0\"");
+  check_has(urls, R"(exact."b" = "0")");
   check_has(urls, "'(*PCRE)^0\\z'}\ngroup = \"b\"");
   check_has(urls, "group = \"a\"");
 }
