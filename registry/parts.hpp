@@ -5,7 +5,7 @@
 
 namespace troupe::registry {
 
-/// What each node offers. Needs `cluster::stored_identity` on the board; publishes
+/// What each node offers. Needs `cluster::stored_identity` in the locator; publishes
 /// `registry_actor`.
 [[nodiscard]] parts::part registry_part();
 

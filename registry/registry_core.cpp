@@ -35,8 +35,8 @@ registry_core::put(const entry_key& key, byte_buffer value, time_point now) {
   const auto* old = table_.find(self())->find(key);
   if (old != nullptr && old->value == value)
     return finish(t);
-  if (auto trouble = table_.put(self(), key, std::move(value), next_own(), now))
-    return trouble;
+  if (auto failure = table_.put(self(), key, std::move(value), next_own(), now))
+    return failure;
   refresh(self(), key, t);
   push_directly(self(), {key}, t);
   return finish(t);
@@ -45,8 +45,8 @@ registry_core::put(const entry_key& key, byte_buffer value, time_point now) {
 expected<registry_core::output>
 registry_core::erase(const entry_key& key, time_point now) {
   auto t = turn{now, {}, {}};
-  if (auto trouble = table_.erase(self(), key, next_own(), now))
-    return trouble;
+  if (auto failure = table_.erase(self(), key, next_own(), now))
+    return failure;
   refresh(self(), key, t);
   push_directly(self(), {key}, t);
   return finish(t);
@@ -59,8 +59,8 @@ registry_core::output registry_core::deregister_all(time_point now) {
     if (x.live())
       keys.push_back(key);
   for (const auto& key : keys) {
-    auto trouble = table_.erase(self(), key, next_own(), now);
-    TROUPE_ASSERT(!trouble);
+    auto failure = table_.erase(self(), key, next_own(), now);
+    TROUPE_ASSERT(!failure);
     refresh(self(), key, t);
   }
   push_directly(self(), keys, t);
@@ -152,8 +152,8 @@ registry_core::output registry_core::probed(
 expected<registry_core::output>
 registry_core::subscribe(subscriber_id id, const pattern& wanted, time_point now) {
   auto t = turn{now, {}, {}};
-  if (auto trouble = subscriptions_.add(id, wanted, view_, t.out.pushes))
-    return trouble;
+  if (auto failure = subscriptions_.add(id, wanted, view_, t.out.pushes))
+    return failure;
   const auto key = consumer_key(wanted);
   const auto* known = table_.find(self())->find(key);
   // Without room for the entry, the subscriber's changes come by gossip.
@@ -178,8 +178,8 @@ registry_core::output registry_core::unsubscribe(subscriber_id id, time_point no
 expected<registry_core::output>
 registry_core::acked(subscriber_id id, std::uint64_t number, time_point now) {
   auto t = turn{now, {}, {}};
-  if (auto trouble = subscriptions_.acked(id, number, view_, t.out.pushes))
-    return trouble;
+  if (auto failure = subscriptions_.acked(id, number, view_, t.out.pushes))
+    return failure;
   return finish(t);
 }
 

@@ -22,15 +22,15 @@ using parts::tone;
 
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.board->get<cluster::stored_identity>();
+    const auto self = in.locator->get<cluster::stored_identity>();
     auto core = registry_core{
       in.config_of<registry_config>(), self.id, self.incarnation, in.random(),
       in.context.clock->now()};
     const auto actor = engine.spawn(
-      make_registry, &in.context, in.board->get<cluster::links_actor>(),
-      in.board->get<cluster::membership_actor>(), std::move(core));
+      make_registry, &in.context, in.locator->get<cluster::links_actor>(),
+      in.locator->get<cluster::membership_actor>(), std::move(core));
     in.names->put(registry_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"registry", start}};
@@ -38,7 +38,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 
 using entries = std::vector<view_entry>;
 
-struct facts {
+struct info {
   std::map<node_id, node_name> names;
   entries providers;
   entries consumers;
@@ -64,7 +64,7 @@ void join_adopters(v1::ProviderRow& row, v1::ProviderRow other) {
   row.add_other_nodes(other.node());
 }
 
-v1::ServicesQuery::Reply reply_of(const facts& x) {
+v1::ServicesQuery::Reply reply_of(const info& x) {
   auto result = v1::ServicesQuery::Reply{};
   auto servers = std::map<std::pair<std::string, std::string>, v1::ProviderRow*>{};
   for (const auto& entry : x.providers)
@@ -101,9 +101,9 @@ v1::ServicesQuery::Reply reply_of(const facts& x) {
 }
 
 void services(
-  const parts::asked& in, const v1::ServicesQuery& query,
+  const parts::rpc_context& in, const v1::ServicesQuery& query,
   const parts::answer<v1::ServicesQuery>& to) {
-  const auto registry = in.node->board->get<registry_actor>();
+  const auto registry = in.node->locator->get<registry_actor>();
   if (!registry) {
     to.fail(fail(
       ec::wrong_state, "this node has not joined its cluster yet; try again when its "
@@ -111,14 +111,14 @@ void services(
     return;
   }
   const auto outside
-    = query.with_outside() ? in.node->board->get<outside_rows>() : outside_rows{};
-  auto all = parts::gathering<facts>::make(4, [in, query, outside, to](const facts& x) {
+    = query.with_outside() ? in.node->locator->get<outside_rows>() : outside_rows{};
+  auto all = parts::gathering<info>::make(4, [in, query, outside, to](const info& x) {
     if (outside.add != nullptr)
       outside.add(in, query, reply_of(x), to);
     else
       to(reply_of(x));
   });
-  const auto look_up = [&](entry_kind kind, entries facts::*into) {
+  const auto look_up = [&](entry_kind kind, entries info::*into) {
     in.self->request(registry, in.deadline, lookup{kind, {}})
       .then(
         [all, into](const entries& found) {
@@ -127,8 +127,8 @@ void services(
         },
         to.failed());
   };
-  look_up(entry_kind::provider, &facts::providers);
-  look_up(entry_kind::consumer, &facts::consumers);
+  look_up(entry_kind::provider, &info::providers);
+  look_up(entry_kind::consumer, &info::consumers);
   in.self
     ->request(
       registry, in.deadline,
@@ -144,7 +144,7 @@ void services(
       to.failed());
   in.self
     ->request(
-      in.node->board->get<cluster::membership_actor>(), in.deadline,
+      in.node->locator->get<cluster::membership_actor>(), in.deadline,
       cluster::atom::members_v)
     .then(
       [all](const std::vector<cluster::member>& members) {
@@ -322,7 +322,7 @@ parts::part registry_part() {
     .config = {schema_of<registry_config>()},
     .register_codecs = register_codecs,
     .children = children,
-    .questions = {parts::seeing(parts::answering(services))},
+    .rpcs = {parts::for_viewers(parts::answering(services))},
     .commands = commands(),
     .names = {parts::names_from<v1::ServicesQuery>("service", service_names)},
   };

@@ -181,8 +181,8 @@ expected<sync_message> decode_sync(byte_view bytes) {
     auto& out = result.deltas.emplace_back();
     if (!from_wire(std::move(delta), out))
       return malformed("a delta with a bad owner, kind or name");
-    if (auto trouble = check_shape(out))
-      return trouble;
+    if (auto failure = check_shape(out))
+      return failure;
   }
   if (message.has_have() && !from_wire(message.have(), result.have.emplace()))
     return malformed("a digest with a bad scope or owner, or an owner twice");

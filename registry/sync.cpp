@@ -43,8 +43,8 @@ std::size_t wire_bytes(const owner_delta& delta) {
 }
 
 error check_shape(const owner_delta& delta) {
-  if (auto trouble = check_range(delta))
-    return trouble;
+  if (auto failure = check_range(delta))
+    return failure;
   auto keys = std::set<entry_key>{};
   auto last = delta.from.next();
   if (!delta.owner.is_catalog() && delta.full)

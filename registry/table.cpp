@@ -77,8 +77,8 @@ error table::check_entry(const entry_key& key, std::size_t value_bytes) const {
 
 error table::check_limits(const owner_delta& delta) const {
   for (const auto& x : delta.entries)
-    if (auto trouble = check_entry(x.key, x.value ? x.value->size() : 0))
-      return trouble;
+    if (auto failure = check_entry(x.key, x.value ? x.value->size() : 0))
+      return failure;
   const auto* owner = find(delta.owner);
   if (owner == nullptr && owners_.size() >= config_.owners_max)
     return fail(
@@ -104,8 +104,8 @@ error table::put(
     .floor = {},
     .entries = {}};
   delta.entries.push_back({key, at, std::move(value)});
-  if (auto trouble = check_limits(delta))
-    return trouble;
+  if (auto failure = check_limits(delta))
+    return failure;
   auto& found = owners_.at(owner);
   found.write(key, std::move(delta.entries.front().value), at, now);
   found.shrink(config_.owner_tombstones_max, config_.owner_bytes_max);
@@ -124,12 +124,12 @@ error table::erase(
 }
 
 expected<merge_result> table::merge(const owner_delta& delta, time_point now) {
-  if (auto trouble = check_shape(delta))
-    return trouble;
+  if (auto failure = check_shape(delta))
+    return failure;
   if (delta.to <= current(delta.owner))
     return merge_result{verdict::old, {}};
-  if (auto trouble = check_limits(delta))
-    return trouble;
+  if (auto failure = check_limits(delta))
+    return failure;
   auto owner = owners_.find(delta.owner);
   auto fresh = owner_table{delta.owner};
   auto& target = owner == owners_.end() ? fresh : owner->second;

@@ -183,14 +183,14 @@ rights_list::of(std::string_view name, const std::vector<std::string>& groups) c
   return result;
 }
 
-void rights_book::replace(rights_list x) {
+void rights_store::replace(rights_list x) {
   const auto guard = std::lock_guard{mutex_};
   list_ = std::move(x);
   ++version_;
 }
 
 rights_ptr
-rights_book::of(std::string_view name, const std::vector<std::string>& groups) const {
+rights_store::of(std::string_view name, const std::vector<std::string>& groups) const {
   if (name.empty())
     return nullptr;
   const auto guard = std::lock_guard{mutex_};

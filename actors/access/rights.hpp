@@ -105,7 +105,7 @@ private:
 };
 
 /// The rights that apply on this node at the moment. Thread-safe.
-class rights_book {
+class rights_store {
 public:
   void replace(rights_list x);
 

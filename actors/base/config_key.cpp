@@ -53,8 +53,8 @@ std::string config_key::main_name() const { return alias_of.empty() ? full() : a
 error check_ranges(const std::vector<config_key>& keys, const config_set& all) {
   for (const auto& x : keys)
     if (x.check)
-      if (auto trouble = x.check(all))
-        return trouble;
+      if (auto failure = x.check(all))
+        return failure;
   return {};
 }
 

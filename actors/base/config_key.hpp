@@ -180,10 +180,10 @@ struct config_section {
     result.range = print_value(allowed.low) + " to " + print_value(allowed.high);
     result.read = [member](config_set& all, std::string_view text) {
       auto size = byte_size{};
-      auto trouble = read_value(text, size);
-      if (!trouble)
+      auto failure = read_value(text, size);
+      if (!failure)
         all.of<Config>().*member = size.bytes;
-      return trouble;
+      return failure;
     };
     result.print = [member](const config_set& all) {
       return print_value(byte_size{all.of<Config>().*member});

@@ -42,7 +42,7 @@ error read_value(std::string_view text, node_name& result) {
 }
 
 error read_value(std::string_view text, bool& result) {
-  const auto word = router::lower_case(without_spaces(text));
+  const auto word = lower_case(without_spaces(text));
   if (word != "true" && word != "false")
     return unreadable(text, "is neither true nor false");
   result = word == "true";

@@ -80,8 +80,8 @@ template <class T>
     more = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
     if (item.empty() || (comma != std::string_view::npos && more.empty()))
       return empty_element(text);
-    if (auto trouble = read_value(item, items.emplace_back()))
-      return trouble;
+    if (auto failure = read_value(item, items.emplace_back()))
+      return failure;
   }
   result = std::move(items);
   return {};

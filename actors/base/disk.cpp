@@ -5,8 +5,8 @@
 namespace troupe {
 
 error disk_file::write_durably(std::uint64_t offset, byte_view bytes) {
-  auto trouble = write(offset, bytes);
-  return trouble ? trouble : sync();
+  auto failure = write(offset, bytes);
+  return failure ? failure : sync();
 }
 
 std::string parent_of(const std::string& path) {
@@ -39,12 +39,12 @@ error replace_file(disk& files, const std::string& path, byte_view bytes) {
   auto file = files.create(beside);
   if (!file)
     return std::move(file.error());
-  if (auto trouble = (*file)->write(0, bytes))
-    return trouble;
-  if (auto trouble = (*file)->sync())
-    return trouble;
-  if (auto trouble = files.rename(beside, path))
-    return trouble;
+  if (auto failure = (*file)->write(0, bytes))
+    return failure;
+  if (auto failure = (*file)->sync())
+    return failure;
+  if (auto failure = files.rename(beside, path))
+    return failure;
   return files.sync_directory(parent_of(path));
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe {
 
 namespace {
 
@@ -35,4 +35,4 @@ std::string lower_case(std::string_view text) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe {
 
 /// Returns a negative number, 0 or a positive number if `any_case`, converted to lower
 /// case, is less than, equal to or greater than `lower_case`.
@@ -20,4 +20,4 @@ equals_ignoring_case(std::string_view any_case, std::string_view lower_case) {
 [[nodiscard]] std::string upper_case(std::string_view text);
 [[nodiscard]] std::string lower_case(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe

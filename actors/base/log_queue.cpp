@@ -55,9 +55,9 @@ void log_queue::push(std::string_view line) {
   lines_->log(spdlog::level::info, spdlog::string_view_t{line.data(), line.size()});
 }
 
-void log_queue::flush(duration patience) const {
+void log_queue::flush(duration timeout) const {
   const auto last = pushed_.load();
-  const auto end = std::chrono::steady_clock::now() + patience;
+  const auto end = std::chrono::steady_clock::now() + timeout;
   while (*written_ < last && std::chrono::steady_clock::now() < end)
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
 }

@@ -33,8 +33,8 @@ public:
   /// Adds a line without its newline. Waits if there is no room at all.
   void push(std::string_view line);
 
-  /// Returns when the lines that were pushed before are written, or after `patience`.
-  void flush(duration patience) const;
+  /// Returns when the lines that were pushed before are written, or after `timeout`.
+  void flush(duration timeout) const;
 
 private:
   std::size_t lines_max_;

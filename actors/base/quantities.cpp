@@ -109,7 +109,7 @@ expected<std::uint64_t> factor_of(
   std::string_view listed) {
   if (name.empty())
     return bad_quantity(text, fmt::format("needs a unit: one of {}", listed));
-  const auto lower = router::lower_case(name);
+  const auto lower = lower_case(name);
   for (const auto& x : units)
     if (std::ranges::count(x.names, std::string_view{lower}) > 0)
       return x.factor;
@@ -140,7 +140,7 @@ scale_term(const quantity_term& x, std::uint64_t factor, std::uint64_t max) {
 }
 
 bool means_bits(std::string_view name) {
-  const auto lower = router::lower_case(name);
+  const auto lower = lower_case(name);
   return name == "Kb" || name == "Mb" || name == "Gb" || name == "Tb"
          || lower.ends_with("bit") || lower.ends_with("bits") || lower.ends_with("bps");
 }

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstring>
 
-namespace troupe::router {
+namespace troupe {
 
 namespace {
 
@@ -80,4 +80,4 @@ std::uint64_t sip_hash_1_3(const sip_key& key, std::string_view text) {
   return sip_hash_with<1, 3>(key, text);
 }
 
-} // namespace troupe::router
+} // namespace troupe

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe {
 
 using sip_key = std::array<std::uint64_t, 2>;
 
@@ -18,4 +18,4 @@ using sip_key = std::array<std::uint64_t, 2>;
 /// SipHash-1-3, which takes half the time. For tables in memory, whose hashes nobody sees.
 [[nodiscard]] std::uint64_t sip_hash_1_3(const sip_key& key, std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe

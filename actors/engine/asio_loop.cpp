@@ -96,10 +96,10 @@ void event_loop::at_turn_end(task what) {
     post(std::move(what));
 }
 
-void event_loop::when_idle(task what, steady_clock::duration patience) {
+void event_loop::when_idle(task what, steady_clock::duration timeout) {
   TROUPE_ASSERT(current() == this && this == &of_node_);
   when_idle_.push_back(std::move(what));
-  idle_due_ = std::min(idle_due_, steady_clock::now() + patience);
+  idle_due_ = std::min(idle_due_, steady_clock::now() + timeout);
 }
 
 // A cancelled operation of a socket or timer ends with a call of its handler. Asio queues

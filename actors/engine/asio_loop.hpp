@@ -65,10 +65,10 @@ public:
   /// `post`.
   void at_turn_end(task what);
 
-  /// Runs `what` when no data loop has anything to do, or in the first turn after `patience`.
+  /// Runs `what` when no data loop has anything to do, or in the first turn after `timeout`.
   /// Functions that wait together run together, at the earliest of their times.
   /// @pre called on this loop, which is the node's.
-  void when_idle(task what, std::chrono::steady_clock::duration patience);
+  void when_idle(task what, std::chrono::steady_clock::duration timeout);
 
   /// Runs `what` on the loop. Returns when it has run, and everything that it has cancelled
   /// or posted as well. So an object that closes its sockets in `what` can be destroyed

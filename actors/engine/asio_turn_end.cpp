@@ -28,10 +28,10 @@ void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content) {
 }
 
 void send_when_idle(
-  caf::strong_actor_ptr receiver, caf::message content, duration patience) {
+  caf::strong_actor_ptr receiver, caf::message content, duration timeout) {
   auto send = sending(std::move(receiver), std::move(content));
   if (auto* loop = event_loop::current())
-    loop->when_idle(std::move(send), patience);
+    loop->when_idle(std::move(send), timeout);
   else
     send();
 }

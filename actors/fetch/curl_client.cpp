@@ -55,7 +55,7 @@ std::map<std::string, std::string> response_fields_of(CURL* handle) {
   auto result = std::map<std::string, std::string>{};
   for (curl_header* x = nullptr;
        (x = libcurl().easy_nextheader(handle, CURLH_HEADER, -1, x)) != nullptr;)
-    result.insert_or_assign(router::lower_case(x->name), x->value);
+    result.insert_or_assign(lower_case(x->name), x->value);
   return result;
 }
 

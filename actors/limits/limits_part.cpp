@@ -3,8 +3,8 @@
 #include "actors/limits/posix_descriptors.hpp"
 #include "actors/limits/ticker_actor.hpp"
 #include "actors/net/port_budget.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/own_name.hpp"
-#include "actors/parts/troubles.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -32,8 +32,8 @@ constexpr auto descriptors_low = "descriptors_low";
 class budget_watch {
 public:
   budget_watch(parts::environment& in, port_budget& budget)
-      : context_{in.context}, budget_{budget}, troubles_{parts::troubles_of(*in.board)},
-        node_{in.board->get<parts::own_name>().text} {
+      : context_{in.context}, budget_{budget}, troubles_{parts::alerts_of(*in.locator)},
+        node_{in.locator->get<parts::own_name>().text} {
     show(
       "troupe_limits_descriptors_max", "The process's limit of file descriptors.",
       budget.plan().limit);
@@ -117,14 +117,14 @@ private:
     }
     const auto now = context_.clock->now();
     if (refused > 0 && !std::exchange(refused_at_, now))
-      raise_trouble();
+      raise_failure();
     if (refused_at_ && now >= *refused_at_ + refusal_memory) {
       refused_at_.reset();
       troubles_->end(descriptors_low, node_);
     }
   }
 
-  void raise_trouble() {
+  void raise_failure() {
     const auto text = fmt::format(
       "{} refuses connections, because clients have taken the {} file descriptors that its "
       "limit of {} leaves them. Close idle connections, or raise the limit (ulimit -n, or "
@@ -136,14 +136,14 @@ private:
 
   const actor_context& context_;
   port_budget& budget_;
-  std::shared_ptr<parts::troubles> troubles_;
+  std::shared_ptr<parts::alerts> troubles_;
   std::string node_;
   time_point count_at_ = time_point::min();
   std::optional<time_point> refused_at_;
 };
 
 std::vector<child_spec> limits_children(parts::environment& in) {
-  auto* budget = in.board->get<port_budget*>();
+  auto* budget = in.locator->get<port_budget*>();
   if (budget == nullptr)
     return {};
   const auto watch = std::make_shared<budget_watch>(in, *budget);

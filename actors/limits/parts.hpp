@@ -5,7 +5,7 @@
 
 namespace troupe::actors {
 
-/// Has the settings of all budgets. Watches the `port_budget*` on the board, if there is one.
+/// Has the settings of all budgets. Watches the `port_budget*` in the locator, if there is one.
 [[nodiscard]] parts::part limits_part();
 
 } // namespace troupe::actors

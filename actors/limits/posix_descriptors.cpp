@@ -21,12 +21,12 @@ std::size_t raise_descriptor_limit() {
 }
 
 std::optional<std::size_t> count_open_descriptors() {
-  auto trouble = std::error_code{};
+  auto failure = std::error_code{};
   auto result = std::size_t{0};
-  auto i = std::filesystem::directory_iterator{"/proc/self/fd", trouble};
-  for (; !trouble && i != std::filesystem::directory_iterator{}; i.increment(trouble))
+  auto i = std::filesystem::directory_iterator{"/proc/self/fd", failure};
+  for (; !failure && i != std::filesystem::directory_iterator{}; i.increment(failure))
     ++result;
-  return trouble ? std::nullopt : std::optional{result};
+  return failure ? std::nullopt : std::optional{result};
 }
 
 } // namespace troupe::actors

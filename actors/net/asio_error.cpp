@@ -2,7 +2,7 @@
 
 #include <cctype>
 
-namespace troupe::cluster {
+namespace troupe::actors {
 
 std::string reason_of(const boost::system::error_code& code) {
   auto result = code.message();
@@ -12,4 +12,4 @@ std::string reason_of(const boost::system::error_code& code) {
   return result;
 }
 
-} // namespace troupe::cluster
+} // namespace troupe::actors

@@ -5,9 +5,9 @@
 
 #include <boost/system/error_code.hpp>
 
-namespace troupe::cluster {
+namespace troupe::actors {
 
 /// The system's reason, to stand inside a sentence: "connection refused".
 [[nodiscard]] std::string reason_of(const boost::system::error_code& code);
 
-} // namespace troupe::cluster
+} // namespace troupe::actors

@@ -6,7 +6,7 @@
 #include <boost/asio/detail/reactor.hpp>
 #include <boost/asio/detail/reactor_op.hpp>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 using boost::asio::detail::reactor;
 
@@ -77,4 +77,4 @@ std::unique_ptr<input_watch> input_watch::of(
 
 input_watch::~input_watch() { operation_.cancel(); }
 
-} // namespace troupe::router
+} // namespace troupe::actors

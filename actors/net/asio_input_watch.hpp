@@ -11,7 +11,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 class input_watch {
 public:
@@ -34,4 +34,4 @@ private:
   operation& operation_; // Belongs to the reactor.
 };
 
-} // namespace troupe::router
+} // namespace troupe::actors

@@ -14,22 +14,22 @@ port_listener::port_listener(
                                                                        context} {}
 
 port_listener::error_code port_listener::open(const tcp::endpoint& where, options how) {
-  auto trouble = error_code{};
-  acceptor_.open(where.protocol(), trouble);
+  auto failure = error_code{};
+  acceptor_.open(where.protocol(), failure);
   // A restarted node shall have its port although old connections are in TIME_WAIT.
-  if (!trouble)
-    acceptor_.set_option(tcp::acceptor::reuse_address{true}, trouble);
-  if (!trouble && how.is_shared)
-    trouble = share();
-  if (!trouble && how.is_ipv6_only)
-    acceptor_.set_option(boost::asio::ip::v6_only{true}, trouble);
-  if (!trouble)
-    acceptor_.bind(where, trouble);
-  if (!trouble)
-    acceptor_.listen(tcp::acceptor::max_listen_connections, trouble);
-  if (!trouble)
-    port_ = acceptor_.local_endpoint(trouble).port();
-  return trouble;
+  if (!failure)
+    acceptor_.set_option(tcp::acceptor::reuse_address{true}, failure);
+  if (!failure && how.is_shared)
+    failure = share();
+  if (!failure && how.is_ipv6_only)
+    acceptor_.set_option(boost::asio::ip::v6_only{true}, failure);
+  if (!failure)
+    acceptor_.bind(where, failure);
+  if (!failure)
+    acceptor_.listen(tcp::acceptor::max_listen_connections, failure);
+  if (!failure)
+    port_ = acceptor_.local_endpoint(failure).port();
+  return failure;
 }
 
 port_listener::error_code port_listener::share() {
@@ -55,13 +55,13 @@ void port_listener::accept(std::shared_ptr<const void> owner) {
     return;
   accepting_ = true;
   acceptor_.async_accept(
-    peer_, [this, owner = std::move(owner)](error_code trouble, tcp::socket socket) {
+    peer_, [this, owner = std::move(owner)](error_code failure, tcp::socket socket) {
       accepting_ = false;
       // An accept that completed just before `close` is not reported as cancelled.
       if (!acceptor_.is_open())
         return;
-      if (trouble)
-        return accept_later(trouble, owner);
+      if (failure)
+        return accept_later(failure, owner);
       troubled_ = false;
       const auto peer = peer_; // The callback may start the next accept.
       tell_.accepted(std::move(socket), peer);

@@ -37,16 +37,16 @@ constexpr auto port_hold_max = std::chrono::seconds{10};
 
 /// Returns the same connection as a socket of `loop`. Returns null if the connection is lost.
 std::shared_ptr<tcp::socket> move_to_loop(tcp::socket socket, event_loop& loop) {
-  auto trouble = boost::system::error_code{};
-  const auto protocol = socket.local_endpoint(trouble).protocol();
-  if (trouble)
+  auto failure = boost::system::error_code{};
+  const auto protocol = socket.local_endpoint(failure).protocol();
+  if (failure)
     return nullptr;
-  const auto descriptor = socket.release(trouble);
-  if (trouble)
+  const auto descriptor = socket.release(failure);
+  if (failure)
     return nullptr;
   auto result = std::make_shared<tcp::socket>(loop.sockets());
-  result->assign(protocol, descriptor, trouble);
-  if (!trouble)
+  result->assign(protocol, descriptor, failure);
+  if (!failure)
     return result;
   ::close(descriptor);
   return nullptr;
@@ -322,27 +322,27 @@ void port_server::add_loop(event_loop& loop, port_protocol& protocol) {
 }
 
 error port_server::listen(const address& where, std::string_view setting) {
-  auto trouble = boost::system::error_code{};
-  const auto host = boost::asio::ip::make_address(where.host, trouble);
-  if (trouble)
+  auto failure = boost::system::error_code{};
+  const auto host = boost::asio::ip::make_address(where.host, failure);
+  if (failure)
     return fail(
       ec::invalid_argument,
       fmt::format("{}: '{}' is not an IP address", setting, where.host));
   auto at = tcp::endpoint{host, where.port};
-  trouble = open_listeners(at);
-  if (trouble == boost::asio::error::access_denied)
+  failure = open_listeners(at);
+  if (failure == boost::asio::error::access_denied)
     return fail(
       ec::invalid_config,
       fmt::format(
         "cannot listen on {}: {}; choose a port above 1023 ({}), or run with the right to use "
         "this one",
-        to_string(where), trouble.message(), setting));
-  if (trouble)
+        to_string(where), failure.message(), setting));
+  if (failure)
     return fail(
-      trouble == boost::asio::error::address_in_use ? ec::in_use : ec::system,
+      failure == boost::asio::error::address_in_use ? ec::in_use : ec::system,
       fmt::format(
         "cannot listen on {}: {}; stop the other process, or choose another {}",
-        to_string(where), trouble.message(), setting));
+        to_string(where), failure.message(), setting));
   if (listener_count_++ == 0)
     where_ = {where.host, at.port()};
   return {};

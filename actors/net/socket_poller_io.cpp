@@ -10,7 +10,7 @@
 #include <boost/asio/post.hpp>
 #include <sys/epoll.h>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 namespace {
 
@@ -83,7 +83,7 @@ void socket_poller::tell(ticket about, const Event& event) {
     if (auto* owner = owner_of(about))
       event(*owner);
   } catch (const std::exception& why) {
-    actors::report_connection_failure(why);
+    report_connection_failure(why);
     if (auto* owner = owner_of(about))
       owner->failed();
   }
@@ -134,4 +134,4 @@ void socket_poller::handle_reports() {
   plan_reports();
 }
 
-} // namespace troupe::router
+} // namespace troupe::actors

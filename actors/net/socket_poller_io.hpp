@@ -20,7 +20,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 /// Receives the events of a socket.
 class socket_owner {
@@ -53,8 +53,8 @@ public:
 
   /// The descriptors and the memory of all streams count towards `account` from now on. It
   /// may be null. @pre it outlives the streams.
-  void charge_to(actors::port_account* account) { account_ = account; }
-  [[nodiscard]] actors::port_account* account() const { return account_; }
+  void charge_to(port_account* account) { account_ = account; }
+  [[nodiscard]] port_account* account() const { return account_; }
   [[nodiscard]] auto executor() { return events_.get_executor(); }
 
   /// Reports events of `descriptor` until `remove`. Returns false if the system refuses.
@@ -93,11 +93,11 @@ private:
   [[nodiscard]] socket_owner* owner_of(ticket x) const;
 
   boost::asio::io_context& context_;
-  actors::port_account* account_ = nullptr;
+  port_account* account_ = nullptr;
   std::vector<entry> entries_; // By descriptor.
   std::deque<ticket> reports_; // For `report_soon`.
   bool has_planned_ = false;   // `handle_reports` will run.
   boost::asio::posix::stream_descriptor events_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::actors

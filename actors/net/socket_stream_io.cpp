@@ -10,7 +10,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 namespace {
 
@@ -44,25 +44,25 @@ ssize_t send_plain(int descriptor, std::string_view first, std::string_view seco
 } // namespace
 
 struct socket_stream::memory_share {
-  std::optional<actors::memory_holder> budget;
+  std::optional<memory_holder> budget;
 };
 
 bool socket_stream::open(tcp::socket socket) {
-  auto trouble = boost::system::error_code{};
-  socket.non_blocking(true, trouble);
-  if (!trouble)
-    socket.set_option(tcp::no_delay{true}, trouble);
-  if (!trouble) // Otherwise a silent tunnel would outlive a peer without power.
-    socket.set_option(tcp::socket::keep_alive{true}, trouble);
-  if (trouble)
+  auto failure = boost::system::error_code{};
+  socket.non_blocking(true, failure);
+  if (!failure)
+    socket.set_option(tcp::no_delay{true}, failure);
+  if (!failure) // Otherwise a silent tunnel would outlive a peer without power.
+    socket.set_option(tcp::socket::keep_alive{true}, failure);
+  if (failure)
     return false;
-  const auto descriptor = socket.release(trouble); // Asio does not watch it any more.
-  return !trouble && open(descriptor);
+  const auto descriptor = socket.release(failure); // Asio does not watch it any more.
+  return !failure && open(descriptor);
 }
 
 bool socket_stream::open(int descriptor) {
   descriptor_ = descriptor;
-  lease_ = actors::descriptor_lease{poller_.account()};
+  lease_ = descriptor_lease{poller_.account()};
   return poller_.add(descriptor_, *this);
 }
 
@@ -242,4 +242,4 @@ bool socket_stream::is_alive() const {
   return ::recv(descriptor_, &byte, 1, MSG_PEEK) < 0 && would_block();
 }
 
-} // namespace troupe::router
+} // namespace troupe::actors

@@ -18,7 +18,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 /// Receives the events of a `socket_stream`.
 class socket_stream_owner {
@@ -114,7 +114,7 @@ public:
   void holds(std::size_t bytes, std::size_t expected_bytes = 0) {
     owner_bytes_ = bytes;
     expected_bytes_ = expected_bytes;
-    if (holder_ || bytes + expected_bytes >= actors::memory_holder::grain_bytes)
+    if (holder_ || bytes + expected_bytes >= memory_holder::grain_bytes)
       report_memory();
   }
 
@@ -156,7 +156,7 @@ private:
   std::string unsent_;
   std::size_t sent_ = 0; // Bytes of `unsent_` that are sent.
 
-  actors::descriptor_lease lease_;
+  descriptor_lease lease_;
   std::size_t owner_bytes_ = 0;
   std::size_t expected_bytes_ = 0;
   // Null until the connection needs much memory. What is posted for it refers to it weakly.
@@ -164,4 +164,4 @@ private:
   std::shared_ptr<memory_share> holder_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::actors

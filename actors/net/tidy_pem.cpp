@@ -1,6 +1,6 @@
 #include "actors/net/tidy_pem.hpp"
 
-namespace troupe::router {
+namespace troupe::actors {
 
 std::string tidy_pem(std::string_view text) {
   constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
@@ -23,4 +23,4 @@ std::string tidy_pem(std::string_view text) {
   return result + '\n';
 }
 
-} // namespace troupe::router
+} // namespace troupe::actors

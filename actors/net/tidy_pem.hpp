@@ -4,10 +4,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 /// Removes what editors and `cat` leave: byte-order marks, carriage returns, indentation, and a
 /// missing line end between two blocks.
 [[nodiscard]] std::string tidy_pem(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::actors

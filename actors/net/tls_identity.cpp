@@ -18,7 +18,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 namespace {
 
@@ -177,11 +177,11 @@ error why_without_key(const pem_content& x, const std::vector<pem_content>& all)
 }
 
 expected<pem_text> read_pem_file(const std::string& path) {
-  auto trouble = std::error_code{};
+  auto failure = std::error_code{};
   // Opening a pipe could block for ever.
-  if (!std::filesystem::is_regular_file(path, trouble))
+  if (!std::filesystem::is_regular_file(path, failure))
     return pem_mistake(
-      "cannot read {}: {}", path, trouble ? trouble.message() : "it is no regular file");
+      "cannot read {}: {}", path, failure ? failure.message() : "it is no regular file");
   auto file = std::ifstream{path, std::ios::binary};
   auto result = pem_text{path, {}};
   auto block = std::array<char, 4'096>{};
@@ -208,8 +208,8 @@ std::optional<certificate_summary> summary_of(std::string_view der) {
 expected<std::vector<pem_text>> read_pem_files(const std::vector<std::string>& paths) {
   auto result = std::vector<pem_text>{};
   for (const auto& path : paths) {
-    auto trouble = std::error_code{}; // Reading reports it.
-    const auto files = std::filesystem::is_directory(path, trouble)
+    auto failure = std::error_code{}; // Reading reports it.
+    const auto files = std::filesystem::is_directory(path, failure)
                          ? std::vector{path + "/fullchain.pem", path + "/privkey.pem"}
                          : std::vector{path};
     for (const auto& file : files) {
@@ -251,4 +251,4 @@ expected<std::vector<tls_identity>> identities_in(const std::vector<pem_text>& t
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::actors

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 /// What a certificate says. All texts are printable ASCII.
 struct certificate_summary {
@@ -54,4 +54,4 @@ read_pem_files(const std::vector<std::string>& paths);
 [[nodiscard]] expected<std::vector<tls_identity>>
 identities_in(const std::vector<pem_text>& texts);
 
-} // namespace troupe::router
+} // namespace troupe::actors

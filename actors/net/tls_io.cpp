@@ -15,7 +15,7 @@
 #include <openssl/ssl.h>
 #include <sys/socket.h>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 namespace {
 
@@ -291,4 +291,4 @@ void tls_session::end_output() {
   SSL_shutdown(ssl_.get()); // If the peer is gone, the next read fails.
 }
 
-} // namespace troupe::router
+} // namespace troupe::actors

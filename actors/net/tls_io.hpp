@@ -19,7 +19,7 @@
 using SSL = struct ssl_st;         // NOLINT(readability-identifier-naming)
 using SSL_CTX = struct ssl_ctx_st; // NOLINT(readability-identifier-naming)
 
-namespace troupe::router {
+namespace troupe::actors {
 
 struct tls_identity;
 
@@ -112,4 +112,4 @@ private:
   bool reading_needs_output_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::actors

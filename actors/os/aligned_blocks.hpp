@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <vector>
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 class aligned_blocks {
 public:
@@ -32,4 +32,4 @@ private:
   std::vector<block> blocks_;
 };
 
-} // namespace troupe::storage
+} // namespace troupe::actors

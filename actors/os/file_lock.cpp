@@ -12,7 +12,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 namespace {
 
@@ -25,9 +25,9 @@ int try_lock(int descriptor, int operation) {
 }
 
 /// Polls, because flock(2) has no timeout.
-int lock_within(int descriptor, duration patience) {
+int lock_within(int descriptor, duration timeout) {
   constexpr auto pause = std::chrono::milliseconds{10};
-  const auto deadline = std::chrono::steady_clock::now() + patience;
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   auto result = try_lock(descriptor, LOCK_EX);
   while (result == EWOULDBLOCK && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(pause);
@@ -61,15 +61,15 @@ file_lock::~file_lock() {
     static_cast<void>(::close(descriptor_));
 }
 
-expected<file_lock> file_lock::take(const std::string& path, duration patience) {
+expected<file_lock> file_lock::take(const std::string& path, duration timeout) {
   const auto descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
   if (descriptor < 0)
     return system_error("open " + path, errno);
   auto result = file_lock{descriptor};
-  if (const auto number = lock_within(descriptor, patience); number != 0)
+  if (const auto number = lock_within(descriptor, timeout); number != 0)
     return number == EWOULDBLOCK ? held(path) : system_error("flock " + path, number);
-  if (auto trouble = write_holder(descriptor, path))
-    return trouble;
+  if (auto failure = write_holder(descriptor, path))
+    return failure;
   return result;
 }
 
@@ -83,11 +83,11 @@ bool is_locked(const std::string& path) {
   return result;
 }
 
-bool wait_until_unlocked(const std::string& path, duration patience) {
+bool wait_until_unlocked(const std::string& path, duration timeout) {
   const auto descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
   if (descriptor < 0)
     return true;
-  const auto result = lock_within(descriptor, patience) != EWOULDBLOCK;
+  const auto result = lock_within(descriptor, timeout) != EWOULDBLOCK;
   static_cast<void>(::close(descriptor)); // Nothing was written.
   return result;
 }
@@ -106,4 +106,4 @@ std::optional<pid_t> last_holder(const std::string& path) {
   return parsed.ec == std::errc{} && result > 0 ? std::optional{result} : std::nullopt;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::actors

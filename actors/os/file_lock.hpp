@@ -14,7 +14,7 @@
 
 #include <sys/types.h>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 class file_lock {
 public:
@@ -29,9 +29,9 @@ public:
   ~file_lock();
 
   /// Locks the file `path`, and creates it if necessary. Waits for the lock for at most
-  /// `patience`. Fails with ec::in_use, naming the holder, or with ec::system.
+  /// `timeout`. Fails with ec::in_use, naming the holder, or with ec::system.
   [[nodiscard]] static expected<file_lock>
-  take(const std::string& path, duration patience);
+  take(const std::string& path, duration timeout);
 
 private:
   explicit file_lock(int descriptor) : descriptor_{descriptor} {}
@@ -44,12 +44,12 @@ private:
 /// called with some patience.
 [[nodiscard]] bool is_locked(const std::string& path);
 
-/// Waits for at most `patience` until nobody has a lock on `path`, not even a shared one. Returns
+/// Waits for at most `timeout` until nobody has a lock on `path`, not even a shared one. Returns
 /// false if somebody still has. A file that cannot be opened counts as unlocked.
-[[nodiscard]] bool wait_until_unlocked(const std::string& path, duration patience);
+[[nodiscard]] bool wait_until_unlocked(const std::string& path, duration timeout);
 
 /// The process id that the last holder wrote into `path`. It does not prove who holds the
 /// lock now: a new holder replaces the id only after it has taken the lock.
 [[nodiscard]] std::optional<pid_t> last_holder(const std::string& path);
 
-} // namespace troupe::apps
+} // namespace troupe::actors

@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 namespace {
 
@@ -211,4 +211,4 @@ expected<disk_space> posix_disk::space() {
   return disk_space{.bytes = found.capacity, .free_bytes = found.available};
 }
 
-} // namespace troupe::storage
+} // namespace troupe::actors

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 /// Is called when a change of so many bytes has failed because the disk is full. It may block,
 /// and returns whether to repeat the change.
@@ -44,4 +44,4 @@ private:
   room_maker when_full_;
 };
 
-} // namespace troupe::storage
+} // namespace troupe::actors

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 struct program_start {
   std::vector<std::string> command; ///< The program and its arguments.
@@ -62,4 +62,4 @@ private:
   int descriptor_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::actors

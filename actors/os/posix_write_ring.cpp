@@ -7,7 +7,7 @@
 
 #include <liburing.h>
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 namespace {
 
@@ -28,8 +28,8 @@ ring_result ring_result_of(int answer, std::size_t bytes) {
       return {.is_declined = true};
     default:
       return {
-        .why = fail(
-          ec::system, sentence_of(apps::system_error("a write to the disk", -answer)))};
+        .why
+        = fail(ec::system, sentence_of(system_error("a write to the disk", -answer)))};
   }
 }
 
@@ -40,7 +40,7 @@ expected<std::unique_ptr<write_ring>> write_ring::make() {
   if (result == -EINVAL)
     result = io_uring_queue_init(ring_entries, ring.get(), 0);
   if (result < 0)
-    return apps::system_error("io_uring_setup", -result);
+    return system_error("io_uring_setup", -result);
   auto made = std::unique_ptr<write_ring>{new write_ring{std::move(ring)}};
   if ((made->ring_->features & IORING_FEAT_NATIVE_WORKERS) == 0)
     return fail(ec::system, "io_uring needs Linux 5.12 or later");
@@ -85,4 +85,4 @@ std::optional<ring_result> write_ring::take_result() {
   return result;
 }
 
-} // namespace troupe::storage
+} // namespace troupe::actors

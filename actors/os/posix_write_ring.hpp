@@ -14,7 +14,7 @@
 
 struct io_uring;
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 /// How a request to the ring has ended.
 struct ring_result {
@@ -57,4 +57,4 @@ private:
   bool is_broken_ = false;
 };
 
-} // namespace troupe::storage
+} // namespace troupe::actors

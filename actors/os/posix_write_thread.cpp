@@ -9,12 +9,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 expected<std::unique_ptr<write_thread>> write_thread::make() {
   const auto ended = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (ended < 0)
-    return apps::system_error("eventfd", errno);
+    return system_error("eventfd", errno);
   return std::unique_ptr<write_thread>{new write_thread{ended}};
 }
 
@@ -56,4 +56,4 @@ void write_thread::run() {
   }
 }
 
-} // namespace troupe::storage
+} // namespace troupe::actors

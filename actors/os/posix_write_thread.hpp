@@ -12,7 +12,7 @@
 
 #include <semaphore.h>
 
-namespace troupe::storage {
+namespace troupe::actors {
 
 class write_thread {
 public:
@@ -47,4 +47,4 @@ private:
   std::thread thread_;
 };
 
-} // namespace troupe::storage
+} // namespace troupe::actors

@@ -21,7 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 namespace {
 
@@ -218,4 +218,4 @@ std::optional<std::string> how_ended(pid_t number) {
   return "exited with code " + std::to_string(WEXITSTATUS(status));
 }
 
-} // namespace troupe::apps
+} // namespace troupe::actors

@@ -11,7 +11,7 @@
 
 #include <sys/types.h>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 /// A process that was alive when this object was created. A pidfd identifies the process,
 /// so it is never confused with a later process of the same number.
@@ -83,4 +83,4 @@ struct running_process {
 /// Only the first call after the end returns a text.
 [[nodiscard]] std::optional<std::string> how_ended(pid_t number);
 
-} // namespace troupe::apps
+} // namespace troupe::actors

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 namespace {
 
@@ -61,4 +61,4 @@ read_regular_file(const std::string& what, const std::string& path) {
   return read_up_to(mib(64), what, path, true);
 }
 
-} // namespace troupe::apps
+} // namespace troupe::actors

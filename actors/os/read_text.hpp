@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 /// Reads the file `path`. `what` describes the file in error messages ("the scenario").
 /// Fails with ec::not_found, or with ec::system when the file cannot be read.
@@ -21,4 +21,4 @@ read_regular_file(const std::string& what, const std::string& path);
 /// shell reads the file, and the command gets its content.
 inline constexpr auto file_parameter = std::string_view{"file"};
 
-} // namespace troupe::apps
+} // namespace troupe::actors

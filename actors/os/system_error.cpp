@@ -3,7 +3,7 @@
 #include <cerrno>
 #include <system_error>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 error system_error(const std::string& what, int number) {
   const auto code = number == ENOENT       ? ec::not_found
@@ -13,4 +13,4 @@ error system_error(const std::string& what, int number) {
     code, what + ": " + std::error_code{number, std::generic_category()}.message());
 }
 
-} // namespace troupe::apps
+} // namespace troupe::actors

@@ -5,10 +5,10 @@
 
 #include <string>
 
-namespace troupe::apps {
+namespace troupe::actors {
 
 /// Returns the error "`what`: reason" for the errno value `number`. The code is
 /// ec::not_found for ENOENT, ec::in_use for EADDRINUSE, and ec::system for all others.
 [[nodiscard]] error system_error(const std::string& what, int number);
 
-} // namespace troupe::apps
+} // namespace troupe::actors

@@ -4,9 +4,9 @@ troupe_library(NAME actors_parts LEVEL 1
     codecs_wire.cpp
     json_wire.cpp
     part.cpp
-    question_wire.cpp
+    rpc_wire.cpp
     readable.cpp
-    troubles.cpp
+    alerts.cpp
   COLD
     command.cpp
     document.cpp

@@ -1,9 +1,9 @@
 #include "actors/parts/admin_actor.hpp"
 
 #include "actors/engine/behavior.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/read_only.hpp"
 #include "actors/parts/rights_of.hpp"
-#include "actors/parts/troubles.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -23,7 +23,7 @@ constexpr auto deadline_max = duration{10min};
 // A request may have a whole file.
 constexpr auto logged_bytes_max = std::size_t{200};
 
-bool permits(actors::key_role role, const question& what) {
+bool permits(actors::key_role role, const rpc& what) {
   if (role == actors::key_role::join || what.for_tokens)
     return role == actors::key_role::join && what.for_tokens;
   switch (role) {
@@ -38,11 +38,11 @@ bool permits(actors::key_role role, const question& what) {
   }
 }
 
-error with_parts_that_are_off(const error& why, board* values) {
+error with_parts_that_are_off(const error& why, locator* values) {
   if (why != ec::stopping || values == nullptr)
     return why;
   auto off = std::string{};
-  for (const auto& x : troubles_of(*values)->list())
+  for (const auto& x : alerts_of(*values)->list())
     if (x.condition == "part_off")
       off += (off.empty() ? "" : ", ") + x.subject;
   return off.empty()
@@ -53,9 +53,9 @@ error with_parts_that_are_off(const error& why, board* values) {
 
 } // namespace
 
-void admin_state::start(const environment* node, const std::vector<question>& questions) {
+void admin_state::start(const environment* node, const std::vector<rpc>& rpcs) {
   node_ = node;
-  for (const auto& x : questions)
+  for (const auto& x : rpcs)
     questions_.emplace(x.method, x);
 }
 
@@ -63,7 +63,7 @@ caf::result<admin_reply> admin_state::on(const admin_request& x) {
   auto promise = self_->make_response_promise<admin_reply>();
   answer(
     {x.method, x.body, std::clamp(x.deadline, deadline_min, deadline_max), x.who},
-    [promise, values = node_->board](expected<std::string> body) mutable {
+    [promise, values = node_->locator](expected<std::string> body) mutable {
       if (!promise.pending())
         return;
       if (body)
@@ -102,7 +102,7 @@ void admin_state::answer(const admin_request& x, const receiver<std::string>& do
 
 /// Returns an error if the sender's key does not permit the question. Logs who changes
 /// something.
-error admin_state::refusal(const question& what, const admin_request& x) {
+error admin_state::refusal(const rpc& what, const admin_request& x) {
   if (!x.who)
     return {};
   const auto& who = *x.who;
@@ -111,7 +111,7 @@ error admin_state::refusal(const question& what, const admin_request& x) {
   const auto is_covered
     = !changes || what.for_tokens // Rights for `*` mean people and programs.
       || actors::permits(
-        rights_of(who.name, node_->board), actors::right::operate, x.method);
+        rights_of(who.name, node_->locator), actors::right::operate, x.method);
   if (
     !permits(who.role, what) || !is_covered
     || (x.method.ends_with(read_only_mark) && !what.for_viewers)) {
@@ -130,10 +130,10 @@ error admin_state::refusal(const question& what, const admin_request& x) {
 
 admin_actor::behavior_type make_admin(
   admin_actor::stateful_pointer<admin_state> self, const environment* node,
-  const std::vector<question>& questions) {
+  const std::vector<rpc>& rpcs) {
   actors::install_defaults(self, &node->context);
   auto* state = &self->state;
-  state->start(node, questions);
+  state->start(node, rpcs);
   return {[state](const admin_request& x) { return state->on(x); }};
 }
 

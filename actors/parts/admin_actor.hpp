@@ -7,7 +7,7 @@
 #include "actors/base/line_limit.hpp"
 #include "actors/parts/messages.hpp"
 #include "actors/parts/part.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 
 #include <chrono>
 #include <map>
@@ -26,16 +26,16 @@ public:
 
   explicit admin_state(pointer self) : self_{self} {}
 
-  void start(const environment* node, const std::vector<question>& questions);
+  void start(const environment* node, const std::vector<rpc>& rpcs);
   caf::result<admin_reply> on(const admin_request& x);
 
 private:
-  [[nodiscard]] error refusal(const question& what, const admin_request& x);
+  [[nodiscard]] error refusal(const rpc& what, const admin_request& x);
   void answer(const admin_request& x, const receiver<std::string>& done);
 
   pointer self_;
   const environment* node_ = nullptr;
-  std::map<std::string, question, std::less<>> questions_;
+  std::map<std::string, rpc, std::less<>> questions_;
   line_limit refusals_{10, std::chrono::minutes{1}}; // Lines in the log.
 };
 
@@ -43,6 +43,6 @@ private:
 /// @pre `node` outlives the actor.
 admin_actor::behavior_type make_admin(
   admin_actor::stateful_pointer<admin_state> self, const environment* node,
-  const std::vector<question>& questions);
+  const std::vector<rpc>& rpcs);
 
 } // namespace troupe::parts

@@ -1,11 +1,11 @@
-/// Lets any actor ask the questions that its node answers (question.hpp).
+/// Lets any actor ask the questions that its node answers (rpc.hpp).
 #pragma once
 
 #include "actors/base/error.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/parts/messages.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 
 #include <utility>
 

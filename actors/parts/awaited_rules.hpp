@@ -1,5 +1,5 @@
 /// Tells the ports whether a node that returns still waits for the current rights, revoked keys and
-/// rules for calls. They may have changed while it was down. Published on the board. Thread-safe.
+/// rules for calls. They may have changed while it was down. Published in the locator. Thread-safe.
 #pragma once
 
 #include <atomic>

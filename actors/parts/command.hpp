@@ -10,7 +10,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "actors/parts/text_table.hpp"
 
 #include <functional>
@@ -80,7 +80,7 @@ template <class Messages>
 /// Starts a command, which calls `done` with its result. If the arguments are wrong, it
 /// returns an error, does nothing, and does not call `done`.
 using command_run
-  = std::function<error(const asked&, const invocation&, receiver<shown> done)>;
+  = std::function<error(const rpc_context&, const invocation&, receiver<shown> done)>;
 
 /// What a command changes. Commands that change something are never repeated
 /// automatically.
@@ -109,7 +109,7 @@ template <class Query, class Shown>
 [[nodiscard]] command_run showing(
   expected<Query> (*ask)(const invocation&),
   Shown (*view)(const typename Query::Reply&, const invocation&)) {
-  return [ask, view](const asked& in, const invocation& x, receiver<shown> done) {
+  return [ask, view](const rpc_context& in, const invocation& x, receiver<shown> done) {
     const auto query = ask(x);
     if (!query)
       return query.error();
@@ -135,7 +135,7 @@ showing(Shown (*view)(const typename Query::Reply&, const invocation&)) {
 struct name_source {
   std::string_view kind;
   std::function<void(
-    const asked&, std::string_view typed, receiver<std::vector<std::string>>)>
+    const rpc_context&, std::string_view typed, receiver<std::vector<std::string>>)>
     names;
 };
 
@@ -145,9 +145,9 @@ template <class Query>
   std::string_view kind, std::vector<std::string> (*names)(
                            const typename Query::Reply&, std::string_view typed)) {
   return {
-    kind,
-    [names](
-      const asked& in, std::string_view typed, receiver<std::vector<std::string>> done) {
+    kind, [names](
+            const rpc_context& in, std::string_view typed,
+            receiver<std::vector<std::string>> done) {
       in.ask(
         Query{}, [names, typed = std::string{typed},
                   done = std::move(done)](const expected<typename Query::Reply>& x) {
@@ -161,7 +161,7 @@ template <class Query>
 
 /// Handlers for the rpcs of the service `Shell`: list the commands, run a command,
 /// complete a name.
-[[nodiscard]] std::vector<question>
-shell_questions(std::vector<command> commands, std::vector<name_source> names);
+[[nodiscard]] std::vector<rpc>
+shell_rpcs(std::vector<command> commands, std::vector<name_source> names);
 
 } // namespace troupe::parts

@@ -1,4 +1,4 @@
-/// Where the node stores its data. Published on the board.
+/// Where the node stores its data. Published in the locator.
 #pragma once
 
 #include <string>

@@ -7,7 +7,7 @@ namespace troupe::parts {
 
 document_check checked_by(std::function<error(const std::string&)> check) {
   return [check = std::move(check)](
-           const asked& in, const std::string& text,
+           const rpc_context& in, const std::string& text,
            const std::function<void(const error&)>& done) {
     actors::in_worker<bool>(
       in.self, in.node->context, actors::kind_of_check(in.is_viewer),

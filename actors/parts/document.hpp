@@ -5,8 +5,8 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/parts/board.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/locator.hpp"
+#include "actors/parts/rpc.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -34,14 +34,15 @@ struct document_text {
 /// Calls `done` with the reason why this node could not use `text`, or with no error. Runs
 /// in the admin actor.
 using document_check = std::function<void(
-  const asked&, const std::string& text, const std::function<void(const error&)>& done)>;
+  const rpc_context&, const std::string& text,
+  const std::function<void(const error&)>& done)>;
 
 /// Receives the versions of a document, oldest first. Must not block.
 using document_apply = std::function<void(document_text)>;
 
 /// Calls `done` with sentences about a text that has passed its check. Runs in the admin actor.
 using document_warnings = std::function<void(
-  const asked&, const std::string& text,
+  const rpc_context&, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done)>;
 
 /// For a document that the catalog has in another form than people write it. A rollback stores
@@ -62,7 +63,7 @@ struct document {
 
   /// Called when the actors of the part have started. Returns an empty function if this node
   /// does not use the document. Null: no node does, or the part reads the registry itself.
-  document_apply (*apply)(const board&) = nullptr;
+  document_apply (*apply)(const locator&) = nullptr;
 
   /// Whether the history of the document says which version this node uses.
   bool shows_use = false;
@@ -74,7 +75,7 @@ struct document {
   std::string (*without_secrets)(const std::string& text) = nullptr;
 };
 
-/// The documents of all parts of a node. Published on the board.
+/// The documents of all parts of a node. Published in the locator.
 struct document_list {
   std::vector<document> all;
 };
@@ -93,7 +94,7 @@ template <class Parse>
 
 /// For `document::apply`: sends each version to the actor of this type, if there is one.
 template <class Actor>
-[[nodiscard]] document_apply sent_to(const board& on) {
+[[nodiscard]] document_apply sent_to(const locator& on) {
   const auto actor = on.get<Actor>();
   if (!actor)
     return {};

@@ -25,16 +25,19 @@ struct journal_note {
 using journal_writer = std::function<void(journal_note)>;
 
 /// Does nothing if the node has no journal yet.
-inline void note(const board& of, journal_note x) {
+inline void note(const locator& of, journal_note x) {
   if (const auto write = of.get<journal_writer>())
     write(std::move(x));
 }
 
-inline void note(const asked& in, journal_note x) { note(*in.node->board, std::move(x)); }
+inline void note(const rpc_context& in, journal_note x) {
+  note(*in.node->locator, std::move(x));
+}
 
 /// Returns who has asked: the name in the key, which is proven, or else `said`, what the asker
 /// says.
-[[nodiscard]] inline std::string author_of(const asked& in, const std::string& said) {
+[[nodiscard]] inline std::string
+author_of(const rpc_context& in, const std::string& said) {
   return in.who.empty() ? said : in.who;
 }
 

@@ -12,7 +12,7 @@
 
 namespace troupe::parts {
 
-/// A question to a node, in serialized form (see question.hpp).
+/// A question to a node, in serialized form (see rpc.hpp).
 struct admin_request {
   std::string method;
   std::string body;

@@ -1,4 +1,4 @@
-/// The name of this node, on the board, for parts that cannot see the folder `cluster`.
+/// The name of this node, in the locator, for parts that cannot see the folder `cluster`.
 #pragma once
 
 #include <string>

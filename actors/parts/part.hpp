@@ -13,10 +13,10 @@
 #include "actors/engine/directory.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/engine/supervisor_actor.hpp"
-#include "actors/parts/board.hpp"
 #include "actors/parts/command.hpp"
 #include "actors/parts/document.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/locator.hpp"
+#include "actors/parts/rpc.hpp"
 #include "actors/remote/codec.hpp"
 
 #include <cstdint>
@@ -37,7 +37,7 @@ struct environment {
   caf::actor_system* engine = nullptr;
   actors::actor_context context;      ///< Its log lines contain the part's name.
   actors::directory* names = nullptr; ///< Actors that other nodes can address by name.
-  parts::board* board = nullptr;      ///< Values that the parts share.
+  parts::locator* locator = nullptr;  ///< Values that the parts share.
   const config_set* config = nullptr;
   random_source random{0}; ///< Used by this part only.
   /// The threads of the process. Null in simulations, where no actor has its own thread.
@@ -77,7 +77,7 @@ struct environment {
   }
 };
 
-/// The state of the node. Published on the board.
+/// The state of the node. Published in the locator.
 struct health {
   std::string phase = "starting"; ///< Shown by the shell command `status`.
   bool ready = false;
@@ -137,7 +137,7 @@ struct part {
   /// processes only, before any actor starts.
   expected<std::unique_ptr<port>> (*open_port)(environment&) = nullptr;
 
-  std::vector<question> questions{};
+  std::vector<rpc> rpcs{};
   std::vector<command> commands{};
   std::vector<name_source> names{};
   std::vector<document> documents{};

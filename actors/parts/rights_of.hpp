@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 
 #include <memory>
 #include <string_view>
@@ -12,17 +12,17 @@ namespace troupe::parts {
 /// @param name As its key or token proves it; empty: it needs no key, or has the cluster key.
 /// @param on May be null.
 [[nodiscard]] inline actors::rights_ptr
-rights_of(std::string_view name, const board* on) {
+rights_of(std::string_view name, const locator* on) {
   const auto book
-    = on != nullptr ? on->get<std::shared_ptr<actors::rights_book>>() : nullptr;
+    = on != nullptr ? on->get<std::shared_ptr<actors::rights_store>>() : nullptr;
   return book ? book->of(name) : nullptr;
 }
 
 /// The same with the groups that the client's token has.
 [[nodiscard]] inline actors::rights_ptr
-rights_of(const actors::peer_proof& who, const board* on) {
+rights_of(const actors::peer_proof& who, const locator* on) {
   const auto book
-    = on != nullptr ? on->get<std::shared_ptr<actors::rights_book>>() : nullptr;
+    = on != nullptr ? on->get<std::shared_ptr<actors::rights_store>>() : nullptr;
   return book ? book->of(who.name, who.groups) : nullptr;
 }
 

@@ -108,7 +108,7 @@ error check_form(const command& what, const invocation& x) {
 }
 
 void run(
-  const std::vector<command>& commands, const asked& in, const v1::RunCommand& x,
+  const std::vector<command>& commands, const rpc_context& in, const v1::RunCommand& x,
   const answer<v1::RunCommand>& to) {
   const auto found = std::ranges::find(commands, x.name(), &command::name);
   if (found == commands.end()) {
@@ -118,23 +118,23 @@ void run(
   auto call = invocation{{x.arguments().begin(), x.arguments().end()}, {}};
   call.flags.insert(x.flags().begin(), x.flags().end());
   call.user = x.user();
-  auto trouble = check_form(*found, call);
-  if (!trouble)
-    trouble = found->run(in, call, [to](expected<shown> result) {
+  auto failure = check_form(*found, call);
+  if (!failure)
+    failure = found->run(in, call, [to](expected<shown> result) {
       if (result)
         to(reply_of(std::move(*result)));
       else
         to.fail(result.error());
     });
-  if (trouble) {
+  if (failure) {
     auto reply = v1::RunCommand::Reply{};
-    reply.set_misuse(sentence_of(trouble));
+    reply.set_misuse(sentence_of(failure));
     to(std::move(reply));
   }
 }
 
 void complete(
-  const std::vector<name_source>& sources, const asked& in, const v1::NamesQuery& x,
+  const std::vector<name_source>& sources, const rpc_context& in, const v1::NamesQuery& x,
   const answer<v1::NamesQuery>& to) {
   const auto found = std::ranges::find(sources, x.kind(), &name_source::kind);
   if (found == sources.end()) {
@@ -151,30 +151,30 @@ void complete(
 
 } // namespace
 
-std::vector<question>
-shell_questions(std::vector<command> commands, std::vector<name_source> names) {
+std::vector<rpc>
+shell_rpcs(std::vector<command> commands, std::vector<name_source> names) {
   auto all = std::make_shared<const std::vector<command>>(std::move(commands));
   auto result = std::vector{
-    answering<v1::CommandsQuery>(
-      [all](const asked&, const v1::CommandsQuery&, const answer<v1::CommandsQuery>& to) {
-        auto reply = v1::CommandsQuery::Reply{};
-        for (const auto& x : *all)
-          *reply.add_commands() = describe(x);
-        to(std::move(reply));
-      }),
+    answering<v1::CommandsQuery>([all](
+                                   const rpc_context&, const v1::CommandsQuery&,
+                                   const answer<v1::CommandsQuery>& to) {
+      auto reply = v1::CommandsQuery::Reply{};
+      for (const auto& x : *all)
+        *reply.add_commands() = describe(x);
+      to(std::move(reply));
+    }),
     answering<v1::RunCommand>(
-      [all](const asked& in, const v1::RunCommand& x, const answer<v1::RunCommand>& to) {
-        run(*all, in, x, to);
-      }),
+      [all](
+        const rpc_context& in, const v1::RunCommand& x,
+        const answer<v1::RunCommand>& to) { run(*all, in, x, to); }),
     answering<v1::NamesQuery>(
       [names = std::move(names)](
-        const asked& in, const v1::NamesQuery& x, const answer<v1::NamesQuery>& to) {
-        complete(names, in, x, to);
-      }),
+        const rpc_context& in, const v1::NamesQuery& x,
+        const answer<v1::NamesQuery>& to) { complete(names, in, x, to); }),
   };
   // Everybody may use the shell. The questions that a command asks are restricted.
   for (auto& x : result)
-    x = seeing(using_services(std::move(x)));
+    x = for_viewers(using_services(std::move(x)));
   return result;
 }
 

@@ -173,12 +173,12 @@ public:
       : owner_{owner}, file_{std::move(file)} {}
 
   error write(std::uint64_t offset, byte_view bytes) override {
-    if (auto trouble = owner_->count_change())
-      return trouble;
+    if (auto failure = owner_->count_change())
+      return failure;
     auto end = offset + bytes.size();
     auto old_size = file_->data.size();
-    if (auto trouble = owner_->check_room(old_size, end))
-      return trouble;
+    if (auto failure = owner_->check_room(old_size, end))
+      return failure;
     file_->touch(std::min<std::uint64_t>(offset, old_size), end);
     if (end > old_size)
       file_->data.resize(static_cast<std::size_t>(end));
@@ -203,11 +203,11 @@ public:
   }
 
   error truncate(std::uint64_t size) override {
-    if (auto trouble = owner_->count_change())
-      return trouble;
+    if (auto failure = owner_->count_change())
+      return failure;
     auto old_size = file_->data.size();
-    if (auto trouble = owner_->check_room(old_size, size))
-      return trouble;
+    if (auto failure = owner_->check_room(old_size, size))
+      return failure;
     file_->touch(
       std::min<std::uint64_t>(size, old_size), std::max<std::uint64_t>(size, old_size));
     file_->data.resize(static_cast<std::size_t>(size));
@@ -215,29 +215,29 @@ public:
   }
 
   error sync() override {
-    if (auto trouble = begin_sync())
-      return trouble;
+    if (auto failure = begin_sync())
+      return failure;
     file_->make_durable();
     return {};
   }
 
   error write_durably(std::uint64_t offset, byte_view bytes) override {
-    if (auto trouble = write(offset, bytes))
-      return trouble;
-    if (auto trouble = begin_sync())
-      return trouble;
+    if (auto failure = write(offset, bytes))
+      return failure;
+    if (auto failure = begin_sync())
+      return failure;
     file_->make_durable(offset, offset + bytes.size());
     return {};
   }
 
 private:
   error begin_sync() {
-    if (auto trouble = owner_->count_change())
-      return trouble;
-    auto trouble = owner_->count_sync();
-    if (trouble)
+    if (auto failure = owner_->count_change())
+      return failure;
+    auto failure = owner_->count_sync();
+    if (failure)
       file_->dropped.merge(file_->unsynced);
-    return trouble;
+    return failure;
   }
 
   memory_disk* owner_;
@@ -329,8 +329,8 @@ expected<std::unique_ptr<disk_file>> memory_disk::create(const std::string& path
   auto parent = find(parent_of(path));
   if (!parent)
     return not_found(parent_of(path));
-  if (auto trouble = count_change())
-    return trouble;
+  if (auto failure = count_change())
+    return failure;
   auto made = std::make_shared<node>();
   parent->change_names({{leaf_of(path), made}});
   return std::unique_ptr<disk_file>{std::make_unique<memory_file>(this, made)};
@@ -341,15 +341,15 @@ error memory_disk::rename(const std::string& from, const std::string& to) {
   auto what = find(from);
   if (!what)
     return not_found(from);
-  if (auto trouble = count_change())
-    return trouble;
+  if (auto failure = count_change())
+    return failure;
   find(parent_of(from))->change_names({{leaf_of(from), nullptr}, {leaf_of(to), what}});
   return {};
 }
 
 error memory_disk::remove(const std::string& path) {
-  if (auto trouble = count_change())
-    return trouble;
+  if (auto failure = count_change())
+    return failure;
   if (find(path))
     find(parent_of(path))->change_names({{leaf_of(path), nullptr}});
   return {};
@@ -361,8 +361,8 @@ error memory_disk::make_directory(const std::string& path) {
   auto parent = find(parent_of(path));
   if (!parent)
     return not_found(parent_of(path));
-  if (auto trouble = count_change())
-    return trouble;
+  if (auto failure = count_change())
+    return failure;
   auto made = std::make_shared<node>();
   made->is_directory = true;
   parent->change_names({{leaf_of(path), made}});
@@ -383,8 +383,8 @@ error memory_disk::sync_directory(const std::string& path) {
   auto found = find(path);
   if (!found)
     return not_found(path);
-  if (auto trouble = count_change())
-    return trouble;
+  if (auto failure = count_change())
+    return failure;
   found->durable_names = found->names;
   found->journal.clear();
   return {};

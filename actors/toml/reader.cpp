@@ -307,8 +307,8 @@ void toml_entry::check(
 
 error read_toml(
   std::string_view text, const toml_report& report, const toml_entry::reader& read) {
-  if (auto trouble = check_encoding(text, report))
-    return trouble;
+  if (auto failure = check_encoding(text, report))
+    return failure;
   auto place = toml_place{};
   if (const auto why = check_toml(text, place.line, {.bytes_max = std::size_t{64} << 20}))
     return mistake_at(report, place, sentence_of(why));
@@ -338,8 +338,8 @@ std::string normalised_text(std::string_view text) {
 }
 
 expected<std::string> checked_text(std::string_view text, const toml_report& report) {
-  if (auto trouble = check_encoding(text, report))
-    return trouble;
+  if (auto failure = check_encoding(text, report))
+    return failure;
   return normalised_text(text);
 }
 

@@ -31,7 +31,7 @@ bool names_place(const order& x) {
 }
 
 error check_repository_flags(const order& x) {
-  if (backup::names_repository(x) || x.repository == backup::repository_order{})
+  if (backup::names_repository(x) || x.repository == backup::repository_options{})
     return {};
   return fail(
     ec::invalid_argument,
@@ -63,7 +63,7 @@ error run_backup(const order& x) {
   if (::mkdir(x.directory.c_str(), S_IRWXU) != 0)
     return errno == EEXIST
              ? fail(ec::invalid_argument, x.directory + " exists; name a new one")
-             : system_error("cannot create " + x.directory, errno);
+             : actors::system_error("cannot create " + x.directory, errno);
   auto why = x.data_directories.empty() ? backup::back_up_cluster(x)
                                         : backup::back_up_directories(x);
   if (why) {
@@ -134,7 +134,7 @@ std::vector<app_flag> place_flags(order& x, const char* about) {
     {"--from", "PLACE", "the same", &x.directory}};
 }
 
-void add_repository_flags(std::vector<app_flag>& flags, backup::repository_order& x) {
+void add_repository_flags(std::vector<app_flag>& flags, backup::repository_options& x) {
   flags.insert(
     flags.end(),
     {{"--backup-key-file", "FILE", "the key of the repository", &x.key_file},
@@ -151,7 +151,7 @@ void add_repository_flags(std::vector<app_flag>& flags, backup::repository_order
       &x.retry_for}});
 }
 
-void add_choice_flags(std::vector<app_flag>& flags, backup::repository_order& x) {
+void add_choice_flags(std::vector<app_flag>& flags, backup::repository_options& x) {
   flags.push_back(
     {"--name", "NAME", "a backup of the repository [the newest whole one]", &x.name});
   flags.push_back(

@@ -22,12 +22,12 @@ namespace {
 error make_private_and_durable(const std::string& path, mode_t mode) {
   const auto descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0)
-    return system_error("cannot open " + path, errno);
+    return actors::system_error("cannot open " + path, errno);
   // Some file systems have no modes. Their mount decides who may read.
   static_cast<void>(::fchmod(descriptor, mode));
   const auto number = ::fsync(descriptor) == 0 ? 0 : errno;
   ::close(descriptor);
-  return number == 0 ? error{} : system_error("cannot write " + path, number);
+  return number == 0 ? error{} : actors::system_error("cannot write " + path, number);
 }
 
 error seal_shard(const std::string& path, listed_shard& x, progress& shown) {
@@ -57,12 +57,12 @@ expected<std::string> sha256_of_file(const std::string& path, progress& shown) {
     shown.add(count);
   }
   if (!in.eof() || in.bad())
-    return system_error("cannot read " + path, errno);
+    return actors::system_error("cannot read " + path, errno);
   return hash.finish();
 }
 
 expected<std::vector<std::string>> names_in(const std::string& directory) {
-  return storage::posix_disk{directory}.list("");
+  return actors::posix_disk{directory}.list("");
 }
 
 expected<std::vector<listed_file>> files_in(const std::string& directory) {
@@ -72,25 +72,26 @@ expected<std::vector<listed_file>> files_in(const std::string& directory) {
   auto result = std::vector<listed_file>{};
   for (const auto& name : *names) {
     const auto path = fmt::format("{}/{}", directory, name);
-    auto trouble = std::error_code{};
-    const auto bytes = std::filesystem::file_size(path, trouble);
-    if (trouble)
-      return system_error("cannot read " + path, trouble.value());
+    auto failure = std::error_code{};
+    const auto bytes = std::filesystem::file_size(path, failure);
+    if (failure)
+      return actors::system_error("cannot read " + path, failure.value());
     result.push_back({name, bytes, {}});
   }
   return result;
 }
 
 error remove_tree(const std::string& path) {
-  auto trouble = std::error_code{};
-  std::filesystem::remove_all(path, trouble);
-  return trouble ? system_error("cannot remove " + path, trouble.value()) : error{};
+  auto failure = std::error_code{};
+  std::filesystem::remove_all(path, failure);
+  return failure ? actors::system_error("cannot remove " + path, failure.value())
+                 : error{};
 }
 
 std::string full_path(const std::string& path) {
-  auto trouble = std::error_code{};
-  const auto result = std::filesystem::weakly_canonical(path, trouble);
-  return trouble ? path : result.string();
+  auto failure = std::error_code{};
+  const auto result = std::filesystem::weakly_canonical(path, failure);
+  return failure ? path : result.string();
 }
 
 error seal(const std::string& directory, manifest& x) {
@@ -104,7 +105,7 @@ error seal(const std::string& directory, manifest& x) {
   for (auto& shard : x.shards)
     if (auto why = seal_shard(shard_path(directory, shard.shard), shard, shown))
       return why;
-  auto files = storage::posix_disk{directory};
+  auto files = actors::posix_disk{directory};
   if (auto why = files.sync_directory(""))
     return why;
   if (auto why = replace_file(files, "backup.json", as_bytes(to_json(x))))

@@ -70,19 +70,20 @@ bool is_not_needed(const std::string& name) {
 
 /// A file that cannot be read is left out: what it belongs to counts as damaged then.
 error copy_tree(const std::string& from, const std::string& to) {
-  auto trouble = std::error_code{};
-  if (!fs::is_directory(from, trouble)) {
-    if (!fs::is_regular_file(from, trouble))
+  auto failure = std::error_code{};
+  if (!fs::is_directory(from, failure)) {
+    if (!fs::is_regular_file(from, failure))
       return {};
-    if (fs::copy_file(from, to, trouble))
-      fs::permissions(to, fs::perms::owner_read | fs::perms::owner_write, trouble);
-    if (trouble != std::errc::io_error)
-      return trouble ? system_error("cannot copy " + from, trouble.value()) : error{};
-    warn(sentence_of(system_error("cannot copy " + from, trouble.value())));
+    if (fs::copy_file(from, to, failure))
+      fs::permissions(to, fs::perms::owner_read | fs::perms::owner_write, failure);
+    if (failure != std::errc::io_error)
+      return failure ? actors::system_error("cannot copy " + from, failure.value())
+                     : error{};
+    warn(sentence_of(actors::system_error("cannot copy " + from, failure.value())));
     return remove_tree(to);
   }
-  if (fs::create_directory(to, trouble); trouble)
-    return system_error("cannot create " + to, trouble.value());
+  if (fs::create_directory(to, failure); failure)
+    return actors::system_error("cannot create " + to, failure.value());
   const auto names = names_in(from);
   if (!names)
     return names.error();
@@ -174,21 +175,21 @@ private:
   };
 
   error check_directory(const std::string& directory) {
-    auto trouble = std::error_code{};
+    auto failure = std::error_code{};
     if (const auto inner = fs::path{directory} / "data";
-        !fs::exists(fs::path{directory} / storage::shards_directory, trouble)
-        && fs::is_directory(inner / storage::shards_directory, trouble))
+        !fs::exists(fs::path{directory} / storage::shards_directory, failure)
+        && fs::is_directory(inner / storage::shards_directory, failure))
       return fail(
         ec::invalid_argument,
         fmt::format(
           "{} is no data directory; did you mean {}?", directory, inner.string()));
-    if (!fs::is_directory(fs::path{directory} / storage::shards_directory, trouble))
+    if (!fs::is_directory(fs::path{directory} / storage::shards_directory, failure))
       return fail(
         ec::invalid_argument,
         fmt::format(
           "{} is no data directory with shards: {}", directory,
-          trouble ? trouble.message() : "'shards' is no directory"));
-    auto files = storage::posix_disk{directory};
+          failure ? failure.message() : "'shards' is no directory"));
+    auto files = actors::posix_disk{directory};
     if (const auto is_old = migration::needs_migration(files); is_old && *is_old)
       return fail(
         ec::version_mismatch,
@@ -225,7 +226,7 @@ private:
   error read_directory(const std::string& directory) {
     if (auto why = copy_tree(directory, work_))
       return why;
-    auto files = storage::posix_disk{work_};
+    auto files = actors::posix_disk{work_};
     const auto cluster = cluster_of(files, directory);
     if (!cluster)
       return cluster.error();
@@ -359,9 +360,9 @@ private:
     const auto target = shard_path(order_->directory, shard);
     if (auto why = remove_tree(target))
       return why;
-    auto trouble = std::error_code{};
-    if (fs::rename(path, target, trouble); trouble)
-      return system_error("cannot create " + target, trouble.value());
+    auto failure = std::error_code{};
+    if (fs::rename(path, target, failure); failure)
+      return actors::system_error("cannot create " + target, failure.value());
     best_.insert_or_assign(shard, best_replica{*at, directory, has_log});
     return {};
   }

@@ -18,7 +18,7 @@ struct repository;
 namespace troupe::apps::backup {
 
 /// The flags that concern only repositories. An empty text was not given.
-struct repository_order {
+struct repository_options {
   std::string config_file{};
   std::string key_file{};
   std::string endpoint{};
@@ -35,7 +35,7 @@ struct repository_order {
   bool all = false;
   bool json = false;
 
-  friend bool operator==(const repository_order&, const repository_order&) = default;
+  friend bool operator==(const repository_options&, const repository_options&) = default;
 };
 
 inline constexpr auto pause_flag_max = std::chrono::seconds{5};
@@ -56,7 +56,7 @@ struct order {
   bool drill = false;
   bool release = false;
 
-  repository_order repository;
+  repository_options repository;
   const storage::repository* upload_to = nullptr; ///< If set, `directory` is temporary.
 
   [[nodiscard]] std::string address() const {

@@ -21,7 +21,7 @@ namespace troupe::apps::backup {
 /// Returns the backups that `x.name` and `x.cluster` select: with `x.all` each of them, else the
 /// newest. Refuses to choose between clusters, and takes a partial backup only by its name.
 [[nodiscard]] expected<std::vector<storage::found_backup>> choose_backups(
-  std::vector<storage::found_backup> found, const repository_order& x,
+  std::vector<storage::found_backup> found, const repository_options& x,
   const std::string& location);
 
 /// Lets the nodes make the backup, if `to` is their repository, and waits for it. Returns nothing if

@@ -22,11 +22,11 @@ namespace {
 /// A repository has folders with "backups" in them.
 bool looks_like_repository(const std::string& directory) {
   namespace fs = std::filesystem;
-  auto trouble = std::error_code{};
-  if (fs::exists(manifest_path(directory), trouble))
+  auto failure = std::error_code{};
+  if (fs::exists(manifest_path(directory), failure))
     return false;
-  for (auto i = fs::directory_iterator{directory, trouble};
-       !trouble && i != fs::directory_iterator{}; i.increment(trouble))
+  for (auto i = fs::directory_iterator{directory, failure};
+       !failure && i != fs::directory_iterator{}; i.increment(failure))
     if (auto ignored = std::error_code{};
         fs::is_directory(i->path() / "backups", ignored)
         && fs::is_directory(i->path() / "objects", ignored))
@@ -75,7 +75,7 @@ expected<std::vector<storage::found_backup>> newest_whole(
       return fail(
         ec::unauthorized,
         fmt::format(
-          "{}; to use an older one, add --name {}", sentence_of(x.trouble), result.name));
+          "{}; to use an older one, add --name {}", sentence_of(x.failure), result.name));
   if (result.name != newest)
     warn(fmt::format(
       "the later backup {} is partial, and is used only with --name", newest));
@@ -136,7 +136,7 @@ expected<storage::repository> repository_of(const order& x) {
 }
 
 expected<std::vector<storage::found_backup>> choose_backups(
-  std::vector<storage::found_backup> found, const repository_order& x,
+  std::vector<storage::found_backup> found, const repository_options& x,
   const std::string& location) {
   if (found.empty())
     return fail(ec::not_found, location + " has no backups");
@@ -154,9 +154,9 @@ expected<std::vector<storage::found_backup>> choose_backups(
       fmt::format("{} has no such backup; 'troupe backup list' shows them", location));
   const auto all = found;
   const auto foreign_count = std::erase_if(
-    found, [](const storage::found_backup& y) { return y.trouble == ec::unauthorized; });
+    found, [](const storage::found_backup& y) { return y.failure == ec::unauthorized; });
   if (found.empty())
-    return all.back().trouble;
+    return all.back().failure;
   if (foreign_count > 0)
     warn(fmt::format("backups with another key are left out: {}", foreign_count));
   if (x.all)

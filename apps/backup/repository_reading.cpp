@@ -62,7 +62,7 @@ std::string list_as_json(const found_backups& found) {
       each["bytes"] = x.list->bytes();
       each["uploaded_bytes"] = x.list->uploaded_bytes();
     } else {
-      each["trouble"] = sentence_of(x.trouble);
+      each["trouble"] = sentence_of(x.failure);
     }
     result.push_back(std::move(each));
   }
@@ -72,7 +72,7 @@ std::string list_as_json(const found_backups& found) {
 
 std::string note_on(const storage::found_backup& x) {
   if (!x.list)
-    return x.trouble == ec::unauthorized ? "has the key " + x.key_id : "unreadable";
+    return x.failure == ec::unauthorized ? "has the key " + x.key_id : "unreadable";
   if (x.is_damaged)
     return "damaged";
   if (x.list->partial)
@@ -109,7 +109,7 @@ expected<found_backups> chosen_in(const storage::repository& in, const order& x)
 
 error verify_one(const storage::repository& in, const storage::found_backup& x) {
   if (!x.list)
-    return x.trouble;
+    return x.failure;
   auto shown = progress{"verifying", x.list->bytes()};
   for (const auto& shard : x.list->shards)
     if (auto why = storage::verify_shard(in, *x.list, shard, [&](auto bytes) {
@@ -165,7 +165,7 @@ expected<verified_backup> download_backup(const order& x, const std::string& dir
     return chosen.error();
   const auto& list = chosen->front().list;
   if (!list)
-    return chosen->front().trouble;
+    return chosen->front().failure;
   say(fmt::format("downloading the backup {} to {}", list->name, directory));
   auto shown = progress{"downloading", list->bytes()};
   auto listed = manifest_of(*list);

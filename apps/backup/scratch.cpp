@@ -40,7 +40,8 @@ bool is_dead_scratch(const std::string& path) {
     return false;
   const auto names = names_in(path);
   return names && names->size() == 2 && ::access((path + "/data").c_str(), F_OK) == 0
-         && ::access((path + "/lock").c_str(), R_OK) == 0 && !is_locked(path + "/lock");
+         && ::access((path + "/lock").c_str(), R_OK) == 0
+         && !actors::is_locked(path + "/lock");
 }
 
 void remove_dead_scratch(const std::filesystem::path& above) {
@@ -69,13 +70,13 @@ void remove_dead_scratch(const std::filesystem::path& above) {
 
 error use_scratch(
   const std::string& scratch, const std::function<error(const std::string&)>& use) {
-  const auto lock = file_lock::take(scratch + "/lock", {});
+  const auto lock = actors::file_lock::take(scratch + "/lock", {});
   if (!lock)
     return lock.error();
   const auto data = scratch + "/data";
   auto why = ::mkdir(data.c_str(), S_IRWXU) == 0
                ? use(data)
-               : system_error("cannot create " + data, errno);
+               : actors::system_error("cannot create " + data, errno);
   if (const auto left = remove_scratch(scratch))
     warn(sentence_of(left));
   return why;
@@ -85,16 +86,16 @@ error use_scratch(
 
 error with_scratch_directory(
   const std::function<error(const std::string&)>& use, const std::string& place) {
-  auto trouble = std::error_code{};
-  const auto above = place.empty() ? std::filesystem::temp_directory_path(trouble)
+  auto failure = std::error_code{};
+  const auto above = place.empty() ? std::filesystem::temp_directory_path(failure)
                                    : std::filesystem::path{place};
-  if (trouble)
-    return system_error("cannot use the directory of TMPDIR", trouble.value());
+  if (failure)
+    return actors::system_error("cannot use the directory of TMPDIR", failure.value());
   remove_dead_scratch(above);
   auto scratch = (above / scratch_pattern).string();
   auto ends = std::array<int, 2>{};
   if (::mkdtemp(scratch.data()) == nullptr || ::pipe2(ends.data(), O_CLOEXEC) != 0)
-    return system_error("cannot create " + scratch, errno);
+    return actors::system_error("cannot create " + scratch, errno);
   auto all = sigset_t{};
   auto before = sigset_t{};
   sigfillset(&all);
@@ -106,7 +107,7 @@ error with_scratch_directory(
   }
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   auto why = child > 0 ? use_scratch(scratch, use)
-                       : system_error("cannot start a process", errno);
+                       : actors::system_error("cannot start a process", errno);
   for (const auto end : ends)
     ::close(end);
   if (child > 0)

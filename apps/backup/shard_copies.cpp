@@ -57,10 +57,10 @@ bool is_passing(const error& why) {
   return why && std::ranges::find(passing, code_of(why)) != passing.end();
 }
 
-error keep_trying(duration patience, const std::function<error()>& attempt) {
+error keep_trying(duration timeout, const std::function<error()>& attempt) {
   auto why = attempt();
   // From the first failure on: a long transfer that breaks must be tried again, too.
-  const auto until = steady_clock::now() + patience;
+  const auto until = steady_clock::now() + timeout;
   while (is_passing(why) && steady_clock::now() < until) {
     pause_randomly();
     why = attempt();
@@ -88,12 +88,12 @@ expected<storage::v1::CopyQuery::Reply> shard_copies::ask_node(
 
 template <class Answer>
 expected<Answer>
-shard_copies::ask(const remote_copy& about, decltype(storage::copy_question::what) what) {
+shard_copies::ask(const remote_copy& about, decltype(storage::copy_query::what) what) {
   const auto is_given_back = std::holds_alternative<storage::copy_done>(what);
   const auto deadline = is_given_back ? give_back_deadline : deadline_;
   auto query = storage::v1::CopyQuery{};
   to_wire(
-    storage::copy_question{about.shard, about.number, what}, *query.mutable_question());
+    storage::copy_query{about.shard, about.number, what}, *query.mutable_question());
   const auto was_connected = nodes_.contains(about.node);
   auto reply = ask_node(about.node, query, deadline);
   // If only the connection was lost, the node still has the copy.
@@ -192,10 +192,10 @@ error shard_copies::copy_one(remote_copy& x, lsn committed) {
 error shard_copies::keep_usable_files(const remote_copy& what, const std::string& path) {
   const auto is_same_database
     = std::exchange(databases_[path], what.list.database) == what.list.database;
-  auto trouble = std::error_code{};
-  std::filesystem::create_directory(path, trouble);
-  if (trouble)
-    return system_error("cannot create " + path, trouble.value());
+  auto failure = std::error_code{};
+  std::filesystem::create_directory(path, failure);
+  if (failure)
+    return actors::system_error("cannot create " + path, failure.value());
   const auto found = files_in(path);
   if (!found)
     return found.error();
@@ -220,9 +220,9 @@ error shard_copies::fetch(
   for (auto i = std::uint32_t{0}; i < what.list.files.size(); ++i) {
     const auto& file = what.list.files[i];
     const auto name = fmt::format("{}/{}", path, file.name);
-    auto trouble = std::error_code{};
+    auto failure = std::error_code{};
     if (
-      auto why = std::filesystem::exists(name, trouble)
+      auto why = std::filesystem::exists(name, failure)
                    ? meanwhile(file.bytes)
                    : fetch_file(what, i, name, meanwhile))
       return why;
@@ -253,7 +253,7 @@ error shard_copies::fetch_file(
     out.write(piece->bytes.data(), static_cast<std::streamsize>(piece->bytes.size()));
   }
   out.close();
-  return out ? error{} : system_error("cannot write " + path, errno);
+  return out ? error{} : actors::system_error("cannot write " + path, errno);
 }
 
 /// Asks for one byte of each copy that waits for its turn.

@@ -19,17 +19,17 @@ namespace troupe::apps::backup {
 /// Whether the error may end by itself, for example with an election.
 [[nodiscard]] bool is_passing(const error& why);
 
-/// Calls `attempt` until it succeeds, its error is not passing, or `patience` is over. The pauses
+/// Calls `attempt` until it succeeds, its error is not passing, or `timeout` is over. The pauses
 /// are random, so that two programs do not keep getting in each other's way.
-[[nodiscard]] error keep_trying(duration patience, const std::function<error()>& attempt);
+[[nodiscard]] error keep_trying(duration timeout, const std::function<error()>& attempt);
 
 /// Asks again after passing errors. @pre the question may be executed twice.
 template <class Query>
 [[nodiscard]] expected<typename Query::Reply>
-ask_patiently(admin_client& client, const Query& query, duration patience) {
+ask_patiently(admin_client& client, const Query& query, duration timeout) {
   auto result = expected<typename Query::Reply>{typename Query::Reply{}};
-  const auto why = keep_trying(patience, [&] {
-    result = client.ask(query, patience);
+  const auto why = keep_trying(timeout, [&] {
+    result = client.ask(query, timeout);
     return result ? error{} : result.error();
   });
   return why ? why : result;
@@ -78,7 +78,7 @@ private:
 
   template <class Answer>
   [[nodiscard]] expected<Answer>
-  ask(const remote_copy& about, decltype(storage::copy_question::what) what);
+  ask(const remote_copy& about, decltype(storage::copy_query::what) what);
 
   [[nodiscard]] error copy_one(remote_copy& x, lsn committed);
   [[nodiscard]] error keep_usable_files(const remote_copy& what, const std::string& path);

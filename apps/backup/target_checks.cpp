@@ -22,12 +22,13 @@ namespace {
 error find_foreign_certificates(
   const std::string& directory, const std::string& key_id,
   std::vector<std::string>& out) {
-  const auto of_everybody = router::sealer{}.key_id();
+  const auto of_everybody = router::front::sealer{}.key_id();
   const auto look = [&](std::string_view row_key, const storage::row& value) {
     const auto key = storage::key_of_entry(row_key);
-    if (auto x = router::certificate_record{};
-        key && key->starts_with(router::added_prefix) && decode_record(value.bytes, x)
-        && x.key.key_id != key_id && x.key.key_id != of_everybody)
+    if (auto x = router::front::certificate_record{};
+        key && key->starts_with(router::front::added_prefix)
+        && decode_record(value.bytes, x) && x.key.key_id != key_id
+        && x.key.key_id != of_everybody)
       out.push_back(parts::printable(x.name));
     return true;
   };

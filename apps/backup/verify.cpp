@@ -93,7 +93,7 @@ error check_shard(const std::string& path, const listed_shard& x, shard_contents
 
 } // namespace
 
-slot_sources sources_of(const std::map<shard_id, storage::slot_book>& books) {
+slot_sources sources_of(const std::map<shard_id, storage::slot_ownership>& books) {
   auto result = slot_sources(storage::slot_count);
   auto bases = std::vector<std::uint64_t>(storage::slot_count);
   for (const auto& [shard, book] : books)
@@ -132,15 +132,15 @@ check_shards(const std::string& directory, const std::vector<listed_shard>& list
 }
 
 expected<verified_backup> verify(const std::string& directory) {
-  if (auto trouble = std::error_code{};
-      std::filesystem::is_regular_file(directory, trouble))
+  if (auto failure = std::error_code{};
+      std::filesystem::is_regular_file(directory, failure))
     return fail(
       ec::invalid_argument,
       fmt::format(
         "{} is a file; name the directory of the backup, which has backup.json",
         directory));
   const auto path = manifest_path(directory);
-  const auto text = read_text("the manifest of the backup", path);
+  const auto text = actors::read_text("the manifest of the backup", path);
   if (!text)
     return text.error();
   auto listed = parse_manifest(*text);

@@ -7,7 +7,7 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "cluster/model/peer.hpp"
 
 #include <memory>

@@ -55,10 +55,10 @@ private:
   template <class T>
   static error read_into(const std::string& text, std::optional<T>& into) {
     auto value = T{};
-    auto trouble = read_value(text, value);
-    if (!trouble)
+    auto failure = read_value(text, value);
+    if (!failure)
       into = std::move(value);
-    return trouble;
+    return failure;
   }
   static error read_into(const std::string& text, std::vector<std::string>& into) {
     into.push_back(text);

@@ -131,7 +131,7 @@ struct connection::engine {
 };
 
 connection::connection(reach asked) {
-  auto keys = keys_of_environment();
+  auto keys = cluster::keys_of_environment();
   if (!keys)
     no_keys_ = std::move(keys.error());
   else
@@ -166,8 +166,8 @@ cluster::peer_identity connection::node() const {
 expected<std::unique_ptr<admin_client>>
 connection::at(const std::string& address, duration deadline) const {
   auto result = std::make_unique<connection>(reach::one_node, keys_);
-  if (auto trouble = result->connect(address, deadline))
-    return trouble;
+  if (auto failure = result->connect(address, deadline))
+    return failure;
   return {std::move(result)};
 }
 

@@ -1,8 +1,8 @@
 #include "apps/base/connection_actor.hpp"
 
 #include "actors/base/config.hpp"
-#include "actors/parts/question.hpp"
 #include "actors/parts/readable.hpp"
+#include "actors/parts/rpc.hpp"
 #include "cluster/membership/admin.pb.h"
 
 #include <algorithm>

@@ -20,11 +20,11 @@ namespace {
 expected<int> init(const std::string& path) {
   if (path.empty())
     return fail(ec::invalid_argument, "name the new file with --out");
-  const auto random = random_key();
+  const auto random = cluster::random_key();
   if (!random)
     return random.error();
   if (
-    auto why = create_key_file(
+    auto why = cluster::create_key_file(
       path, "# Whoever has this key controls the cluster.\n"
               + cluster::cluster_key_line(*random) + "\n"))
     return why;
@@ -41,7 +41,7 @@ struct make_request {
 };
 
 expected<int> make(const make_request& x) {
-  const auto keys = keys_of_environment();
+  const auto keys = cluster::keys_of_environment();
   if (!keys)
     return keys.error();
   if (!*keys)
@@ -60,7 +60,7 @@ expected<int> make(const make_request& x) {
     return key.error();
   if (x.out.empty())
     std::cout << *key << '\n';
-  else if (auto why = create_key_file(x.out, *key + "\n"))
+  else if (auto why = cluster::create_key_file(x.out, *key + "\n"))
     return why;
   return EXIT_SUCCESS;
 }
@@ -69,11 +69,11 @@ expected<int> make(const make_request& x) {
 
 app_flag key_file_flag() {
   const auto use = [](const std::string& path) {
-    auto trouble = std::error_code{};
-    const auto whole = std::filesystem::absolute(path, trouble).string();
-    return ::setenv(key_file_variable, whole.c_str(), 1) == 0
+    auto failure = std::error_code{};
+    const auto whole = std::filesystem::absolute(path, failure).string();
+    return ::setenv(cluster::key_file_variable, whole.c_str(), 1) == 0
              ? error{}
-             : system_error("cannot use the key file " + path, errno);
+             : actors::system_error("cannot use the key file " + path, errno);
   };
   return {"--key-file", "FILE", "keys of the cluster, or your own", {use}};
 }

@@ -79,10 +79,10 @@ public:
       std::cerr << without_keys(complaint.str());
       return code == EXIT_SUCCESS ? EXIT_SUCCESS : exit_misuse;
     }
-    if (auto trouble = check_all_known())
+    if (auto failure = check_all_known())
       return complain(
         std::any_of(argv, argv + argc, has_key) ? fail(ec::invalid_argument, key_advice)
-                                                : trouble);
+                                                : failure);
     for (const auto& x : commands_)
       if (x.app == &used() && x.what->run)
         return run(x);
@@ -163,9 +163,9 @@ private:
     return code ? *code : complain(code.error(), x.what->failure_code);
   }
 
-  int complain(const error& trouble, int failure_code = EXIT_FAILURE) {
-    std::cerr << root_.get_name() << ": " << without_keys(render(trouble)) << '\n';
-    const auto misuse = trouble == ec::invalid_argument || trouble == ec::invalid_config;
+  int complain(const error& failure, int failure_code = EXIT_FAILURE) {
+    std::cerr << root_.get_name() << ": " << without_keys(render(failure)) << '\n';
+    const auto misuse = failure == ec::invalid_argument || failure == ec::invalid_config;
     return misuse ? exit_misuse : failure_code;
   }
 

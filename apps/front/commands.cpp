@@ -12,7 +12,7 @@ namespace troupe::apps {
 namespace {
 
 app_command nginx_import_command() {
-  const auto x = std::make_shared<front::import_order>();
+  const auto x = std::make_shared<front::import_options>();
   auto flags = std::vector<app_flag>{
     {"file", "FILE",
      "an nginx.conf, a file of conf.d, or the output of nginx -T; - reads stdin",
@@ -31,7 +31,7 @@ app_command nginx_import_command() {
 }
 
 app_command proxy_compare_command() {
-  const auto x = std::make_shared<front::compare_order>();
+  const auto x = std::make_shared<front::compare_options>();
   auto flags = std::vector<app_flag>{
     {"--nginx", "ADDRESS", "HOST:PORT or https://HOST:PORT of nginx", &x->nginx},
     {"--troupe", "ADDRESS", "the same of the load balancer", &x->troupe},
@@ -54,9 +54,9 @@ app_command proxy_compare_command() {
 
 /// `text` as one word for sh.
 std::string word_for_sh(const std::string& text) {
-  return nginx::consists_of(text, "-._:/")
+  return router::front::nginx::consists_of(text, "-._:/")
            ? text
-           : "'" + nginx::replaced(text, "'", R"('\'')") + "'";
+           : "'" + router::front::nginx::replaced(text, "'", R"('\'')") + "'";
 }
 
 /// A command of the same name that needs a node.

@@ -25,7 +25,7 @@ expected<proxy_address> proxy_address_of(const std::string& flag, std::string te
   if (text.find(':', text.rfind(']') + 1) == std::string::npos)
     text += scheme == "https" ? ":443" : ":80";
   const auto where = actors::parse_address(text);
-  if (!where || !nginx::consists_of(where->host, "-._:"))
+  if (!where || !router::front::nginx::consists_of(where->host, "-._:"))
     return fail(ec::invalid_argument, flag + " needs HOST:PORT or https://HOST:PORT");
   return proxy_address{scheme, *where};
 }
@@ -46,7 +46,7 @@ bool next_line(std::istream& log, std::vector<char>& buffer, std::string_view& l
 
 expected<int> replay_log(
   std::istream& log, curl_proxy& theirs, curl_proxy& ours, const comparison_rules& rules,
-  const compare_order& order) {
+  const compare_options& order) {
   auto sent = std::set<std::pair<std::string, std::string>>{};
   auto buffer = std::vector<char>(line_bytes_max);
   auto number = std::size_t{0};
@@ -58,7 +58,7 @@ expected<int> replay_log(
     const auto request = request_in_line(line);
     unread += request ? 0 : 1;
     if (
-      !request || !nginx::is_among(request->method, "GET HEAD")
+      !request || !router::front::nginx::is_among(request->method, "GET HEAD")
       || !sent.emplace(request->method, request->target).second)
       continue;
     const auto first = theirs.send(*request);
@@ -71,7 +71,7 @@ expected<int> replay_log(
     ++different;
     std::cout << fmt::format(
       "{}:{}: {} {}\n  {}\n", order.log, number, request->method,
-      nginx::printable(request->target), fmt::join(all, "\n  "));
+      router::front::nginx::printable(request->target), fmt::join(all, "\n  "));
   }
   if (sent.empty())
     return fail(
@@ -87,7 +87,7 @@ expected<int> replay_log(
 
 } // namespace
 
-expected<int> compare_proxies(const compare_order& x) {
+expected<int> compare_proxies(const compare_options& x) {
   const auto first = proxy_address_of("--nginx", x.nginx);
   const auto second = proxy_address_of("--troupe", x.troupe);
   if (!first || !second)
@@ -96,7 +96,7 @@ expected<int> compare_proxies(const compare_order& x) {
     return fail(ec::invalid_argument, "use https:// for both addresses, or for none");
   const auto whole = to_string(first->where);
   const auto host = x.host.empty() ? whole.substr(0, whole.rfind(':')) : x.host;
-  if (!nginx::consists_of(host, "-._:[]"))
+  if (!router::front::nginx::consists_of(host, "-._:[]"))
     return fail(ec::invalid_argument, "--host needs a name such as shop.example");
   if (x.log.empty() || x.requests_max == 0)
     return fail(
@@ -108,7 +108,7 @@ expected<int> compare_proxies(const compare_order& x) {
       fmt::format("cannot read {}: {}", x.log, std::strerror(errno)));
   auto rules = comparison_rules{first->scheme + "://" + host, {}, x.compares_bodies};
   for (const auto& name : x.ignored_fields)
-    rules.ignored_fields.insert(router::lower_case(name));
+    rules.ignored_fields.insert(lower_case(name));
   auto theirs = curl_proxy{*first, host, x};
   auto ours = curl_proxy{*second, host, x};
   return replay_log(log, theirs, ours, rules, x);

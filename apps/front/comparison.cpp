@@ -59,7 +59,7 @@ std::string without_needless_encoding(std::string_view url) {
     if (!x)
       result += url[i];
     else if (std::string_view{"%/?#&=+;"}.find(*x) != std::string_view::npos)
-      result += router::upper_case(url.substr(i, 3));
+      result += upper_case(url.substr(i, 3));
     else
       result += *x;
     i += x ? 2 : 0;
@@ -74,20 +74,20 @@ std::map<std::string, std::string> comparable_fields(
   for (auto [name, value] : x.fields) {
     if (
       rules.ignored_fields.contains(name)
-      || nginx::is_among(
+      || router::front::nginx::is_among(
         name, "age cache-status date server etag connection keep-alive transfer-encoding")
-      || (x.status >= 300 && nginx::is_among(name, "content-type content-length"))
-      || (x.status >= 400 && nginx::is_among(name, "accept-ranges last-modified vary")))
+      || (x.status >= 300 && router::front::nginx::is_among(name, "content-type content-length"))
+      || (x.status >= 400 && router::front::nginx::is_among(name, "accept-ranges last-modified vary")))
       continue;
     if (name == "location")
       value = resolved_location(value, rules.origin, request.target, x.port);
-    else if (nginx::is_among(name, "expires retry-after"))
+    else if (router::front::nginx::is_among(name, "expires retry-after"))
       value = "(a time)";
     else if (name == "set-cookie") {
       const auto end = std::min(value.find(';'), value.size());
       const auto begin = std::min(value.find('='), end);
       value.replace(begin, end - begin, "=(a value)");
-      if (const auto at = router::lower_case(value).find("expires="); at != value.npos)
+      if (const auto at = lower_case(value).find("expires="); at != value.npos)
         value.replace(at, value.find(';', at) - at, "Expires=(a time)");
     }
     lists[name].insert(value);
@@ -134,11 +134,11 @@ std::string resolved_location(
     url.insert(0, origin + (url.starts_with('?') ? path : target));
   else if (url.find(':') >= url.find_first_of("/?#")) {
     const auto whole = path.substr(0, path.rfind('/') + 1) + url.substr(0, path_size);
-    url.replace(0, path_size, origin + nginx::path_in("", whole));
+    url.replace(0, path_size, origin + router::front::nginx::path_in("", whole));
   }
   if (const auto mark = url.find("://"); mark != std::string::npos) {
     const auto end = std::min(url.find_first_of("/?#", mark + 3), url.size());
-    auto start = router::lower_case(url.substr(0, end));
+    auto start = lower_case(url.substr(0, end));
     const auto is_own = start.substr(0, mark) == origin.substr(0, origin.find(':'));
     for (const auto& port :
          {std::string{start.starts_with("https") ? ":443" : ":80"},
@@ -154,7 +154,7 @@ std::vector<std::string> differences_of(
   const comparison_rules& rules) {
   const auto line =
     [](std::string_view what, const std::string& a, const std::string& b) {
-      return nginx::printable(fmt::format(
+      return router::front::nginx::printable(fmt::format(
         "{}: nginx {}, troupe {}", what, a.empty() ? "none" : a, b.empty() ? "none" : b));
     };
   if (outcome_of(nginx) != outcome_of(ours))

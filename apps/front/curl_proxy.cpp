@@ -38,7 +38,7 @@ std::size_t take_head_line(char* bytes, std::size_t, std::size_t count, void* co
   } else if (const auto colon = line.find(':'); colon != line.npos) {
     const auto value
       = line.substr(std::min(line.find_first_not_of(" \t", colon + 1), line.size()));
-    fields.emplace_back(router::lower_case(line.substr(0, colon)), value);
+    fields.emplace_back(lower_case(line.substr(0, colon)), value);
     transfer.is_stream = transfer.is_stream || value.starts_with("text/event-stream");
   }
   transfer.is_cut = line.empty() && transfer.has_head && transfer.is_stream;
@@ -72,7 +72,7 @@ curl_texts list_of(const std::vector<std::string>& texts) {
 } // namespace
 
 curl_proxy::curl_proxy(
-  proxy_address address, std::string host, const compare_order& order)
+  proxy_address address, std::string host, const compare_options& order)
     : address_{std::move(address)}, host_{std::move(host)}, order_{order} {}
 
 expected<seen_response> curl_proxy::send(const logged_request& x) {

@@ -19,7 +19,7 @@ struct proxy_address {
 class curl_proxy {
 public:
   /// `host` goes into `Host` and SNI. No other address than `address` is ever connected.
-  curl_proxy(proxy_address address, std::string host, const compare_order& order);
+  curl_proxy(proxy_address address, std::string host, const compare_options& order);
 
   /// Fails if the proxy cannot be reached. Follows no redirect.
   [[nodiscard]] expected<seen_response> send(const logged_request& x);
@@ -27,7 +27,7 @@ public:
 private:
   proxy_address address_;
   std::string host_;
-  const compare_order& order_;
+  const compare_options& order_;
   std::shared_ptr<void> handle_;
 };
 

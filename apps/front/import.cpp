@@ -67,9 +67,9 @@ expected<std::vector<std::string>> paths_of_pattern(const std::string& pattern) 
   for (auto& x : result)
     x += pattern.substr(end);
   std::erase_if(result, [](const std::string& x) {
-    auto trouble = std::error_code{}; // Reading tells all others.
-    return !std::filesystem::exists(std::filesystem::symlink_status(x, trouble))
-           && means_absence(trouble.value());
+    auto failure = std::error_code{}; // Reading tells all others.
+    return !std::filesystem::exists(std::filesystem::symlink_status(x, failure))
+           && means_absence(failure.value());
   });
   std::ranges::sort(result);
   return result;
@@ -81,8 +81,8 @@ bool path_exists(const std::string& path) {
 }
 
 /// Returns the number of refusals.
-std::size_t print_verdicts(const nginx::translation& x) {
-  using kind = nginx::verdict_kind;
+std::size_t print_verdicts(const router::front::nginx::translation& x) {
+  using kind = router::front::nginx::verdict_kind;
   auto text = std::string{};
   for (const auto& verdict : x.verdicts)
     text += to_string(verdict) + '\n';
@@ -90,7 +90,7 @@ std::size_t print_verdicts(const nginx::translation& x) {
     text += fmt::format("always: differs: {}\n", difference);
   const auto count = [&](kind wanted) {
     return static_cast<std::size_t>(
-      std::ranges::count(x.verdicts, wanted, &nginx::verdict::kind));
+      std::ranges::count(x.verdicts, wanted, &router::front::nginx::verdict::kind));
   };
   std::cerr << text
             << fmt::format(
@@ -102,20 +102,20 @@ std::size_t print_verdicts(const nginx::translation& x) {
 
 } // namespace
 
-expected<int> import_file(const import_order& x) {
+expected<int> import_file(const import_options& x) {
   if (x.file.empty())
     return fail(ec::invalid_argument, "name the file, such as /etc/nginx/nginx.conf");
   const auto text = x.file == "-" ? read_bytes(std::cin, "the input") : read_path(x.file);
   if (!text)
     return text.error();
   auto ignored = std::error_code{}; // Paths stay relative without a current folder.
-  const auto options = nginx::import_options{
+  const auto options = router::front::nginx::import_options{
     .files = {read_included, paths_of_pattern},
     .prefix = (std::filesystem::current_path(ignored) / x.prefix).string(),
     .exists = path_exists};
   const auto path
     = std::filesystem::current_path(ignored) / (x.file == "-" ? "input" : x.file);
-  const auto result = nginx::translate(*text, path.string(), options);
+  const auto result = router::front::nginx::translate(*text, path.string(), options);
   if (!result)
     return result.error();
   const auto is_refused = print_verdicts(*result) > 0;

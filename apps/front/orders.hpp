@@ -10,15 +10,15 @@
 
 namespace troupe::apps::front {
 
-struct import_order {
+struct import_options {
   std::string file; ///< "-" is the standard input.
   std::string prefix = "/usr/share/nginx";
   bool is_partial = false;
 };
 
-[[nodiscard]] expected<int> import_file(const import_order& x);
+[[nodiscard]] expected<int> import_file(const import_options& x);
 
-struct compare_order {
+struct compare_options {
   std::string nginx;
   std::string troupe;
   std::string log;
@@ -30,6 +30,6 @@ struct compare_order {
   bool is_insecure = false;
 };
 
-[[nodiscard]] expected<int> compare_proxies(const compare_order& x);
+[[nodiscard]] expected<int> compare_proxies(const compare_options& x);
 
 } // namespace troupe::apps::front

@@ -1,6 +1,6 @@
 troupe_library(NAME apps_inject LEVEL 1
   SOURCES
-    fault_book.cpp
+    fault_table.cpp
     injected_disk.cpp
     injected_transport.cpp
     injector_actor.cpp
@@ -11,7 +11,7 @@ troupe_library(NAME apps_inject LEVEL 1
     fault_kind.cpp
     fault_wire.cpp
     inject_commands.cpp
-    inject_order.cpp
+    inject_request.cpp
     inject_part.cpp
     injected_fault.cpp
     pause_process.cpp

@@ -20,7 +20,7 @@ fault_client_actor::behavior_type make_fault_client(
   fault_client_actor::pointer self, const actors::actor_context* context,
   const std::string& node, const std::shared_ptr<const cluster::tls_keys>& keys) {
   actors::install_defaults(self, context);
-  return {[=](const fault_order& x) -> caf::result<std::string> {
+  return {[=](const fault_request& x) -> caf::result<std::string> {
     auto client = connection{reach::one_node, keys};
     if (auto why = client.connect(node, answer_deadline))
       return why;

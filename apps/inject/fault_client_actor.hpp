@@ -15,14 +15,14 @@
 
 namespace troupe::apps {
 
-struct fault_order {
+struct fault_request {
   std::string name; ///< inject or heal
   parts::invocation given;
 };
 
 using fault_client_actor = caf::typed_actor<
   // Returns JSON. Fails as the command does.
-  caf::replies_to<fault_order>::with<std::string>>;
+  caf::replies_to<fault_request>::with<std::string>>;
 
 /// Spawn function.
 /// @param node The link address of this node.
@@ -33,4 +33,4 @@ fault_client_actor::behavior_type make_fault_client(
 
 } // namespace troupe::apps
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::fault_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::fault_request)

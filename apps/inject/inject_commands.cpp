@@ -3,7 +3,7 @@
 #include "actors/base/config.hpp"
 #include "actors/parts/readable.hpp"
 #include "apps/inject/fault_wire.hpp"
-#include "apps/inject/inject_order.hpp"
+#include "apps/inject/inject_request.hpp"
 #include "apps/inject/members.hpp"
 
 #include <algorithm>
@@ -155,7 +155,7 @@ heal(admin_client& client, duration deadline, const parts::invocation& given) {
   if (!all)
     return all.error();
   auto result = parts::shown{"[", {{{"NODE"}, {"ENDED", true}}, {}, {}}};
-  auto trouble = error{};
+  auto failure = error{};
   for (const auto& row : all->rows()) {
     if (only.empty() ? !row.inject() : row.name() != only)
       continue;
@@ -167,16 +167,16 @@ heal(admin_client& client, duration deadline, const parts::invocation& given) {
         result.json, R"({"node":)" + parts::json_text(row.name()) + R"(,"ended":)"
                        + std::to_string(reply->ended()) + "}");
       result.text.rows.push_back({{row.name()}, {std::to_string(reply->ended())}});
-    } else if (!trouble && (row.state() != "dead" || !only.empty())) {
-      trouble = reply.error();
+    } else if (!failure && (row.state() != "dead" || !only.empty())) {
+      failure = reply.error();
     }
   }
   const auto healed = !result.text.rows.empty();
   result.json += "]";
-  if (trouble)
+  if (failure)
     return fail(
-      code_of(trouble),
-      sentence_of(trouble)
+      code_of(failure),
+      sentence_of(failure)
         + (healed ? "; all other nodes are healed, and its faults end by themselves" : ""));
   if (healed)
     return result;

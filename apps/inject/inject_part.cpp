@@ -24,7 +24,7 @@ namespace {
 using namespace std::chrono_literals;
 
 std::vector<actors::child_spec> inject_children(parts::environment& in) {
-  const auto seams = in.board->get<std::optional<fault_seams>>();
+  const auto seams = in.locator->get<std::optional<fault_seams>>();
   if (!seams)
     return {};
   const auto start = [&in, seams](caf::actor_system& engine) {
@@ -35,7 +35,7 @@ std::vector<actors::child_spec> inject_children(parts::environment& in) {
         in.config_of<inject_config>().longest, seams->clock},
       in.random.fork());
     seams->transport->attach(injector);
-    in.board->put(injector);
+    in.locator->put(injector);
     return expected<actors::child_handle>{injector};
   };
   if (in.loops == nullptr) // Simulations have no sockets.
@@ -43,21 +43,21 @@ std::vector<actors::child_spec> inject_children(parts::environment& in) {
   const auto start_client = [&in](caf::actor_system&) -> expected<actors::child_handle> {
     // The keys outlive all actors.
     const auto keys = std::shared_ptr<const cluster::tls_keys>{
-      std::shared_ptr<void>{}, in.board->get<cluster::tls_keys*>()};
+      std::shared_ptr<void>{}, in.locator->get<cluster::tls_keys*>()};
     const auto client = in.spawn_blocking(
       make_fault_client, &in.context,
       to_string(in.config_of<cluster::link_config>().advertise), keys);
-    in.board->put(client);
+    in.locator->put(client);
     return actors::child_handle{client};
   };
   return {{"injector", start}, {"fault-client", start_client}};
 }
 
-error not_allowed(const parts::asked& in) {
+error not_allowed(const parts::rpc_context& in) {
   in.node->context.log.info("a request about faults was refused: they are not allowed");
   return fail(
     ec::wrong_state,
-    in.node->board->get<cluster::stored_identity>().name.value()
+    in.node->locator->get<cluster::stored_identity>().name.value()
       + " does not accept injected faults; restart it with --allow-inject "
         "(node.allow_inject = true)");
 }
@@ -65,9 +65,9 @@ error not_allowed(const parts::asked& in) {
 /// Forwards `request` to the injector. `reply_of` converts the injector's reply.
 template <class Reply, class Query, class Request, class Convert>
 void ask_injector(
-  const parts::asked& in, const parts::answer<Query>& to, Request request,
+  const parts::rpc_context& in, const parts::answer<Query>& to, Request request,
   Convert reply_of) {
-  const auto injector = in.node->board->get<injector_actor>();
+  const auto injector = in.node->locator->get<injector_actor>();
   if (!injector)
     return to.fail(not_allowed(in));
   in.self->request(injector, in.deadline, std::move(request))
@@ -76,14 +76,14 @@ void ask_injector(
 
 /// Tells the journal what somebody has done to this node.
 void record_fault(
-  const parts::asked& in, const std::string& what, const std::string& author) {
-  const auto name = in.node->board->get<cluster::stored_identity>().name.value();
+  const parts::rpc_context& in, const std::string& what, const std::string& author) {
+  const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
   monitor::record(
-    *in.node->board, {.kind = monitor::event_kind::fault,
-                      .node = name,
-                      .subject = name,
-                      .text = name + ": " + what,
-                      .author = parts::author_of(in, author)});
+    *in.node->locator, {.kind = monitor::event_kind::fault,
+                        .node = name,
+                        .subject = name,
+                        .text = name + ": " + what,
+                        .author = parts::author_of(in, author)});
 }
 
 std::string text_of(const injected_fault& x) {
@@ -102,11 +102,11 @@ bool has_running(const actors::tree_node& tree, const std::string& name) {
 
 /// It is over at once, so the injector does not list it.
 void end_named_actor(
-  const parts::asked& in, const injected_fault& x, const std::string& author,
+  const parts::rpc_context& in, const injected_fault& x, const std::string& author,
   const parts::answer<inject_v1::InjectCommand>& to) {
-  if (!in.node->board->get<injector_actor>())
+  if (!in.node->locator->get<injector_actor>())
     return to.fail(not_allowed(in));
-  const auto root = in.node->board->get<actors::supervisor_actor>();
+  const auto root = in.node->locator->get<actors::supervisor_actor>();
   in.self->request(root, in.deadline, actors::atom::tree_v, in.deadline / 2)
     .then(
       [in, x, author, to, root](const actors::tree_node& tree) {
@@ -123,7 +123,7 @@ void end_named_actor(
 }
 
 void inject(
-  const parts::asked& in, const inject_v1::InjectCommand& x,
+  const parts::rpc_context& in, const inject_v1::InjectCommand& x,
   const parts::answer<inject_v1::InjectCommand>& to) {
   auto fault = injected_fault{};
   if (!from_wire(x.what(), fault)) {
@@ -144,7 +144,7 @@ void inject(
 }
 
 void list_faults(
-  const parts::asked& in, const inject_v1::FaultsQuery&,
+  const parts::rpc_context& in, const inject_v1::FaultsQuery&,
   const parts::answer<inject_v1::FaultsQuery>& to) {
   ask_injector<faults_reply>(in, to, faults_query{}, [](const faults_reply& x) {
     auto reply = inject_v1::FaultsQuery::Reply{};
@@ -159,7 +159,7 @@ void list_faults(
 }
 
 void heal(
-  const parts::asked& in, const inject_v1::HealCommand& x,
+  const parts::rpc_context& in, const inject_v1::HealCommand& x,
   const parts::answer<inject_v1::HealCommand>& to) {
   ask_injector<heal_reply>(
     in, to, heal_command{}, [in, author = x.author()](const heal_reply& y) {
@@ -174,8 +174,9 @@ void heal(
 // -- for all nodes
 
 template <class Query>
-void ask_client(const parts::asked& in, fault_order x, const parts::answer<Query>& to) {
-  const auto client = in.node->board->get<fault_client_actor>();
+void ask_client(
+  const parts::rpc_context& in, fault_request x, const parts::answer<Query>& to) {
+  const auto client = in.node->locator->get<fault_client_actor>();
   if (!client)
     return to.fail(not_allowed(in));
   in.self->request(client, in.deadline, std::move(x))
@@ -189,15 +190,16 @@ void ask_client(const parts::asked& in, fault_order x, const parts::answer<Query
 }
 
 void list_all(
-  const parts::asked& in, const inject_v1::AllFaultsQuery&,
+  const parts::rpc_context& in, const inject_v1::AllFaultsQuery&,
   const parts::answer<inject_v1::AllFaultsQuery>& to) {
   ask_client(in, {"inject", {{"list"}, {}}}, to);
 }
 
 void run_for_all(
-  const parts::asked& in, const inject_v1::RunFaultCommand& x,
+  const parts::rpc_context& in, const inject_v1::RunFaultCommand& x,
   const parts::answer<inject_v1::RunFaultCommand>& to) {
-  auto order = fault_order{x.name(), {{x.arguments().begin(), x.arguments().end()}, {}}};
+  auto order
+    = fault_request{x.name(), {{x.arguments().begin(), x.arguments().end()}, {}}};
   order.given.flags.insert(x.flags().begin(), x.flags().end());
   order.given.user = parts::author_of(in, x.author());
   if (auto why = check_inject(order.name, order.given))
@@ -208,7 +210,8 @@ void run_for_all(
 /// Shows what the node's client returns. The shell has a table of its own.
 template <class Query>
 void ask_and_show(
-  const parts::asked& in, const Query& x, const parts::receiver<parts::shown>& done) {
+  const parts::rpc_context& in, const Query& x,
+  const parts::receiver<parts::shown>& done) {
   in.ask(x, [done](const expected<typename Query::Reply>& reply) {
     if (reply)
       done(parts::shown{reply->json(), {{{}}, {{{reply->json()}}}, {}}});
@@ -221,7 +224,7 @@ std::vector<parts::command> commands_for_all() {
   auto result = inject_commands();
   for (auto& command : result)
     command.run = [name = std::string{command.name}](
-                    const parts::asked& in, const parts::invocation& x,
+                    const parts::rpc_context& in, const parts::invocation& x,
                     const parts::receiver<parts::shown>& done) {
       if (auto why = check_inject(name, x))
         return why;
@@ -241,10 +244,10 @@ std::vector<parts::command> commands_for_all() {
   return result;
 }
 
-std::vector<parts::question> inject_questions() {
+std::vector<parts::rpc> inject_rpcs() {
   return {
-    parts::answering(inject), parts::seeing(parts::answering(list_faults)),
-    parts::answering(heal), parts::seeing(parts::answering(list_all)),
+    parts::answering(inject), parts::for_viewers(parts::answering(list_faults)),
+    parts::answering(heal), parts::for_viewers(parts::answering(list_all)),
     parts::answering(run_for_all)};
 }
 
@@ -273,13 +276,13 @@ parts::part inject_part() {
     .name = "inject",
     .config = {schema_of<inject_config>()},
     .children = inject_children,
-    .questions = inject_questions(),
+    .rpcs = inject_rpcs(),
     .commands = commands_for_all(),
   };
 }
 
-void end_faults(const parts::board& board) {
-  if (const auto injector = board.get<injector_actor>())
+void end_faults(const parts::locator& locator) {
+  if (const auto injector = locator.get<injector_actor>())
     caf::anon_send(injector, heal_command{});
 }
 

@@ -13,8 +13,8 @@ public:
       : inner_{std::move(inner)}, gate_{&gate} {}
 
   [[nodiscard]] error write(std::uint64_t offset, byte_view bytes) override {
-    auto trouble = gate_->check_room();
-    return trouble ? trouble : inner_->write(offset, bytes);
+    auto failure = gate_->check_room();
+    return failure ? failure : inner_->write(offset, bytes);
   }
 
   [[nodiscard]] expected<std::size_t>
@@ -25,8 +25,8 @@ public:
   [[nodiscard]] expected<std::uint64_t> size() const override { return inner_->size(); }
 
   [[nodiscard]] error truncate(std::uint64_t size) override {
-    auto trouble = gate_->check_room();
-    return trouble ? trouble : inner_->truncate(size);
+    auto failure = gate_->check_room();
+    return failure ? failure : inner_->truncate(size);
   }
 
   [[nodiscard]] error sync() override {
@@ -60,8 +60,8 @@ expected<std::unique_ptr<disk_file>> injected_disk::open(const std::string& path
 }
 
 expected<std::unique_ptr<disk_file>> injected_disk::create(const std::string& path) {
-  if (auto trouble = gate_->check_room())
-    return trouble;
+  if (auto failure = gate_->check_room())
+    return failure;
   return wrapped(inner_->create(path), *gate_);
 }
 
@@ -72,8 +72,8 @@ error injected_disk::rename(const std::string& from, const std::string& to) {
 error injected_disk::remove(const std::string& path) { return inner_->remove(path); }
 
 error injected_disk::make_directory(const std::string& path) {
-  auto trouble = gate_->check_room();
-  return trouble ? trouble : inner_->make_directory(path);
+  auto failure = gate_->check_room();
+  return failure ? failure : inner_->make_directory(path);
 }
 
 expected<std::vector<std::string>> injected_disk::list(const std::string& path) {

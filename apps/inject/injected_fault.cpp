@@ -23,9 +23,9 @@ error check_length(const injected_fault& x, duration longest) {
              ? refused("a pause needs a length: nothing can end it early; add --for 5s")
              : error{};
   constexpr auto shortest = std::chrono::milliseconds{1};
-  if (auto trouble = check_range("--for", x.length, shortest, longest))
+  if (auto failure = check_range("--for", x.length, shortest, longest))
     return refused(
-      sentence_of(trouble) + " (node.inject_max of the node bounds every fault)");
+      sentence_of(failure) + " (node.inject_max of the node bounds every fault)");
   return {};
 }
 
@@ -71,8 +71,8 @@ bool disturbs_links(fault_kind x) {
 }
 
 error check(const injected_fault& x, duration longest) {
-  auto trouble = check_values(x);
-  return trouble ? trouble : check_length(x, longest);
+  auto failure = check_values(x);
+  return failure ? failure : check_length(x, longest);
 }
 
 std::string parameters_of(const injected_fault& x) {

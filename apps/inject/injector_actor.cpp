@@ -130,8 +130,8 @@ void injector_state::weather_changed() {
 }
 
 void injector_state::pause(duration length) {
-  if (auto trouble = config_.pause(length))
-    context_->log.error("the process cannot be paused", "why", render(trouble));
+  if (auto failure = config_.pause(length))
+    context_->log.error("the process cannot be paused", "why", render(failure));
   else
     context_->log.warn("injected fault ended", "kind", "pause");
 }

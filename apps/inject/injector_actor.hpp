@@ -9,7 +9,7 @@
 #include "actors/base/random.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/remote/transport.hpp"
-#include "apps/inject/fault_book.hpp"
+#include "apps/inject/fault_table.hpp"
 #include "apps/inject/held_bytes.hpp"
 #include "apps/inject/injected_clock.hpp"
 #include "apps/inject/messages.hpp"
@@ -178,7 +178,7 @@ private:
   injector_config config_;
   std::optional<random_source> random_;
   std::optional<injector_metrics> metrics_;
-  std::optional<fault_book> book_;
+  std::optional<fault_table> book_;
   actors::listener_owner listener_;
   std::map<actors::connection_id, stream> streams_;
   std::map<actors::dial_id, dial> dials_;

@@ -31,10 +31,10 @@ struct fault_seams {
   injected_clock* clock = nullptr;         ///< Also the node's clock.
 };
 
-/// Needs `std::optional<fault_seams>` on the board; publishes `injector_actor`.
+/// Needs `std::optional<fault_seams>` in the locator; publishes `injector_actor`.
 [[nodiscard]] parts::part inject_part();
 
 /// Ends all injected faults of a node: one that ends must not wait for them.
-void end_faults(const parts::board& board);
+void end_faults(const parts::locator& locator);
 
 } // namespace troupe::apps

@@ -37,7 +37,7 @@ error pause_process(duration length) {
   const auto parent = getpid();
   const auto waker = fork();
   if (waker < 0)
-    return system_error("cannot fork", errno);
+    return actors::system_error("cannot fork", errno);
   if (waker == 0)
     wake_later(parent, {seconds.count(), (length - seconds).count()});
   // `raise` stops this thread, too, before it returns. A signal to the process could

@@ -4,7 +4,7 @@
 /// Thread-safe. The injector sets the weather, other threads use the disk.
 #pragma once
 
-#include "apps/inject/fault_book.hpp"
+#include "apps/inject/fault_table.hpp"
 
 #include <condition_variable>
 #include <mutex>

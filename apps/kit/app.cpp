@@ -22,7 +22,7 @@ namespace {
 
 void add(const std::string& name, const pick_provider& pick) {
   router::add_balancer(
-    name, [pick](const std::vector<router::target_facts>& from, std::uint64_t key) {
+    name, [pick](const std::vector<router::target_info>& from, std::uint64_t key) {
       auto providers = std::vector<provider_facts>{};
       for (const auto& x : from)
         providers.push_back(
@@ -101,7 +101,7 @@ apps::service_maker apps::services_of(const troupe::app& x) {
     place.random
       = std::make_shared<apps::shared_random>(~random_source{node.part->random}());
     place.simulated = node.part->loops == nullptr;
-    place.sessions = {node.part->board, place.simulated};
+    place.sessions = {node.part->locator, place.simulated};
     place.actors = apps::app_actors::install(node, place, declared);
     auto result = std::vector<router::service_definition>{};
     for (const auto& each : served)

@@ -113,7 +113,7 @@ app_actors* app_actors::install(
 
 app_actors::app_actors(const service_environment& node, service_place place)
     : part_{*node.part}, hosts_{node.hosts}, place_{std::move(place)},
-      troubles_{parts::troubles_of(*part_.board)} {
+      troubles_{parts::alerts_of(*part_.locator)} {
   place_.actors = this;
 }
 
@@ -183,7 +183,7 @@ actors::child_spec app_actors::add(const detail::actor_plan& what) {
   auto definition = define_actor(type, what.make, std::move(place), entry.letters);
   definition.own_thread = what.options.own_thread;
   if (what.at.name.empty()) // Those with names are many, and start while the node serves.
-    check_stored_types(definition, *part_.board);
+    check_stored_types(definition, *part_.locator);
   const auto start = [this, type, at = what.at, entry,
                       host = host_of(std::move(definition))](caf::actor_system& engine) {
     const auto result = engine.spawn(

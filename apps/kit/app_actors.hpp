@@ -6,7 +6,7 @@
 
 #include "actors/base/line_limit.hpp"
 #include "actors/engine/supervisor_actor.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "apps/kit/mailbox.hpp"
 #include "apps/kit/service_node.hpp"
 #include "apps/node/service_environment.hpp"
@@ -63,7 +63,7 @@ private:
   parts::environment& part_;
   const router::service_host_environment* hosts_;
   service_place place_;
-  std::shared_ptr<parts::troubles> troubles_;
+  std::shared_ptr<parts::alerts> troubles_;
   std::mutex mutex_;
   actors::supervisor_actor supervisor_;
   std::map<address, known_actor> known_;

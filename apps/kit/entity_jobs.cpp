@@ -39,7 +39,7 @@ struct stored_job_change : std::enable_shared_from_this<stored_job_change> {
 
   void check_entity() {
     auto request = router::data_read_request{};
-    request.in = router::key_slot(change.key());
+    request.in = storage::key_slot(change.key());
     request.keys = router::keys_of({with.service, change.key()}, true, {});
     request.what = storage::row_fetch{storage::space::app};
     request.time_left = job_check_time;

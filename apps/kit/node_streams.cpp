@@ -44,7 +44,7 @@ stream<std::string> node_streams::open(detail::outgoing_call what) {
       if (lives(life))
         inboxes_.arrived(number, std::move(x));
     });
-  tell(router::external_order{
+  tell(router::external_request{
     std::move(request), [this, life, number](const router::external_answer& x) {
       if (lives(life))
         inboxes_.ended(

@@ -24,8 +24,8 @@ bool may_pass(const error& why) {
 
 } // namespace
 
-jobs::job_order order_of(const detail::job_time& when, detail::outgoing_call what) {
-  auto order = jobs::job_order{};
+jobs::job_spec order_of(const detail::job_time& when, detail::outgoing_call what) {
+  auto order = jobs::job_spec{};
   order.zone = when.zone;
   order.action = when.repeats ? jobs::job_action::call : jobs::job_action::message;
   order.service = std::move(what.service);
@@ -39,7 +39,7 @@ jobs::job_order order_of(const detail::job_time& when, detail::outgoing_call wha
 
 error read_job_time(
   const detail::job_time& when, wall_point now, jobs::time_zones& zones,
-  jobs::job_order& to) {
+  jobs::job_spec& to) {
   if (!when.time)
     return jobs::read_time(when.text, now, zones, to);
   to.at = wall_point{when.time->time_since_epoch()};

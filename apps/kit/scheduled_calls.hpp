@@ -16,13 +16,13 @@
 namespace troupe::apps {
 
 /// Returns the order without its time.
-[[nodiscard]] jobs::job_order
+[[nodiscard]] jobs::job_spec
 order_of(const detail::job_time& when, detail::outgoing_call what);
 
 /// Fails as `jobs::read_time`.
 [[nodiscard]] error read_job_time(
   const detail::job_time& when, wall_point now, jobs::time_zones& zones,
-  jobs::job_order& to);
+  jobs::job_spec& to);
 
 /// Also writes to the log, because the service may not wait for the result.
 void refuse_job(
@@ -49,7 +49,7 @@ private:
   struct scheduled_call {
     std::string name;
     detail::job_time when;
-    jobs::job_order order;
+    jobs::job_spec order;
   };
 
   void store(const scheduled_call& x, const answered& done);

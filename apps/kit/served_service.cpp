@@ -92,7 +92,7 @@ router::service_definition define_served(
   auto sample = std::function<void()>{};
   if (result.entity_field != 0)
     sample = [&methods, make, place] { create_sample(methods.service, make, place); };
-  check_stored_types(result, *node.part->board, std::move(sample));
+  check_stored_types(result, *node.part->locator, std::move(sample));
   return result;
 }
 

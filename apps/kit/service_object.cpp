@@ -138,7 +138,7 @@ public:
   }
 
   [[nodiscard]] const detail::session_access* sessions() const override {
-    return node_.place().sessions.board != nullptr ? &node_.place().sessions : nullptr;
+    return node_.place().sessions.locator != nullptr ? &node_.place().sessions : nullptr;
   }
 
   [[nodiscard]] detail::actor_access* actors() override {

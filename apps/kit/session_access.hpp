@@ -1,12 +1,12 @@
 /// What `troupe::sessions` uses of its node.
 #pragma once
 
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 
 namespace troupe::detail {
 
 struct session_access {
-  const parts::board* board = nullptr; ///< Has the actor of the sessions.
+  const parts::locator* locator = nullptr; ///< Has the actor of the sessions.
   bool simulated = false;
 };
 

@@ -54,7 +54,7 @@ result<session_response> ask_sessions(detail::host& from, session_order what) {
   const auto* access = from.sessions();
   if (access == nullptr)
     return no_sessions_here();
-  const auto actor = access->board->get<router::web_session_actor>();
+  const auto actor = access->locator->get<router::web_session_actor>();
   if (!actor)
     return fail(code::busy, "this node is not ready; try again soon");
   auto to = std::make_shared<detail::delivery<session_response>>();

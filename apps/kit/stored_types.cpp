@@ -61,7 +61,7 @@ private:
 } // namespace
 
 void check_stored_types(
-  router::service_definition& service, const parts::board& node,
+  router::service_definition& service, const parts::locator& node,
   std::function<void()> create_sample) {
   const auto checks = node.get<std::shared_ptr<router::type_checks>>();
   checks->expect(to_string(service.name));

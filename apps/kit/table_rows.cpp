@@ -65,7 +65,7 @@ void table_rows::get(
   auto request = router::data_read_request{};
   request.level = level_of(how_recent.what);
   request.lag_max = how_recent.age_max;
-  request.in = router::key_slot(key);
+  request.in = storage::key_slot(key);
   request.keys = {router::table_key(table, key)};
   request.what = storage::row_fetch{};
   request.time_left = time_left_();
@@ -81,7 +81,7 @@ void table_rows::put(
   const std::string& table, const std::string& key, detail::row_change what,
   std::function<void(outcome<bool>)> done) {
   auto request = router::data_write_request{};
-  request.in = router::key_slot(key);
+  request.in = storage::key_slot(key);
   request.what = to_write(router::table_key(table, key), std::move(what));
   request.mode = storage::ack_mode::quorum; // Whatever the shard's own is.
   request.time_left = time_left_();

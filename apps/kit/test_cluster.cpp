@@ -82,7 +82,7 @@ public:
     nodes_.engine().after(request.deadline.value_or(duration{}) + lost_after, [end] {
       end(fail(code::link_lost, "the node was killed before it answered"));
     });
-    caf::anon_send(calls, router::external_order{std::move(request), answered});
+    caf::anon_send(calls, router::external_request{std::move(request), answered});
     return number;
   }
 

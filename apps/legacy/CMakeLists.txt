@@ -20,8 +20,8 @@ set(former_headers
   router/gateway_actor.hpp=apps/legacy/gateway_actor.hpp
   router/messages.hpp=router/calls/messages.hpp
   router/resp/data_command.hpp=apps/legacy/former_commands.hpp
-  router/resp/key_slot.hpp=storage/model/key_slot.hpp
-  router/resp/read_reply.hpp=router/redis/protocol/read_reply.hpp
+  router/resp/key_slot.hpp=apps/legacy/former_resp.hpp
+  router/resp/read_reply.hpp=apps/legacy/former_resp.hpp
   router/resp/string_evaluator.hpp=apps/legacy/former_commands.hpp
   router/service.hpp=router/calls/service.hpp
   router/service_router_actor.hpp=router/calls/service_router_actor.hpp

@@ -6,9 +6,10 @@
 namespace troupe::legacy {
 
 storage::command encode(const data_command& x) {
-  const auto* spec = router::find_data_command(static_cast<router::command_id>(x.what));
+  const auto* spec
+    = router::redis::find_data_command(static_cast<router::redis::command_id>(x.what));
   TROUPE_ASSERT(spec != nullptr);
-  return router::encode(router::data_command{
+  return router::redis::encode(router::redis::data_command{
     spec, x.flags, x.number, {x.arguments.begin(), x.arguments.end()}});
 }
 

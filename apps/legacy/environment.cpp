@@ -43,16 +43,16 @@ apps::service_maker adapted(const service_maker& services) {
 service_environment::service_environment(
   const parts::environment& part, cluster::node_identity identity)
     : engine_{part.engine}, context_{&part.context}, self_{std::move(identity)},
-      board_{part.board},
+      locator_{part.locator},
       gateway_{engine_->spawn(
-        router::make_gateway, context_, board_,
-        part.board->get<const router::service_client_environment*>()->router)},
-      data_{part.board->get<router::data_client_actor>()} {}
+        router::make_gateway, context_, locator_,
+        part.locator->get<const router::service_client_environment*>()->router)},
+      data_{part.locator->get<router::data_client_actor>()} {}
 
 void service_environment::call(
   const std::string& service, router::call_request what, callback done) const {
   router::call_through(
-    board_->get<router::external_calls_actor>(),
+    locator_->get<router::external_calls_actor>(),
     router::gateway_call{service, std::move(what)}, std::move(done));
 }
 

@@ -64,7 +64,7 @@ private:
   caf::actor_system* engine_;
   const actors::actor_context* context_;
   cluster::node_identity self_;
-  const parts::board* board_;
+  const parts::locator* locator_;
   router::gateway_actor gateway_;
   router::data_client_actor data_;
   std::vector<actors::child_handle> started_;

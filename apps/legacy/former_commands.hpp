@@ -3,7 +3,7 @@
 #pragma once
 
 #include "apps/legacy/commands.hpp"
-#include "storage/model/key_slot.hpp"
+#include "apps/legacy/former_resp.hpp"
 
 #include <cstdint>
 

@@ -61,25 +61,24 @@ void call_through(const external_calls_actor& calls, gateway_call x, call_ended 
   const auto awaited = std::make_shared<awaited_call>(std::move(done));
   caf::anon_send(
     calls,
-    external_order{external_call_of(std::move(x)), [awaited](const external_answer& y) {
-                     awaited->end(call_answer_of(y));
-                   }});
+    external_request{external_call_of(std::move(x)), [awaited](const external_answer& y) {
+                       awaited->end(call_answer_of(y));
+                     }});
 }
 
 gateway_actor::behavior_type make_gateway(
   gateway_actor::pointer self, const actors::actor_context* context,
-  const parts::board* board, const service_router_actor& routes) {
+  const parts::locator* locator, const service_router_actor& routes) {
   actors::install_defaults(self, context);
   return {
-    [self, board](gateway_call& x) {
+    [self, locator](gateway_call& x) {
       // The deadline of the call itself comes first.
-      const auto patience
-        = std::chrono::minutes{1} + x.what.deadline.value_or(duration{});
+      const auto timeout = std::chrono::minutes{1} + x.what.deadline.value_or(duration{});
       auto promise = self->make_response_promise<call_answer>();
       const auto done = delivering(promise);
       self
         ->request(
-          board->get<external_calls_actor>(), patience, external_call_of(std::move(x)))
+          locator->get<external_calls_actor>(), timeout, external_call_of(std::move(x)))
         .then(
           [done](const external_answer& y) { done(call_answer_of(y)); },
           [done](const error& why) { done(actors::ours(why)); });

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/calls/service_client.hpp"
@@ -37,7 +37,7 @@ void call_through(const external_calls_actor& calls, gateway_call x, call_ended 
 /// @pre `context` outlives the actor.
 gateway_actor::behavior_type make_gateway(
   gateway_actor::pointer self, const actors::actor_context* context,
-  const parts::board* board, const service_router_actor& routes);
+  const parts::locator* locator, const service_router_actor& routes);
 
 using consumer_actor = caf::typed_actor<
   // Calls the service. Fails as `service_client::call` does.

@@ -19,7 +19,7 @@ namespace troupe::apps {
 namespace {
 
 /// `up` holds the lock while it starts processes, `down` until the processes have ended.
-constexpr auto cluster_lock_patience = std::chrono::seconds{25};
+constexpr auto cluster_lock_timeout = std::chrono::seconds{25};
 
 constexpr auto file_bytes_max = std::size_t{1} << 20U;
 
@@ -33,7 +33,7 @@ std::string absolute(const std::string& path) {
 }
 
 error check_not_foreign(const std::string& path) {
-  auto names = storage::posix_disk{path}.list("");
+  auto names = actors::posix_disk{path}.list("");
   if (!names)
     return fail(
       ec::system, "cannot use " + path + ": " + sentence_of(names.error())
@@ -55,9 +55,10 @@ error check_not_foreign(const std::string& path) {
 } // namespace
 
 expected<cluster_directory> cluster_directory::take(const std::string& path) {
-  if (auto trouble = check_not_foreign(path))
-    return trouble;
-  auto lock = file_lock::take(path + "/" + cluster_lock_file, cluster_lock_patience);
+  if (auto failure = check_not_foreign(path))
+    return failure;
+  auto lock
+    = actors::file_lock::take(path + "/" + cluster_lock_file, cluster_lock_timeout);
   if (!lock)
     return fail(
       code_of(lock.error()),
@@ -89,7 +90,7 @@ expected<cluster_directory> cluster_directory::open(const std::string& path) {
 }
 
 expected<std::optional<cluster_options>> cluster_directory::options() const {
-  auto files = storage::posix_disk{path_};
+  auto files = actors::posix_disk{path_};
   auto bytes = read_file(files, options_file, file_bytes_max);
   if (!bytes && bytes.error() == ec::not_found)
     return std::optional<cluster_options>{};
@@ -110,9 +111,9 @@ error cluster_directory::remember(const cluster_options& options) const {
 
 error cluster_directory::prepare(
   const local_node& node, const config_settings& settings) const {
-  auto files = storage::posix_disk{path_};
-  if (auto trouble = files.make_directory(node.name))
-    return trouble;
+  auto files = actors::posix_disk{path_};
+  if (auto failure = files.make_directory(node.name))
+    return failure;
   return replace(
     node.name + "/troupe.toml",
     "# Written by 'up' at each start of this node.\n" + print_config(settings));
@@ -139,7 +140,7 @@ error cluster_directory::write_nodes(
 }
 
 error cluster_directory::replace(const std::string& name, const std::string& text) const {
-  auto files = storage::posix_disk{path_};
+  auto files = actors::posix_disk{path_};
   return replace_file(files, name, as_bytes(text));
 }
 

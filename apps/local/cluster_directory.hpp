@@ -47,14 +47,14 @@ public:
     const std::vector<local_node>& nodes, const std::vector<pid_t>& processes) const;
 
 private:
-  cluster_directory(std::string path, file_lock lock)
+  cluster_directory(std::string path, actors::file_lock lock)
       : path_{std::move(path)}, lock_{std::move(lock)} {}
 
   [[nodiscard]] static expected<cluster_directory> take(const std::string& path);
   [[nodiscard]] error replace(const std::string& name, const std::string& text) const;
 
   std::string path_;
-  file_lock lock_;
+  actors::file_lock lock_;
 };
 
 /// Whether the directory `path` contains a cluster.

@@ -26,8 +26,8 @@ constexpr auto pause = 20ms;
 error kill_all(const std::vector<local_node>& nodes, std::set<std::size_t>& ended) {
   const auto processes = processes_of(nodes);
   for (const auto& x : processes) {
-    if (auto trouble = x.what.kill())
-      return trouble;
+    if (auto failure = x.what.kill())
+      return failure;
     ended.insert(x.node);
   }
   return {};
@@ -48,8 +48,8 @@ error what_remains(const std::vector<local_node>& nodes, const std::vector<bool>
                                    "see");
     if (!ours[i])
       continue;
-    if (auto trouble = check_ports_free(nodes[i]))
-      return fail(ec::deadline_exceeded, sentence_of(trouble));
+    if (auto failure = check_ports_free(nodes[i]))
+      return fail(ec::deadline_exceeded, sentence_of(failure));
   }
   return {};
 }
@@ -62,8 +62,8 @@ error end_all(const std::vector<local_node>& nodes, std::set<std::size_t>& ended
   for (const auto number : runners_of(nodes))
     ours.push_back(number != 0);
   for (;;) {
-    if (auto trouble = kill_all(nodes, ended))
-      return trouble;
+    if (auto failure = kill_all(nodes, ended))
+      return failure;
     auto remains = what_remains(nodes, ours);
     if (!remains || std::chrono::steady_clock::now() >= deadline)
       return remains;
@@ -83,8 +83,8 @@ error down(const std::string& directory, std::ostream& out) {
   if (!*options)
     return fail(ec::not_found, "there is no cluster in " + cluster->path() + " any more");
   auto ended = std::set<std::size_t>{};
-  if (auto trouble = end_all(layout_of(cluster->path(), **options), ended))
-    return trouble;
+  if (auto failure = end_all(layout_of(cluster->path(), **options), ended))
+    return failure;
   out << ended.size() << (ended.size() == 1 ? " node" : " nodes") << " ended\n";
   out.flush();
   return {};

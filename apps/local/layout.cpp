@@ -47,9 +47,11 @@ layout_of(const std::string& directory, const cluster_options& options) {
   auto result = std::vector<local_node>{};
   for (std::uint32_t i = 1; i <= options.node_count; ++i)
     result.push_back(node_at(directory, options.base_port, i));
-  if (resp_offset + router::standalone_port_offset + options.node_count <= http_offset)
+  if (
+    resp_offset + router::redis::standalone_port_offset + options.node_count
+    <= http_offset)
     for (auto& x : result)
-      x.standalone_port = x.resp.port + router::standalone_port_offset;
+      x.standalone_port = x.resp.port + router::redis::standalone_port_offset;
   return result;
 }
 

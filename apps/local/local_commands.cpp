@@ -24,15 +24,15 @@ error check_directory(const std::string& directory) {
                            : error{};
 }
 
-expected<int> done(const error& trouble) {
-  if (trouble)
-    return trouble;
+expected<int> done(const error& failure) {
+  if (failure)
+    return failure;
   return EXIT_SUCCESS;
 }
 
 expected<int> run_up(const up_request& request) {
-  if (auto trouble = check_directory(request.directory))
-    return trouble;
+  if (auto failure = check_directory(request.directory))
+    return failure;
   // Nodes inherit it. Their troupe.toml will not do: a former program may lack the setting.
   if (!request.allow_change.empty())
     ::setenv("TROUPE_TYPES_ALLOW_CHANGE", print_value(request.allow_change).c_str(), 1);
@@ -55,11 +55,11 @@ app_command up_command() {
   auto x = std::make_shared<up_request>();
   const auto read_ack = [x](const std::string& text) {
     auto mode = ack_mode{};
-    auto trouble = read_typed_choice(
+    auto failure = read_typed_choice(
       text, mode, {ack_mode::async, ack_mode::semi, ack_mode::quorum});
-    if (!trouble)
+    if (!failure)
       x->ack = mode;
-    return trouble;
+    return failure;
   };
   auto flags = std::vector<app_flag>{
     {"--dir", "DIR", "directory of the cluster; it remembers the other flags",
@@ -110,8 +110,8 @@ app_command down_command() {
     .about = "end a cluster on this machine",
     .flags = {{"--dir", "DIR", "the directory that 'up' was given", directory.get()}},
     .run = [directory]() -> expected<int> {
-      if (auto trouble = check_directory(*directory))
-        return trouble;
+      if (auto failure = check_directory(*directory))
+        return failure;
       return done(down(*directory, std::cout));
     },
     .details

@@ -24,13 +24,13 @@ constexpr auto port_span = std::uint32_t{300};
 error refused(std::string what) { return fail(ec::invalid_argument, std::move(what)); }
 
 error check(const cluster_options& x) {
-  const auto trouble = first_error(
+  const auto failure = first_error(
     {check_range("--nodes", x.node_count, 1, node_count_max),
      check_range("--base-port", x.base_port, 1, 65'535 - port_span),
      check_range("--shards", x.shard_count, 1, 1'024),
      check_range("--replicas", x.replica_count, 1, 9)});
-  if (trouble)
-    return refused(sentence_of(trouble));
+  if (failure)
+    return refused(sentence_of(failure));
   if (x.replica_count > x.node_count)
     return refused(
       "--replicas is " + std::to_string(x.replica_count) + ", but there are only "
@@ -72,8 +72,8 @@ first_options(const up_request& request, const std::string& program) {
   result.program = request.program.value_or(program);
   result.allow_inject = request.allow_inject;
   result.key_file = request.key_file;
-  if (auto trouble = check(result))
-    return trouble;
+  if (auto failure = check(result))
+    return failure;
   return result;
 }
 
@@ -92,13 +92,13 @@ later_options(const up_request& request, const cluster_options& remembered) {
       "--nodes is " + std::to_string(result.node_count) + ", but this cluster has "
       + std::to_string(remembered.node_count)
       + " already; ask for at least as many, or name another --dir");
-  const auto trouble = first_error(
+  const auto failure = first_error(
     {check_same("--base-port", request.base_port, remembered.base_port),
      check_same("--shards", request.shard_count, remembered.shard_count),
      check_same("--replicas", request.replica_count, remembered.replica_count),
      check_same("--ack", request.ack, remembered.ack), check(result)});
-  if (trouble)
-    return trouble;
+  if (failure)
+    return failure;
   return result;
 }
 
@@ -139,8 +139,8 @@ expected<cluster_options> parse_options(std::string_view text) {
     result.programs = json.value("programs", result.programs);
     if (!storage::parse(json.at("ack").get<std::string>(), result.ack))
       return fail(ec::corrupt, "its ack is " + json.at("ack").dump());
-    if (const auto trouble = check(result))
-      return fail(ec::corrupt, sentence_of(trouble));
+    if (const auto failure = check(result))
+      return fail(ec::corrupt, sentence_of(failure));
     return result;
   } catch (const nlohmann::json::exception& x) {
     return fail(ec::corrupt, x.what());
@@ -148,11 +148,11 @@ expected<cluster_options> parse_options(std::string_view text) {
 }
 
 void use_keys(const cluster_options& options) {
-  ::unsetenv(key_variable);
+  ::unsetenv(cluster::key_variable);
   if (options.key_file.empty())
-    ::unsetenv(key_file_variable);
+    ::unsetenv(cluster::key_file_variable);
   else
-    ::setenv(key_file_variable, options.key_file.c_str(), 1);
+    ::setenv(cluster::key_file_variable, options.key_file.c_str(), 1);
 }
 
 } // namespace troupe::apps

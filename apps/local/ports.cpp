@@ -43,10 +43,10 @@ int try_bind(int descriptor, const actors::address& x) {
 error check_port_free(const actors::address& x) {
   const auto descriptor = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (descriptor < 0)
-    return system_error("socket", errno);
+    return actors::system_error("socket", errno);
   const auto failure = try_bind(descriptor, x);
   static_cast<void>(::close(descriptor)); // No data was sent.
-  return failure == 0 ? error{} : system_error("bind " + to_string(x), failure);
+  return failure == 0 ? error{} : actors::system_error("bind " + to_string(x), failure);
 }
 
 error check_ports_free(const local_node& node) {
@@ -54,11 +54,11 @@ error check_ports_free(const local_node& node) {
     std::pair{"link", node.link}, std::pair{"resp", node.resp},
     std::pair{"http", node.http}};
   for (const auto& [use, place] : ports)
-    if (const auto trouble = check_port_free(place))
+    if (const auto failure = check_port_free(place))
       return fail(
-        code_of(trouble),
+        code_of(failure),
         node.name + " cannot have " + to_string(place) + " as its " + use
-          + " port: " + sentence_of(trouble)
+          + " port: " + sentence_of(failure)
           + "; end what uses it, or choose other ports with --base-port for a new --dir");
   return {};
 }

@@ -65,8 +65,8 @@ error foreign_among(const std::vector<node_view>& nodes) {
 
 error missing_among(const std::vector<node_view>& nodes) {
   for (const auto& x : nodes)
-    if (auto trouble = missing_in(x))
-      return trouble;
+    if (auto failure = missing_in(x))
+      return failure;
   for (const auto& x : nodes)
     for (const auto& other : nodes)
       if (!lists_alive(x.members, *other.status))

@@ -19,7 +19,7 @@ constexpr auto format_pause = std::chrono::milliseconds{20};
 void await_database_format(connection& client) {
   const auto deadline = std::chrono::steady_clock::now() + url_deadline;
   const auto is_ready = [](const auto& x) {
-    return x.shard() == 0 || x.format() >= router::collections_format;
+    return x.shard() == 0 || x.format() >= router::redis::collections_format;
   };
   while (std::chrono::steady_clock::now() < deadline) {
     const auto reply = client.ask(storage::v1::ShardsQuery{}, url_deadline);

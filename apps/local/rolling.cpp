@@ -58,20 +58,20 @@ public:
     const auto chosen = chosen_nodes();
     if (!chosen)
       return chosen.error();
-    if (auto trouble = wait_ready(nodes_, {}, before_.shard_count, request_.timeout))
-      return trouble;
-    if (auto trouble = keep_programs())
-      return trouble;
+    if (auto failure = wait_ready(nodes_, {}, before_.shard_count, request_.timeout))
+      return failure;
+    if (auto failure = keep_programs())
+      return failure;
     for (const auto i : *chosen) {
       const auto before = observe(i);
-      if (auto trouble = end(i, false))
-        return restore(trouble); // This node goes on with its program.
+      if (auto failure = end(i, false))
+        return restore(failure); // This node goes on with its program.
       replaced_.push_back(i);
-      auto trouble = start(i, program);
-      if (!trouble)
-        trouble = watch(i, before);
-      if (trouble)
-        return restore(trouble);
+      auto failure = start(i, program);
+      if (!failure)
+        failure = watch(i, before);
+      if (failure)
+        return restore(failure);
       out_ << nodes_[i].name << " runs " << program << std::endl;
     }
     return remember_new(program);
@@ -139,8 +139,8 @@ private:
         out_ << former_[i].path << " has changed, so 'up' starts " << nodes_[i].name
              << " with " << former_[i].copy << " until it gets --program" << std::endl;
       }
-    if (auto trouble = directory_.remember(after))
-      return trouble;
+    if (auto failure = directory_.remember(after))
+      return failure;
     copies_.drop_unused(after);
     return {};
   }
@@ -166,25 +166,25 @@ private:
     if (!started)
       return started.error();
     processes_[i] = started->process;
-    if (auto trouble = directory_.write_nodes(nodes_, processes_))
-      return trouble;
+    if (auto failure = directory_.write_nodes(nodes_, processes_))
+      return failure;
     return wait_ready(nodes_, {*started}, before_.shard_count, request_.timeout);
   }
 
   /// Lets the node leave. With `killing`, ends its process if it cannot.
   error end(std::size_t i, bool killing) {
-    const auto running = process::open(processes_[i]);
+    const auto running = actors::process::open(processes_[i]);
     if (!running)
       return {};
     auto client = connection{reach::one_node};
-    auto trouble = client.connect(to_string(nodes_[i].link), answer_deadline);
-    if (!trouble)
+    auto failure = client.connect(to_string(nodes_[i].link), answer_deadline);
+    if (!failure)
       if (const auto left = client.ask(v1::LeaveCommand{}, departure_deadline); !left)
-        trouble = left.error();
-    if (trouble && killing)
-      trouble = running->kill();
-    if (trouble)
-      return trouble;
+        failure = left.error();
+    if (failure && killing)
+      failure = running->kill();
+    if (failure)
+      return failure;
     const auto deadline = std::chrono::steady_clock::now() + departure_deadline;
     while (running->alive()) {
       if (std::chrono::steady_clock::now() > deadline)
@@ -243,7 +243,7 @@ private:
     for (;;) {
       const auto now = std::chrono::steady_clock::now();
       auto loss = loss_of(i, before, now >= last_look);
-      if (!process::open(processes_[i]))
+      if (!actors::process::open(processes_[i]))
         return fail(ec::wrong_state, nodes_[i].name + " has ended");
       // The others may hear of its services a little later.
       if (loss && (now < last_look || now >= last_look + registration_max))
@@ -257,19 +257,19 @@ private:
   /// Gives the replaced nodes their former program back, the last one first.
   error restore(const error& why) {
     out_ << sentence_of(why) << std::endl;
-    auto trouble = error{};
+    auto failure = error{};
     for (; !replaced_.empty(); replaced_.pop_back()) {
-      trouble = start_former(replaced_.back());
-      if (trouble)
+      failure = start_former(replaced_.back());
+      if (failure)
         break;
     }
     const auto unsaved = remember(before_, every_node());
-    if (trouble)
+    if (failure)
       return fail(
         ec::wrong_state, fmt::format(
                            "{}; and the former program {} does not come back on {}: {}",
                            sentence_of(why), former_[replaced_.back()].copy,
-                           nodes_[replaced_.back()].name, sentence_of(trouble)));
+                           nodes_[replaced_.back()].name, sentence_of(failure)));
     return fail(
       ec::wrong_state, sentence_of(why) + "\nAll nodes run their former program again."
                          + (unsaved ? " But " + sentence_of(unsaved) : ""));
@@ -278,16 +278,16 @@ private:
   /// Prefers the former path, because a script may prepare something for its program.
   error start_former(std::size_t i) {
     auto& former = former_[i];
-    if (auto trouble = end(i, true))
-      return trouble;
+    if (auto failure = end(i, true))
+      return failure;
     former.has_changed = former.differs() || start(i, former.path)
                          || !has_same_bytes(running_program(i), former.copy);
     if (former.has_changed) {
-      auto trouble = end(i, true);
-      if (!trouble)
-        trouble = start(i, former.copy);
-      if (trouble)
-        return trouble;
+      auto failure = end(i, true);
+      if (!failure)
+        failure = start(i, former.copy);
+      if (failure)
+        return failure;
     }
     out_ << nodes_[i].name << " runs " << (former.has_changed ? former.copy : former.path)
          << std::endl;
@@ -312,7 +312,8 @@ error roll(const up_request& request, std::ostream& out) {
   const auto program = std::filesystem::absolute(*request.program, problem).string();
   if (::access(program.c_str(), X_OK) != 0)
     return fail(
-      ec::invalid_argument, sentence_of(system_error("cannot run " + program, errno)));
+      ec::invalid_argument,
+      sentence_of(actors::system_error("cannot run " + program, errno)));
   const auto directory = cluster_directory::open(request.directory);
   if (!directory)
     return directory.error();

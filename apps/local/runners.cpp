@@ -19,39 +19,40 @@ namespace {
 
 /// The process that holds the lock of `node`'s data directory. The process id in the lock
 /// file may be that of a former holder; the current holder has the file open.
-std::optional<process> holder_of(const local_node& node) {
+std::optional<actors::process> holder_of(const local_node& node) {
   if (!data_directory_locked(node.data_dir))
     return std::nullopt;
   const auto file = lock_file_of(node.data_dir);
-  const auto number = last_holder(file);
-  auto result = number ? process::open(*number) : std::nullopt;
+  const auto number = actors::last_holder(file);
+  auto result = number ? actors::process::open(*number) : std::nullopt;
   return result && result->has_open(file) ? std::move(result) : std::nullopt;
 }
 
 /// Whether `x` was started for `node`. Compares the last arguments only, because the path
 /// of a script precedes them.
-bool runs(const running_process& x, const local_node& node) {
+bool runs(const actors::running_process& x, const local_node& node) {
   const auto wanted = arguments_of(node);
   return x.arguments.size() >= wanted.size()
          && std::equal(wanted.rbegin(), wanted.rend(), x.arguments.rbegin());
 }
 
 /// Opens the process `x`. Returns nothing when its number belongs to another process now.
-std::optional<process> pin(const running_process& x) {
-  auto result = process::open(x.number);
+std::optional<actors::process> pin(const actors::running_process& x) {
+  auto result = actors::process::open(x.number);
   return result && result->arguments() == x.arguments ? std::move(result) : std::nullopt;
 }
 
-pid_t runner_of(const local_node& node, const std::vector<running_process>& running) {
+pid_t runner_of(
+  const local_node& node, const std::vector<actors::running_process>& running) {
   if (const auto holder = holder_of(node))
     return holder->number();
   const auto started = std::ranges::find_if(
-    running, [&node](const running_process& x) { return runs(x, node); });
+    running, [&node](const actors::running_process& x) { return runs(x, node); });
   if (started != running.end())
     return started->number;
   // The lock's holder belongs to another user: only the number in the lock file is known.
   const auto locked = data_directory_locked(node.data_dir);
-  return locked ? last_holder(lock_file_of(node.data_dir)).value_or(0) : 0;
+  return locked ? actors::last_holder(lock_file_of(node.data_dir)).value_or(0) : 0;
 }
 
 /// Whether the process has received SIGKILL. It keeps its locks until the system has ended it.
@@ -71,7 +72,7 @@ std::vector<pid_t> runners_of(const std::vector<local_node>& nodes) {
   using namespace std::chrono_literals;
   const auto deadline = std::chrono::steady_clock::now() + 10s; // It may wait for a disk.
   for (;;) {
-    const auto running = running_processes();
+    const auto running = actors::running_processes();
     auto result = std::vector<pid_t>{};
     for (const auto& node : nodes)
       result.push_back(runner_of(node, running));
@@ -85,13 +86,13 @@ std::vector<pid_t> runners_of(const std::vector<local_node>& nodes) {
 
 std::vector<node_process> processes_of(const std::vector<local_node>& nodes) {
   auto result = std::vector<node_process>{};
-  auto add = [&result](std::size_t node, std::optional<process> found) {
+  auto add = [&result](std::size_t node, std::optional<actors::process> found) {
     const auto known
       = [&found](const node_process& x) { return x.what.number() == found->number(); };
     if (found && std::ranges::none_of(result, known))
       result.push_back({node, std::move(*found)});
   };
-  const auto running = running_processes();
+  const auto running = actors::running_processes();
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     add(i, holder_of(nodes[i]));
     for (const auto& x : running)

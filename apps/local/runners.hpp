@@ -18,7 +18,7 @@ namespace troupe::apps {
 
 struct node_process {
   std::size_t node; ///< Index in the list that was passed.
-  process what;
+  actors::process what;
 };
 
 /// All processes of all nodes: those that hold the lock of a data directory, and those

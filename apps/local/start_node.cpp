@@ -47,7 +47,7 @@ expected<started_node> start_node(
   auto environment = environment_without(settings);
   environment.push_back(
     std::string{standalone_port_variable} + "=" + std::to_string(node.standalone_port));
-  const auto number = start_detached(
+  const auto number = actors::start_detached(
     {command.front(),
      {command.begin() + 1, command.end()},
      std::move(environment),

@@ -47,7 +47,7 @@ expected<cluster_options> options_for(
   if (::access(result->program.c_str(), X_OK) != 0)
     return fail(
       ec::invalid_argument,
-      sentence_of(system_error("cannot run " + result->program, errno))
+      sentence_of(actors::system_error("cannot run " + result->program, errno))
         + "; name the nodes' program with --program");
   return result;
 }
@@ -62,15 +62,15 @@ error start_missing(
     if (cluster.processes[i] == 0)
       missing.push_back(i);
   for (const auto i : missing)
-    if (auto trouble = check_ports_free(cluster.nodes[i]))
-      return trouble;
-  if (auto trouble = directory.remember(options))
-    return trouble;
+    if (auto failure = check_ports_free(cluster.nodes[i]))
+      return failure;
+  if (auto failure = directory.remember(options))
+    return failure;
   auto settings = std::vector<config_settings>{};
   for (const auto i : missing) {
     settings.push_back(settings_of(cluster.nodes[i], cluster.nodes, options));
-    if (auto trouble = directory.prepare(cluster.nodes[i], settings.back()))
-      return trouble;
+    if (auto failure = directory.prepare(cluster.nodes[i], settings.back()))
+      return failure;
   }
   for (std::size_t k = 0; k < missing.size(); ++k) {
     const auto i = missing[k];
@@ -110,10 +110,10 @@ expected<started_cluster> start(const up_request& request, const std::string& pr
     return fail(
       ec::wrong_state,
       "the running nodes use another key, or none; end them first with 'down'");
-  if (auto trouble = start_missing(*directory, *options, result))
-    return trouble;
-  if (auto trouble = directory->write_nodes(result.nodes, result.processes))
-    return trouble;
+  if (auto failure = start_missing(*directory, *options, result))
+    return failure;
+  if (auto failure = directory->write_nodes(result.nodes, result.processes))
+    return failure;
   if (
     *remembered && (*remembered)->program != options->program
     && result.started.size() < result.nodes.size())
@@ -154,9 +154,9 @@ error up(const up_request& request, const std::string& program, std::ostream& ou
   if (!cluster)
     return cluster.error();
   if (
-    auto trouble
+    auto failure
     = wait_ready(cluster->nodes, cluster->started, cluster->shard_count, request.timeout))
-    return trouble;
+    return failure;
   tell(*cluster, find_redis_url(cluster->nodes, is_new), out);
   out.flush();
   return {};

@@ -40,7 +40,7 @@ std::string end_of_log(const started_node& x) {
 
 error find_ended(const std::vector<started_node>& started) {
   for (const auto& x : started)
-    if (const auto how = how_ended(x.process))
+    if (const auto how = actors::how_ended(x.process))
       return fail(
         ec::wrong_state, x.node.name + " " + *how + " before the cluster was ready"
                            + end_of_log(x)
@@ -145,8 +145,8 @@ error wait_ready(
     auto missing = look(client, nodes, shard_count);
     if (!missing || missing == ec::foreign_cluster)
       return missing;
-    if (auto trouble = find_ended(started))
-      return trouble;
+    if (auto failure = find_ended(started))
+      return failure;
     if (std::chrono::steady_clock::now() >= deadline)
       return too_late(missing, nodes, started, timeout);
     std::this_thread::sleep_for(ready_pause);

@@ -70,10 +70,10 @@ public:
     arrived_.notify_one();
   }
 
-  /// What has come; waits for `patience` when there is nothing.
-  std::deque<T> take(duration patience) {
+  /// What has come; waits for `timeout` when there is nothing.
+  std::deque<T> take(duration timeout) {
     auto lock = std::unique_lock{mutex_};
-    arrived_.wait_for(lock, patience, [this] { return !answers_.empty(); });
+    arrived_.wait_for(lock, timeout, [this] { return !answers_.empty(); });
     return std::exchange(answers_, {});
   }
 
@@ -105,8 +105,8 @@ public:
       show(watch, begin);
     }
     took_ = now() - begin;
-    auto patience = now() + last_answers;
-    while (floor_->under_way_count() > 0 && now() < patience)
+    auto timeout = now() + last_answers;
+    while (floor_->under_way_count() > 0 && now() < timeout)
       listen(tick);
     if (on_terminal_)
       std::cout << "\r\x1b[K";
@@ -186,8 +186,8 @@ private:
       });
   }
 
-  void listen(duration patience) {
-    for (auto& [buyer, result] : answers_.take(patience))
+  void listen(duration timeout) {
+    for (auto& [buyer, result] : answers_.take(timeout))
       floor_->answered(buyer, result, now());
   }
 
@@ -228,11 +228,11 @@ expected<int> run_fresh(const std::vector<std::string>& arguments) {
   if (auto code
       = ::posix_spawn(&child, program->c_str(), nullptr, nullptr, words.data(), environ);
       code != 0)
-    return apps::system_error("cannot run " + *program, code);
+    return actors::system_error("cannot run " + *program, code);
   auto status = 0;
   while (::waitpid(child, &status, 0) < 0)
     if (errno != EINTR)
-      return apps::system_error("cannot wait for " + *program, errno);
+      return actors::system_error("cannot wait for " + *program, errno);
   return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILURE;
 }
 
@@ -241,7 +241,7 @@ error write_file(const std::string& path, const std::string& text) {
   file << text;
   file.close();
   if (!file)
-    return apps::system_error("cannot write the journal " + path, errno);
+    return actors::system_error("cannot write the journal " + path, errno);
   return {};
 }
 

@@ -59,8 +59,8 @@ public:
       });
     auto lock = std::unique_lock{mutex_};
     ended_.wait(lock, [this] { return under_way_ == 0; });
-    if (trouble_)
-      return trouble_;
+    if (failure_)
+      return failure_;
     return std::move(found_);
   }
 
@@ -77,7 +77,7 @@ private:
     // Called with the mutex held.
     question([this](const error& why) {
       if (why)
-        trouble_ = why;
+        failure_ = why;
       --under_way_;
       ended_.notify_one();
     });
@@ -88,7 +88,7 @@ private:
   std::mutex mutex_;
   std::condition_variable ended_;
   std::size_t under_way_ = 0;
-  error trouble_;
+  error failure_;
 };
 
 } // namespace
@@ -97,7 +97,7 @@ expected<int> run_check(const check_options& options) {
   auto file = std::ifstream{options.journal, std::ios::binary};
   auto text = std::string{std::istreambuf_iterator<char>{file}, {}};
   if (!file.good() && !file.eof())
-    return apps::system_error("cannot read the journal " + options.journal, errno);
+    return actors::system_error("cannot read the journal " + options.journal, errno);
   auto book = parse_journal(text);
   if (!book || book->stocked.empty())
     return fail(

@@ -12,7 +12,7 @@ namespace troupe::migration {
 namespace {
 
 error run_on_disk(
-  storage::posix_disk& files, const config_set& config, const logger& log,
+  actors::posix_disk& files, const config_set& config, const logger& log,
   const std::function<bool()>& is_interrupted) {
   const auto needed = needs_migration(files);
   if (!needed || !*needed)
@@ -38,7 +38,7 @@ error run_on_disk(
 } // namespace
 
 error migrate_at_start(
-  storage::posix_disk& files, const config_set& config, const logger& log,
+  actors::posix_disk& files, const config_set& config, const logger& log,
   const std::function<bool()>& is_interrupted) {
   const auto why = run_on_disk(files, config, log, is_interrupted);
   if (!why)

@@ -14,7 +14,7 @@ namespace troupe::migration {
 /// soon after `is_interrupted` has returned true. The error names the directory.
 /// @pre the directory is locked.
 [[nodiscard]] error migrate_at_start(
-  storage::posix_disk& files, const config_set& config, const logger& log,
+  actors::posix_disk& files, const config_set& config, const logger& log,
   const std::function<bool()>& is_interrupted);
 
 } // namespace troupe::migration

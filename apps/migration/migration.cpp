@@ -140,8 +140,8 @@ error rename_if_there(disk& files, const std::string& from, const std::string& t
   const auto there = exists(files, from);
   if (!there || !*there)
     return there ? error{} : there.error();
-  if (auto trouble = files.rename(from, to))
-    return trouble;
+  if (auto failure = files.rename(from, to))
+    return failure;
   return files.sync_directory("");
 }
 
@@ -158,11 +158,11 @@ error make_way_for(disk& files, const std::string& name) {
 }
 
 error begin_migration(const migration_tools& tools) {
-  if (auto trouble = check_room(tools, {shards_directory, list_name}))
-    return trouble;
+  if (auto failure = check_room(tools, {shards_directory, list_name}))
+    return failure;
   for (const auto* name : {old_shards_name, old_list_name})
-    if (auto trouble = make_way_for(*tools.files, name))
-      return trouble;
+    if (auto failure = make_way_for(*tools.files, name))
+      return failure;
   return mark(*tools.files, migrating_text);
 }
 
@@ -170,19 +170,19 @@ error begin_migration(const migration_tools& tools) {
 /// `shards` is renamed last: after that, a file with an original name is of the new format.
 error set_aside(disk& files) {
   // If only the process has died, the last change of a name may not be on disk.
-  if (auto trouble = files.sync_directory(""))
-    return trouble;
+  if (auto failure = files.sync_directory(""))
+    return failure;
   const auto done = exists(files, old_shards_name);
   if (!done)
     return done.error();
   if (!*done) {
-    if (auto trouble = rename_if_there(files, list_name, old_list_name))
-      return trouble;
+    if (auto failure = rename_if_there(files, list_name, old_list_name))
+      return failure;
     return rename_if_there(files, shards_directory, old_shards_name);
   }
   for (const auto* name : {list_name, shards_directory})
-    if (auto trouble = files.remove(name))
-      return trouble;
+    if (auto failure = files.remove(name))
+      return failure;
   return files.sync_directory("");
 }
 
@@ -191,17 +191,17 @@ error create_replicas(const migration_tools& tools) {
   const auto replicas = replicas_in(files, {old_shards_name, old_list_name});
   if (!replicas)
     return replicas.error();
-  if (auto trouble = files.make_directory(shards_directory))
-    return trouble;
-  if (auto trouble = files.sync_directory(""))
-    return trouble;
+  if (auto failure = files.make_directory(shards_directory))
+    return failure;
+  if (auto failure = files.sync_directory(""))
+    return failure;
   const auto log
     = storage::node_log::open(files, storage::log_directory, tools.log_config);
   if (!log)
     return log.error();
   for (const auto& [directory, who] : *replicas)
-    if (auto trouble = migrate_replica(tools, *log, directory, who))
-      return trouble;
+    if (auto failure = migrate_replica(tools, *log, directory, who))
+      return failure;
   // With all states behind them, a later start recognises damage of the last records.
   (*log)->state_all();
   return (*log)->sync();
@@ -223,18 +223,18 @@ error migrate(const migration_tools& tools) {
   if (!repeats)
     return repeats.error();
   tools.log.info("migrating the data of release 7d9aa6a", "repeated", *repeats);
-  if (auto trouble = *repeats ? error{} : begin_migration(tools))
-    return trouble;
-  if (auto trouble = set_aside(files))
-    return trouble;
+  if (auto failure = *repeats ? error{} : begin_migration(tools))
+    return failure;
+  if (auto failure = set_aside(files))
+    return failure;
   if (
-    auto trouble
+    auto failure
     = *repeats ? check_room(tools, {old_shards_name, old_list_name}) : error{})
-    return trouble;
-  if (auto trouble = create_replicas(tools))
-    return trouble;
-  if (auto trouble = mark(files, marker_text))
-    return trouble;
+    return failure;
+  if (auto failure = create_replicas(tools))
+    return failure;
+  if (auto failure = mark(files, marker_text))
+    return failure;
   tools.log.info(
     "data migrated", "kept", old_shards_name, "remedy",
     "delete it when the whole cluster works");

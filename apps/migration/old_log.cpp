@@ -118,8 +118,8 @@ public:
       if (frame)
         synced_hint_ = std::max(synced_hint_, frame->synced_hint);
       if (whole)
-        if (auto trouble = take_frame(*frame))
-          return trouble;
+        if (auto failure = take_frame(*frame))
+          return failure;
       at += frame ? frame->bytes : old_alignment;
     }
     return {};
@@ -194,8 +194,8 @@ expected<old_log> read_old_log(
       = read_file(files, fmt::format("{}/log/{}", directory, name), any_size);
     if (!bytes)
       return bytes.error();
-    if (auto trouble = chain.take_segment(*bytes, *number))
-      return trouble;
+    if (auto failure = chain.take_segment(*bytes, *number))
+      return failure;
   }
   auto result = old_log{};
   const auto vote = hard->value_or(old_hard_state{});

@@ -62,15 +62,15 @@ public:
   [[nodiscard]] error run() {
     auto& files = *tools_->files;
     if (
-      auto trouble = storage::create_replica(
+      auto failure = storage::create_replica(
         files, log_, storage::shards_directory, {}, who_, std::nullopt))
-      return trouble;
-    if (auto trouble = migrate_store())
-      return trouble;
-    if (auto trouble = migrate_log())
-      return trouble;
-    if (auto trouble = migrate_lost_records())
-      return trouble;
+      return failure;
+    if (auto failure = migrate_store())
+      return failure;
+    if (auto failure = migrate_log())
+      return failure;
+    if (auto failure = migrate_lost_records())
+      return failure;
     if (!damage_) {
       tools_->log.info(
         "replica migrated", "shard", who_.shard, "replica", who_.replica, "applied",
@@ -125,10 +125,10 @@ private:
   [[nodiscard]] error write_full_round() {
     log_->append(key_, std::exchange(round_, {}));
     round_bytes_ = 0;
-    if (auto trouble = log_->sync())
-      return trouble;
-    if (auto trouble = log_->finish_jobs())
-      return trouble;
+    if (auto failure = log_->sync())
+      return failure;
+    if (auto failure = log_->finish_jobs())
+      return failure;
     return tools_->go_on();
   }
 
@@ -169,8 +169,8 @@ private:
         return found.error();
       last = std::max(last, found->at);
       const auto one = std::array{rules_.convert(std::move(*found))};
-      if (auto trouble = storage::save_lost_records(files, to_, one))
-        return trouble;
+      if (auto failure = storage::save_lost_records(files, to_, one))
+        return failure;
     }
     return last == position{} ? error{}
                               : storage::note_lost_records(files, to_, last, {});

@@ -36,23 +36,23 @@ public:
       : from_{&from}, to_{&to}, rules_{&rules}, go_on_{&go_on} {}
 
   [[nodiscard]] expected<storage::position> run() {
-    if (auto trouble = for_each(*from_, &store_copier::take))
-      return trouble;
+    if (auto failure = for_each(*from_, &store_copier::take))
+      return failure;
     // In a pass of their own, because they are behind all other rows. Between those, they
     // would make all new files overlap, and RocksDB would write everything again.
     if (expires_)
-      if (auto trouble = for_each(*to_, &store_copier::note_expiry))
-        return trouble;
+      if (auto failure = for_each(*to_, &store_copier::note_expiry))
+        return failure;
     // Last, so that an incomplete store never has a position.
     if (applied_.seq > lsn{0}) {
       put(
         own_key(own_row::epochs), storage::encode_epochs({{applied_.at, applied_.seq}}));
       put(own_key(own_row::applied), storage::encode_applied({applied_, 1}));
     }
-    if (auto trouble = write())
-      return trouble;
-    if (auto trouble = to_error(to_->Flush({}), to_->GetName()))
-      return trouble;
+    if (auto failure = write())
+      return failure;
+    if (auto failure = to_error(to_->Flush({}), to_->GetName()))
+      return failure;
     return applied_;
   }
 
@@ -65,14 +65,14 @@ private:
     const auto i = std::unique_ptr<rocksdb::Iterator>{rows.NewIterator(when)};
     for (i->SeekToFirst(); i->Valid(); i->Next()) {
       if (
-        auto trouble = (this->*taker)(i->key().ToStringView(), i->value().ToStringView()))
-        return trouble;
+        auto failure = (this->*taker)(i->key().ToStringView(), i->value().ToStringView()))
+        return failure;
       if (batch_.GetDataSize() >= written_batch_bytes)
-        if (auto trouble = write())
-          return trouble;
+        if (auto failure = write())
+          return failure;
     }
-    if (auto trouble = to_error(i->status(), rows.GetName()))
-      return trouble;
+    if (auto failure = to_error(i->status(), rows.GetName()))
+      return failure;
     return write();
   }
 
@@ -144,8 +144,8 @@ private:
   [[nodiscard]] error write() {
     auto options = rocksdb::WriteOptions{};
     options.disableWAL = true;
-    if (auto trouble = to_error(to_->Write(options, &batch_), to_->GetName()))
-      return trouble;
+    if (auto failure = to_error(to_->Write(options, &batch_), to_->GetName()))
+      return failure;
     batch_.Clear();
     return (*go_on_)();
   }
@@ -167,8 +167,8 @@ expected<storage::position> migrate_rocksdb_store(
   auto reading = rocksdb::Options{};
   reading.max_open_files = 256;
   rocksdb::DB* opened = nullptr;
-  if (auto trouble = to_error(rocksdb::DB::OpenForReadOnly(reading, from, &opened), from))
-    return trouble;
+  if (auto failure = to_error(rocksdb::DB::OpenForReadOnly(reading, from, &opened), from))
+    return failure;
   const auto source = std::unique_ptr<rocksdb::DB>{opened};
 
   // The store becomes the current one only when it is complete.
@@ -177,15 +177,15 @@ expected<storage::position> migrate_rocksdb_store(
     auto options = engine.options();
     options.create_if_missing = is_new;
     const auto path = to + "/" + name;
-    if (auto trouble = to_error(rocksdb::DB::Open(options, path, &opened), path))
-      return trouble;
+    if (auto failure = to_error(rocksdb::DB::Open(options, path, &opened), path))
+      return failure;
     const auto target = std::unique_ptr<rocksdb::DB>{opened};
     result = store_copier{*source, *target, rules, go_on}.run();
     return result ? error{} : result.error();
   };
-  auto files = storage::posix_disk{to};
-  if (auto trouble = storage::open_current_store(files, {}, {}, fill))
-    return trouble;
+  auto files = actors::posix_disk{to};
+  if (auto failure = storage::open_current_store(files, {}, {}, fill))
+    return failure;
   return result;
 }
 

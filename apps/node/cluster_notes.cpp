@@ -1,7 +1,7 @@
 #include "apps/node/cluster_notes.hpp"
 
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/part.hpp"
-#include "actors/parts/troubles.hpp"
 #include "monitor/alerts/alerts.pb.h"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "storage/catalog/placement.hpp"
@@ -17,7 +17,7 @@ using alerts::v1::AlertsQuery;
 using parts::tone;
 
 // For reading the alerts in the catalog.
-constexpr auto alerts_patience_ms = 2'000U;
+constexpr auto alerts_timeout_ms = 2'000U;
 
 std::string with_commas(const std::vector<std::string>& words) {
   auto result = std::string{};
@@ -37,9 +37,9 @@ std::string keys_problem(const std::vector<std::string>& shards) {
 std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
   auto result = std::vector<std::string>{};
   auto shards = std::vector<std::string>{};
-  auto facts = std::vector<monitor::shard_facts>{};
+  auto info = std::vector<monitor::shard_info>{};
   for (const auto& shard : x.shards()) {
-    facts.push_back(monitor::facts_of(shard));
+    info.push_back(monitor::info_of(shard));
     if (shard.has_master())
       continue;
     if (shard_id{shard.shard()} == storage::catalog_shard)
@@ -52,22 +52,22 @@ std::vector<std::string> problems_of(const storage::v1::ShardsQuery::Reply& x) {
   if (!shards.empty())
     result.push_back(keys_problem(shards));
   if (!result.empty())
-    result.push_back(monitor::remedy_for(facts));
-  for (auto& text : monitor::missing_replicas(facts))
+    result.push_back(monitor::remedy_for(info));
+  for (auto& text : monitor::missing_replicas(info))
     result.push_back(std::move(text));
   return result;
 }
 
 /// Adds the troubles of this node, which may be too new for an alert, and the other alerts.
 void add_alerts(
-  const std::vector<parts::trouble>& troubles, const AlertsQuery::Reply& x,
+  const std::vector<parts::alert>& troubles, const AlertsQuery::Reply& x,
   bool lacks_master, std::vector<std::string>& out) {
   for (const auto& each : troubles)
     out.push_back(each.text);
   for (const auto& row : x.alerts()) {
     const auto is_told
       = (lacks_master && row.condition() == "shard_without_master")
-        || std::ranges::any_of(troubles, [&](const parts::trouble& each) {
+        || std::ranges::any_of(troubles, [&](const parts::alert& each) {
              return each.condition == row.condition() && each.subject == row.subject();
            });
     if (!is_told)
@@ -122,7 +122,7 @@ bool catalog_has_master(const storage::v1::ShardsQuery::Reply& x) {
 }
 
 void show_with_slot_moves(
-  const parts::asked& in, parts::shown result,
+  const parts::rpc_context& in, parts::shown result,
   const parts::receiver<parts::shown>& done) {
   using storage::v1::SlotMovesQuery;
   in.ask(SlotMovesQuery{}, [=](const expected<SlotMovesQuery::Reply>& x) mutable {
@@ -133,16 +133,16 @@ void show_with_slot_moves(
 }
 
 void show_with_alerts(
-  const parts::asked& in, const storage::v1::ShardsQuery::Reply& shards,
+  const parts::rpc_context& in, const storage::v1::ShardsQuery::Reply& shards,
   parts::shown result, const parts::receiver<parts::shown>& done) {
   // Without a master, reading the catalog would only delay the answer.
   const auto can_read = catalog_has_master(shards);
   auto query = AlertsQuery{};
-  query.set_patience_ms(can_read ? alerts_patience_ms : 0);
+  query.set_patience_ms(can_read ? alerts_timeout_ms : 0);
   in.ask(query, [=](const expected<AlertsQuery::Reply>& x) mutable {
     auto problems = problems_of(shards);
     add_alerts(
-      parts::troubles_of(*in.node->board)->list(), x ? *x : AlertsQuery::Reply{},
+      parts::alerts_of(*in.node->locator)->list(), x ? *x : AlertsQuery::Reply{},
       !std::ranges::all_of(shards.shards(), &storage::v1::ShardRow::has_master),
       problems);
     add_problems(problems, result);
@@ -157,7 +157,7 @@ void show_with_alerts(
 } // namespace
 
 void show_with_cluster(
-  const parts::asked& in, parts::shown result,
+  const parts::rpc_context& in, parts::shown result,
   const parts::receiver<parts::shown>& done) {
   using storage::v1::ShardsQuery;
   in.ask(ShardsQuery{}, [=](const expected<ShardsQuery::Reply>& x) mutable {
@@ -166,7 +166,7 @@ void show_with_cluster(
     // This node has not joined yet, or else the asker is an app and may not see the cluster.
     auto problems = std::vector<std::string>{};
     if (x.error() == ec::wrong_state)
-      add_alerts(parts::troubles_of(*in.node->board)->list(), {}, false, problems);
+      add_alerts(parts::alerts_of(*in.node->locator)->list(), {}, false, problems);
     if (!problems.empty())
       add_problems(problems, result);
     done(std::move(result));

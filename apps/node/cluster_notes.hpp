@@ -8,6 +8,7 @@ namespace troupe::apps {
 /// Adds to `result` what does not work, moves or waits in the cluster, and passes it to
 /// `done`. Waits for other nodes as the command `shards` does.
 void show_with_cluster(
-  const parts::asked& in, parts::shown result, const parts::receiver<parts::shown>& done);
+  const parts::rpc_context& in, parts::shown result,
+  const parts::receiver<parts::shown>& done);
 
 } // namespace troupe::apps

@@ -102,8 +102,8 @@ expected<config_settings> read_environment(const std::vector<std::string>& envir
       if (result.find("resp.standalone_port") == nullptr)
         result.put(
           *find_key("resp.standalone_port"), value, "environment variable " + name);
-    } else if (auto trouble = check_unknown(name)) {
-      return trouble;
+    } else if (auto failure = check_unknown(name)) {
+      return failure;
     }
   }
   return result;

@@ -67,7 +67,8 @@ void take_sections(const toml_entry& root, config_settings& result) {
         && !result.find("provider.servers")->value.empty())
         x.reject_key("write either [[providers]] or provider.servers");
       result.put(
-        *find_key("provider.servers"), router::servers_setting_of(root), x.origin());
+        *find_key("provider.servers"), router::grpc::servers_setting_of(root),
+        x.origin());
       continue;
     }
     if (!x.is_table())
@@ -100,8 +101,7 @@ std::string toml_text(std::string_view text) {
 
 std::string toml_value(const std::string& value, key_kind kind) {
   if (kind == key_kind::number || kind == key_kind::ratio || kind == key_kind::truth)
-    return router::lower_case(
-      without_spaces(value)); // A flag may say TRUE; TOML may not.
+    return lower_case(without_spaces(value)); // A flag may say TRUE; TOML may not.
   if (kind != key_kind::list)
     return toml_text(value);
   auto result = std::string{};
@@ -112,15 +112,15 @@ std::string toml_value(const std::string& value, key_kind kind) {
 }
 
 expected<config_settings> read_config_file(const std::string& path) {
-  const auto text = read_text("the config file", path);
+  const auto text = actors::read_text("the config file", path);
   return text ? parse_config(*text, path) : text.error();
 }
 
 expected<config_settings> parse_config(std::string_view text, const std::string& path) {
   auto result = config_settings{};
   const auto read = [&](const toml_entry& root) { take_sections(root, result); };
-  if (auto trouble = read_toml(text, {.path = path}, read))
-    return trouble;
+  if (auto failure = read_toml(text, {.path = path}, read))
+    return failure;
   return result;
 }
 

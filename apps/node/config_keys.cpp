@@ -97,8 +97,8 @@ error validate(const config_set& config) {
   for (const auto& part : node_parts())
     for (const auto& schema : part.config)
       if (schema.validate)
-        if (auto trouble = schema.validate(config))
-          return trouble;
+        if (auto failure = schema.validate(config))
+          return failure;
   return check_together(config);
 }
 

@@ -44,23 +44,23 @@ error config_settings::apply_to(config_set& config) const {
     return conflict_;
   for (const auto& key : keys_and_aliases()) // Aliases are stored under their main names.
     if (const auto* x = find(key.full()))
-      if (const auto trouble = read_setting(key, config, x->value))
+      if (const auto failure = read_setting(key, config, x->value))
         return fail(
           ec::invalid_config,
-          x->origin + ": " + key.full() + ": " + sentence_of(trouble));
+          x->origin + ": " + key.full() + ": " + sentence_of(failure));
   config.of<app_settings>() = apps_;
   return {};
 }
 
-error config_settings::locate(const error& trouble) const {
-  const auto key = subject_of(trouble);
+error config_settings::locate(const error& failure) const {
+  const auto key = subject_of(failure);
   if (const auto* x = find(key))
-    return fail(code_of(trouble), x->origin + ": " + sentence_of(trouble));
+    return fail(code_of(failure), x->origin + ": " + sentence_of(failure));
   if (key.empty())
-    return trouble;
+    return failure;
   return fail(
-    code_of(trouble),
-    sentence_of(trouble)
+    code_of(failure),
+    sentence_of(failure)
       + " (this is its default, which contradicts other settings: set it as well)");
 }
 

@@ -48,7 +48,7 @@ public:
   [[nodiscard]] error apply_to(config_set& config) const;
 
   /// Adds to a validation error the place where the invalid key was set.
-  [[nodiscard]] error locate(const error& trouble) const;
+  [[nodiscard]] error locate(const error& failure) const;
 
 private:
   std::map<std::string, setting, std::less<>> settings_;

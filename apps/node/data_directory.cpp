@@ -33,10 +33,10 @@ constexpr auto marker_bytes_max = std::size_t{4'096};
 
 /// `data_directory_locked` holds the lock for an instant while it checks, so wait longer
 /// than that before reporting that another node uses the directory.
-constexpr auto data_lock_patience = std::chrono::milliseconds{300};
+constexpr auto data_lock_timeout = std::chrono::milliseconds{300};
 
 /// A healthy disk needs milliseconds.
-constexpr auto earlier_write_patience = std::chrono::seconds{60};
+constexpr auto earlier_write_timeout = std::chrono::seconds{60};
 
 /// Whether a directory may contain the file `name` before a node has used it: files of an
 /// interrupted first start, and the directory that mkfs creates.
@@ -55,7 +55,7 @@ error make(const std::string& path) {
 }
 
 /// Fails with ec::not_found if the marker is missing, or has a text that no version writes.
-error check_marker(storage::posix_disk& files, const std::string& path) {
+error check_marker(actors::posix_disk& files, const std::string& path) {
   auto bytes = read_file(files, std::string{marker_name}, marker_bytes_max);
   if (!bytes)
     return bytes.error();
@@ -74,7 +74,7 @@ error check_marker(storage::posix_disk& files, const std::string& path) {
 
 /// Checks that the directory belongs to a node or can be used for a new one. Changes
 /// nothing.
-error check_ours(storage::posix_disk& files, const std::string& path) {
+error check_ours(actors::posix_disk& files, const std::string& path) {
   auto names = files.list("");
   if (!names)
     return fail(
@@ -94,7 +94,7 @@ error check_ours(storage::posix_disk& files, const std::string& path) {
                             "(node.data_dir, --data-dir)");
 }
 
-error write_marker(storage::posix_disk& files, const std::string& path) {
+error write_marker(actors::posix_disk& files, const std::string& path) {
   if (auto why = check_marker(files, path); why != ec::not_found)
     return why;
   return replace_file(files, std::string{marker_name}, as_bytes(marker_text));
@@ -102,13 +102,13 @@ error write_marker(storage::posix_disk& files, const std::string& path) {
 
 /// The last write of a killed node may still be on its way to the disk. If it arrived after our
 /// first ones, it would overwrite them. Its segment is locked until it has ended.
-error await_earlier_writes(storage::posix_disk& files) {
+error await_earlier_writes(actors::posix_disk& files) {
   const auto names = files.list(storage::log_directory);
   if (!names) // There is no log yet, or its recovery says what is wrong.
     return {};
   for (const auto& name : *names) {
     const auto path = files.path_of(storage::log_directory) + "/" + name;
-    if (!wait_until_unlocked(path, earlier_write_patience))
+    if (!actors::wait_until_unlocked(path, earlier_write_timeout))
       return fail(
         ec::system,
         fmt::format(
@@ -119,16 +119,16 @@ error await_earlier_writes(storage::posix_disk& files) {
   return {};
 }
 
-error explain(const error& trouble, const std::string& path) {
-  if (trouble == ec::in_use)
+error explain(const error& failure, const std::string& path) {
+  if (failure == ec::in_use)
     return fail(
       ec::in_use, "the data directory " + path
-                    + " belongs to a running node: " + sentence_of(trouble)
+                    + " belongs to a running node: " + sentence_of(failure)
                     + "; end that one, or name another directory (node.data_dir, "
                       "--data-dir)");
   return fail(
-    code_of(trouble), "cannot use the data directory " + path + ": "
-                        + sentence_of(trouble)
+    code_of(failure), "cannot use the data directory " + path + ": "
+                        + sentence_of(failure)
                         + "; name one that this user may write to");
 }
 
@@ -160,24 +160,24 @@ error data_directory::check(const std::string& path) {
     return why;
   if (auto ignored = std::error_code{}; !std::filesystem::exists(path, ignored))
     return {};
-  auto files = storage::posix_disk{path};
+  auto files = actors::posix_disk{path};
   const auto why = check_ours(files, path);
   return why == ec::already_exists || why == ec::version_mismatch ? as_mistake(why) : why;
 }
 
 expected<data_directory> data_directory::open(const std::string& path) {
-  if (auto trouble = make(path))
-    return trouble;
-  auto files = storage::posix_disk{path};
-  if (auto trouble = check_ours(files, path))
-    return trouble;
-  auto lock = file_lock::take(lock_file_of(path), data_lock_patience);
+  if (auto failure = make(path))
+    return failure;
+  auto files = actors::posix_disk{path};
+  if (auto failure = check_ours(files, path))
+    return failure;
+  auto lock = actors::file_lock::take(lock_file_of(path), data_lock_timeout);
   if (!lock)
     return explain(lock.error(), path);
-  if (auto trouble = await_earlier_writes(files))
-    return trouble;
-  if (auto trouble = write_marker(files, path))
-    return explain(trouble, path);
+  if (auto failure = await_earlier_writes(files))
+    return failure;
+  if (auto failure = write_marker(files, path))
+    return explain(failure, path);
   return data_directory{path, std::move(*lock)};
 }
 
@@ -186,7 +186,7 @@ std::string lock_file_of(const std::string& path) {
 }
 
 bool data_directory_locked(const std::string& path) {
-  return is_locked(lock_file_of(path));
+  return actors::is_locked(lock_file_of(path));
 }
 
 } // namespace troupe::apps

@@ -36,11 +36,11 @@ public:
   [[nodiscard]] const std::string& path() const { return path_; }
 
 private:
-  data_directory(std::string path, file_lock lock)
+  data_directory(std::string path, actors::file_lock lock)
       : path_{std::move(path)}, lock_{std::move(lock)} {}
 
   std::string path_;
-  file_lock lock_;
+  actors::file_lock lock_;
 };
 
 /// The file that a node locks while it runs on the data directory `path`.

@@ -65,10 +65,10 @@ std::string_view to_string(node_phase x) {
 }
 
 void lifecycle_state::start(
-  const actors::actor_context* context, const parts::board* board,
+  const actors::actor_context* context, const parts::locator* locator,
   lifecycle_config config) {
   context_ = context;
-  board_ = board;
+  locator_ = locator;
   config_ = std::move(config);
   listen();
 }
@@ -89,9 +89,10 @@ void lifecycle_state::become_ready() {
     if (phase_ == node_phase::joining)
       become(node_phase::ready);
   };
-  if (!board_->get<parts::awaited_rules>()())
+  if (!locator_->get<parts::awaited_rules>()())
     return go_on();
-  self_->request(board_->get<documents_actor>(), step_deadline, caf::join_atom_v)
+  self_
+    ->request(locator_->get<router::documents_actor>(), step_deadline, caf::join_atom_v)
     .then([go_on](caf::ok_atom) { go_on(); }, [go_on](const error&) { go_on(); });
 }
 
@@ -106,7 +107,7 @@ void lifecycle_state::give_up(const error& why) {
 void lifecycle_state::listen() {
   self_
     ->request(
-      board_->get<cluster::links_actor>(), step_deadline,
+      locator_->get<cluster::links_actor>(), step_deadline,
       cluster::listen_at{config_.listen})
     .then(
       [this](const std::string& where) {
@@ -120,7 +121,7 @@ void lifecycle_state::listen() {
 void lifecycle_state::await_charter() {
   self_
     ->request(
-      board_->get<cluster::founding_actor>(), founding_deadline,
+      locator_->get<cluster::founding_actor>(), founding_deadline,
       cluster::atom::await_charter_v)
     .then(
       [this](const cluster::charter& x) {
@@ -154,7 +155,7 @@ void lifecycle_state::add_next_child() {
   to_add_.pop_front();
   self_
     ->request(
-      board_->get<actors::supervisor_actor>(), step_deadline, caf::add_atom_v,
+      locator_->get<actors::supervisor_actor>(), step_deadline, caf::add_atom_v,
       std::move(next))
     .then([this] { add_next_child(); }, [this](const error& why) { give_up(why); });
 }
@@ -163,10 +164,10 @@ void lifecycle_state::watch_members() {
   if (config_.alone)
     become_ready();
   self_->send(
-    board_->get<cluster::membership_actor>(),
+    locator_->get<cluster::membership_actor>(),
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self_)});
   self_->send(
-    board_->get<cluster::links_actor>(),
+    locator_->get<cluster::links_actor>(),
     cluster::subscribe_links{caf::actor_cast<cluster::link_listener>(self_)});
 }
 
@@ -198,7 +199,7 @@ void lifecycle_state::seek_rival(const cluster::member& x) {
     return;
   self_
     ->request(
-      board_->get<cluster::links_actor>(), contact_deadline, cluster::contact{address})
+      locator_->get<cluster::links_actor>(), contact_deadline, cluster::contact{address})
     .then(
       [this](const cluster::peer_identity& peer) { met(peer); },
       [this, address](const error& why) {
@@ -270,7 +271,7 @@ caf::result<caf::ok_atom> lifecycle_state::leave() {
 }
 
 void lifecycle_state::announce() {
-  self_->send(board_->get<cluster::links_actor>(), cluster::atom::announce_v);
+  self_->send(locator_->get<cluster::links_actor>(), cluster::atom::announce_v);
   ports_closed_ = std::make_shared<std::atomic<bool>>(!config_.close_ports);
   if (config_.close_ports)
     config_.close_ports(left_to_finish(), [closed = ports_closed_] { *closed = true; });
@@ -305,7 +306,7 @@ void lifecycle_state::await_callers() {
         "clients", clients_.size());
     finish_calls();
   };
-  auto registry = board_->get<registry::registry_actor>();
+  auto registry = locator_->get<registry::registry_actor>();
   if (!registry) {
     judge(0);
     return;
@@ -351,14 +352,14 @@ void lifecycle_state::ask_then(
 // Waits for the calls that this node has made for its clients.
 void lifecycle_state::finish_own_calls() {
   ask_then(
-    &lifecycle_state::write_metrics, board_->get<router::external_calls_actor>(),
+    &lifecycle_state::write_metrics, locator_->get<router::external_calls_actor>(),
     at_most(left_to_finish()), "own calls", router::atom::idle_v);
 }
 
 // All calls are counted now, and the replicas of this node still take part in writes.
 void lifecycle_state::write_metrics() {
   ask_then(
-    &lifecycle_state::hand_over, board_->get<monitor::series_actor>(),
+    &lifecycle_state::hand_over, locator_->get<monitor::series_actor>(),
     at_most(step_deadline), "metrics", monitor::finish_series{});
 }
 
@@ -366,19 +367,19 @@ void lifecycle_state::write_metrics() {
 void lifecycle_state::hand_over() {
   const auto within = at_most(config_.hand_over);
   ask_then(
-    &lifecycle_state::withdraw, board_->get<storage::shards_actor>(), within,
+    &lifecycle_state::withdraw, locator_->get<storage::shards_actor>(), within,
     "masterships", storage::atom::hand_over_v, within);
 }
 
 void lifecycle_state::withdraw() {
   ask_then(
-    &lifecycle_state::depart, board_->get<registry::registry_actor>(),
+    &lifecycle_state::depart, locator_->get<registry::registry_actor>(),
     at_most(step_deadline), "registry", registry::atom::withdraw_v);
 }
 
 void lifecycle_state::depart() {
   ask_then(
-    &lifecycle_state::finish, board_->get<cluster::membership_actor>(),
+    &lifecycle_state::finish, locator_->get<cluster::membership_actor>(),
     at_most(step_deadline), "membership", cluster::atom::depart_v);
 }
 
@@ -422,7 +423,7 @@ void lifecycle_state::await_clients() {
 void lifecycle_state::close_links() {
   self_
     ->request(
-      board_->get<cluster::links_actor>(), at_most(step_deadline),
+      locator_->get<cluster::links_actor>(), at_most(step_deadline),
       cluster::atom::leave_links_v)
     .then(
       [this](caf::ok_atom) { config_.ended({}); },
@@ -434,11 +435,11 @@ void lifecycle_state::close_links() {
 
 lifecycle_actor::behavior_type make_lifecycle(
   lifecycle_actor::stateful_pointer<lifecycle_state> self,
-  const actors::actor_context* context, const parts::board* board,
+  const actors::actor_context* context, const parts::locator* locator,
   lifecycle_config config) {
   actors::install_defaults(self, context);
   auto* state = &self->state;
-  state->start(context, board, std::move(config));
+  state->start(context, locator, std::move(config));
   return {
     [state](atom::leave) { return state->leave(); },
     [state](const cluster::member_news& x) { state->on(x); },

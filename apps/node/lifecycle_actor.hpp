@@ -18,7 +18,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/engine/supervisor_actor.hpp"
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 #include "apps/node/messages.hpp"
 #include "router/calls/service_host_actor.hpp"
 
@@ -79,7 +79,7 @@ public:
   explicit lifecycle_state(pointer self) : self_{self} {}
 
   void start(
-    const actors::actor_context* context, const parts::board* board,
+    const actors::actor_context* context, const parts::locator* locator,
     lifecycle_config config);
 
   caf::result<caf::ok_atom> leave();
@@ -143,7 +143,7 @@ private:
 
   pointer self_;
   const actors::actor_context* context_ = nullptr;
-  const parts::board* board_ = nullptr;
+  const parts::locator* locator_ = nullptr;
   lifecycle_config config_;
   std::deque<actors::child_spec> to_add_;
   node_phase phase_ = node_phase::founding;
@@ -164,11 +164,11 @@ private:
 };
 
 /// Spawn function.
-/// @pre `context` and `board` outlive the actor; the links and founding actors are
+/// @pre `context` and `locator` outlive the actor; the links and founding actors are
 /// running.
 lifecycle_actor::behavior_type make_lifecycle(
   lifecycle_actor::stateful_pointer<lifecycle_state> self,
-  const actors::actor_context* context, const parts::board* board,
+  const actors::actor_context* context, const parts::locator* locator,
   lifecycle_config config);
 
 } // namespace troupe::apps

@@ -1,6 +1,6 @@
 // Other processes with the identity of this node, because a data directory was copied. Part of
 // `lifecycle_state`. The process that came later ends.
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "apps/node/lifecycle_actor.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/messages.hpp"
@@ -24,7 +24,7 @@ constexpr auto all_met_within = std::chrono::seconds{30};
 
 // Before any other node hears of this incarnation, which would supersede the original's.
 void lifecycle_state::seek_original() {
-  auto* files = board_->get<disk*>();
+  auto* files = locator_->get<disk*>();
   const auto former
     = files == nullptr ? config_.advertise : cluster::read_address(*files);
   if (former == config_.advertise)
@@ -33,7 +33,7 @@ void lifecycle_state::seek_original() {
     return settle_here();
   self_
     ->request(
-      board_->get<cluster::links_actor>(), original_deadline, cluster::contact{former})
+      locator_->get<cluster::links_actor>(), original_deadline, cluster::contact{former})
     .then(
       [this](const cluster::peer_identity&) { settle_here(); },
       [this, former](const error& why) {
@@ -47,7 +47,7 @@ void lifecycle_state::seek_original() {
 }
 
 void lifecycle_state::settle_here() {
-  if (auto why = cluster::store_address(*board_->get<disk*>(), config_.advertise))
+  if (auto why = cluster::store_address(*locator_->get<disk*>(), config_.advertise))
     give_up(why);
   else
     await_charter();
@@ -67,15 +67,15 @@ void lifecycle_state::meet_copy(const cluster::member_news& x) {
     "directory. Stop that process, and then restart {0}.",
     config_.name.value());
   context_->log.error("another process has the identity of this node", "remedy", text);
-  if (const auto troubles = board_->get<std::shared_ptr<parts::troubles>>())
+  if (const auto troubles = locator_->get<std::shared_ptr<parts::alerts>>())
     troubles->raise({"clone_accepted", config_.name.value(), text, true});
 }
 
 // A service manager starts the node again, and at some point its incarnation is the latest.
 void lifecycle_state::end_as_copy(const std::string& why) {
-  if (auto* files = board_->get<disk*>())
-    if (auto trouble = cluster::mark_old_copy(*files))
-      context_->log.error("the copy cannot be marked", "why", render(trouble));
+  if (auto* files = locator_->get<disk*>())
+    if (auto failure = cluster::mark_old_copy(*files))
+      context_->log.error("the copy cannot be marked", "why", render(failure));
   give_up(fail(
     ec::stale_incarnation,
     why

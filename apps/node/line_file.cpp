@@ -16,12 +16,12 @@ namespace {
 
 void append_whole_lines(
   const std::string& path, std::size_t bytes_max, const std::string& lines) {
-  auto trouble = std::error_code{};
-  auto size = std::filesystem::file_size(path, trouble);
-  if (!trouble && size > bytes_max)
-    std::filesystem::rename(path, path + ".old", trouble);
-  size = std::filesystem::file_size(path, trouble);
-  if (trouble)
+  auto failure = std::error_code{};
+  auto size = std::filesystem::file_size(path, failure);
+  if (!failure && size > bytes_max)
+    std::filesystem::rename(path, path + ".old", failure);
+  size = std::filesystem::file_size(path, failure);
+  if (failure)
     size = 0;
   auto file = std::ofstream{path, std::ios::binary | std::ios::app};
   if (!file)
@@ -29,7 +29,7 @@ void append_whole_lines(
   file << lines;
   file.close();
   if (!file) // Half a line would make the file unreadable.
-    std::filesystem::resize_file(path, size, trouble);
+    std::filesystem::resize_file(path, size, failure);
 }
 
 } // namespace

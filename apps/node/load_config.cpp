@@ -26,11 +26,11 @@ expected<config_set> load_config(const config_sources& sources) {
   settings.override_with(sources.flags);
 
   auto result = config_set{};
-  if (auto trouble = settings.apply_to(result))
-    return trouble;
+  if (auto failure = settings.apply_to(result))
+    return failure;
   complete(result, sources.host_name);
-  if (const auto trouble = validate(result))
-    return settings.locate(trouble);
+  if (const auto failure = validate(result))
+    return settings.locate(failure);
   return result;
 }
 

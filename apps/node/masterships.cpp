@@ -80,7 +80,7 @@ void mastership_recorder::write(const std::string& line) {
 }
 
 expected<std::vector<mastership>> read_masterships(const std::string& data_directory) {
-  const auto text = read_text("the masterships", file_of(data_directory));
+  const auto text = actors::read_text("the masterships", file_of(data_directory));
   if (!text)
     return text.error();
   auto result = std::vector<mastership>{};

@@ -19,7 +19,7 @@
 #include "cluster/link/handshake.hpp"
 #include "cluster/link/link_config.hpp"
 #include "cluster/membership/parts.hpp"
-#include "cluster/membership/seed_keeper_actor.hpp"
+#include "cluster/membership/seed_store_actor.hpp"
 #include "cluster/model/member_meta.hpp"
 #include "monitor/alerts/parts.hpp"
 #include "monitor/http/port_config.hpp"
@@ -50,7 +50,7 @@ member_of(const config_set& config, const cluster::stored_identity& identity) {
     .endpoints
     = {to_string(config.of<cluster::link_config>().advertise),
        own.has(cluster::node_role::access)
-         ? to_string(config.of<router::resp_port_config>().advertise)
+         ? to_string(config.of<router::redis::resp_port_config>().advertise)
          : "",
        to_string(config.of<monitor::http_port_config>().advertise)},
     .protocols = {cluster::link_version_min, cluster::link_version_max},
@@ -126,7 +126,7 @@ node::node(
   service_maker services, std::function<void(const error&)> ended)
     : in_{std::move(environment)}, config_{std::move(config)},
       identity_{std::move(identity)}, ended_{std::move(ended)} {
-  publish_facts(std::move(services));
+  publish_info(std::move(services));
   for (const auto& part : *in_.part_list) {
     const auto name = std::string{part.name};
     environments_.push_back(
@@ -134,7 +134,7 @@ node::node(
        .context
        = {&clock_, &metrics_, logger{in_.log, identity_.name.value(), name}, in_.workers},
        .names = &directory_,
-       .board = &board_,
+       .locator = &locator_,
        .config = &config_,
        .random = random_source{seed_of(in_.seed, part.name)},
        .loops = in_.loops,
@@ -148,29 +148,29 @@ node::node(
   }
 }
 
-void node::publish_facts(service_maker services) {
-  board_.put(&clock_);
-  board_.put(in_.transport);
-  board_.put(in_.codecs);
-  board_.put(in_.disk);
-  board_.put(in_.shards);
-  board_.put(in_.faults);
-  board_.put(in_.keys);
-  board_.put(in_.budget);
-  board_.put(in_.ballast);
-  board_.put(parts::own_name{identity_.name.value()});
-  board_.put(key_file_path{
+void node::publish_info(service_maker services) {
+  locator_.put(&clock_);
+  locator_.put(in_.transport);
+  locator_.put(in_.codecs);
+  locator_.put(in_.disk);
+  locator_.put(in_.shards);
+  locator_.put(in_.faults);
+  locator_.put(in_.keys);
+  locator_.put(in_.budget);
+  locator_.put(in_.ballast);
+  locator_.put(parts::own_name{identity_.name.value()});
+  locator_.put(cluster::key_file_path{
     config_.of<node_config>().key_file, config_.of<node_config>().data_dir});
-  board_.put(identity_);
-  board_.put(identity_.agreed.value_or(cluster::charter{}));
-  board_.put(member_of(config_, identity_));
-  board_.put(founding_of(config_, *in_.disk, identity_.agreed.has_value()));
-  board_.put(parts::program{program_version(), in_.pid});
-  board_.put(std::move(services));
-  board_.put(router::refuse_program{[this](const error& why) { refuse(why); }});
-  board_.put(parts::data_path{config_.of<node_config>().data_dir});
+  locator_.put(identity_);
+  locator_.put(identity_.agreed.value_or(cluster::charter{}));
+  locator_.put(member_of(config_, identity_));
+  locator_.put(founding_of(config_, *in_.disk, identity_.agreed.has_value()));
+  locator_.put(parts::program{program_version(), in_.pid});
+  locator_.put(std::move(services));
+  locator_.put(router::refuse_program{[this](const error& why) { refuse(why); }});
+  locator_.put(parts::data_path{config_.of<node_config>().data_dir});
   const auto& link = config_.of<cluster::link_config>();
-  board_.put(cluster::local_identity{
+  locator_.put(cluster::local_identity{
     config_.of<node_config>().cluster_name,
     identity_.agreed ? identity_.agreed->cluster : cluster_id{},
     {identity_.id, identity_.name, identity_.incarnation, cluster::link_role::node},
@@ -178,12 +178,12 @@ void node::publish_facts(service_maker services) {
   auto seeds = cluster::seed_list{};
   for (const auto& x : seeds_of(config_))
     seeds.addresses.push_back(to_string(x));
-  board_.put(std::move(seeds));
+  locator_.put(std::move(seeds));
   auto documents = parts::document_list{};
   for (const auto& part : *in_.part_list)
     documents.all.insert(
       documents.all.end(), part.documents.begin(), part.documents.end());
-  board_.put(std::move(documents));
+  locator_.put(std::move(documents));
 }
 
 parts::environment& node::environment_of(std::string_view part) {
@@ -218,7 +218,7 @@ void node::start() {
   using root_pointer
     = actors::supervisor_actor::stateful_pointer<actors::supervisor_state>;
   root_ = in_.engine->spawn([this, no_restarts](root_pointer self) {
-    board_.put(caf::actor_cast<actors::supervisor_actor>(self));
+    locator_.put(caf::actor_cast<actors::supervisor_actor>(self));
     return actors::make_supervisor(
       self, &environment_of("node").context, "node", no_restarts, first_children());
   });
@@ -232,7 +232,7 @@ void node::start() {
 void node::leave() {
   leaving_ = true;
   heal();
-  if (const auto lifecycle = board_.get<lifecycle_actor>())
+  if (const auto lifecycle = locator_.get<lifecycle_actor>())
     caf::anon_send(lifecycle, atom::leave_v);
 }
 
@@ -270,18 +270,18 @@ void node::forget() {
   if (in_.faults)
     in_.faults->transport->detach();
   directory_.clear();
-  board_.clear();
+  locator_.clear();
   root_ = nullptr;
 }
 
 // Ends injected faults, because they could delay the end of the node.
-void node::heal() { end_faults(board_); }
+void node::heal() { end_faults(locator_); }
 
 void node::enter(node_phase phase) {
   phase_ = phase;
-  board_.put(parts::health{std::string{to_string(phase)}, phase == node_phase::ready});
+  locator_.put(parts::health{std::string{to_string(phase)}, phase == node_phase::ready});
   if (phase == node_phase::leaving)
-    monitor::record(board_, leave_event(identity_, {}));
+    monitor::record(locator_, leave_event(identity_, {}));
   in_.changed();
 }
 
@@ -333,7 +333,7 @@ expected<actors::child_handle> node::start_lifecycle() {
       },
     .late_children =
       [this](const cluster::charter& x) {
-        board_.put(x);
+        locator_.put(x);
         return children_of(parts::part_stage::member);
       },
     .listening =
@@ -344,8 +344,8 @@ expected<actors::child_handle> node::start_lifecycle() {
     .entered = [this](node_phase phase) { enter(phase); },
     .ended = [this](const error& why) { end(why); }};
   const auto lifecycle = in_.engine->spawn(
-    make_lifecycle, &environment_of("node").context, &board_, std::move(config));
-  board_.put(lifecycle);
+    make_lifecycle, &environment_of("node").context, &locator_, std::move(config));
+  locator_.put(lifecycle);
   if (leaving_) // `leave` was called before this actor existed.
     caf::anon_send(lifecycle, atom::leave_v);
   return actors::child_handle{lifecycle};
@@ -365,20 +365,20 @@ void node::drain_ports(duration within, const std::function<void()>& done) {
 }
 
 expected<actors::child_handle> node::start_admin() {
-  auto questions = std::vector<parts::question>{};
+  auto questions = std::vector<parts::rpc>{};
   auto commands = std::vector<parts::command>{};
   auto names = std::vector<parts::name_source>{};
   for (const auto& part : *in_.part_list) {
-    questions.insert(questions.end(), part.questions.begin(), part.questions.end());
+    questions.insert(questions.end(), part.rpcs.begin(), part.rpcs.end());
     commands.insert(commands.end(), part.commands.begin(), part.commands.end());
     names.insert(names.end(), part.names.begin(), part.names.end());
   }
-  for (auto& x : parts::shell_questions(std::move(commands), std::move(names)))
+  for (auto& x : parts::shell_rpcs(std::move(commands), std::move(names)))
     questions.push_back(std::move(x));
   const auto admin
     = in_.engine->spawn(parts::make_admin, &environment_of("node"), questions);
   directory_.put(parts::admin_name, caf::actor_cast<caf::strong_actor_ptr>(admin));
-  board_.put(admin);
+  locator_.put(admin);
   return actors::child_handle{admin};
 }
 

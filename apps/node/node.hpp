@@ -110,7 +110,7 @@ public:
   [[nodiscard]] metrics_registry& metrics() { return metrics_; }
 
   /// Contains the handles of the node's actors, by type.
-  [[nodiscard]] const parts::board& board() const { return board_; }
+  [[nodiscard]] const parts::locator& locator() const { return locator_; }
 
 private:
   struct kept_object {
@@ -118,7 +118,7 @@ private:
     std::function<void()> release;
   };
 
-  void publish_facts(service_maker services);
+  void publish_info(service_maker services);
   void refuse(const error& why);
   void end(const error& why);
   void heal();
@@ -142,7 +142,7 @@ private:
   std::atomic<bool> is_listening_ = false;
   std::atomic<bool> leaving_ = false;
   actors::directory directory_;
-  parts::board board_;
+  parts::locator locator_;
   std::vector<kept_object> kept_;
   std::deque<parts::environment> environments_; // In the order of the parts.
   std::vector<std::unique_ptr<parts::port>> ports_;

@@ -20,7 +20,7 @@ namespace {
 using namespace std::chrono_literals;
 using cluster::link_config;
 using monitor::http_port_config;
-using router::resp_port_config;
+using router::redis::resp_port_config;
 
 bool is_wildcard(const std::string& host) {
   return host == "0.0.0.0" || host == "::" || host == "*";
@@ -41,10 +41,10 @@ error check_endpoint(
   if (listen.host.empty())
     return invalid_setting(section + ".listen", "is empty; write host:port");
   if (
-    auto trouble = first_error(
+    auto failure = first_error(
       {check_port(section + ".listen", listen),
        check_port(section + ".advertise", advertise)}))
-    return trouble;
+    return failure;
   if (is_wildcard(advertise.host))
     return invalid_setting(
       section + ".advertise",
@@ -67,8 +67,8 @@ error check_ports(const config_set& config) {
     port{"link", link.listen, link.advertise}, port{"resp", resp.listen, resp.advertise},
     port{"http", http.listen, http.advertise}};
   for (const auto& x : ports)
-    if (auto trouble = check_endpoint(x.section, x.listen, x.advertise))
-      return trouble;
+    if (auto failure = check_endpoint(x.section, x.listen, x.advertise))
+      return failure;
   for (auto i = ports.begin(); i != ports.end(); ++i)
     for (auto k = ports.begin(); k != i; ++k)
       if (i->listen == k->listen)
@@ -87,10 +87,10 @@ error check_founder(
   const node_config& config, const actors::address& own, const founder& x,
   const std::vector<founder>& before) {
   const auto shown = print_value(x);
-  if (auto trouble = check_name("cluster.founders", x.name.value()))
-    return trouble;
-  if (auto trouble = check_port("cluster.founders", x.link))
-    return trouble;
+  if (auto failure = check_name("cluster.founders", x.name.value()))
+    return failure;
+  if (auto failure = check_port("cluster.founders", x.link))
+    return failure;
   if (is_wildcard(x.link.host))
     return bad_founders("lists " + shown + ", which nobody can dial");
   for (const auto& other : before)
@@ -113,8 +113,8 @@ error check_founders(const config_set& config) {
   const auto& node = config.of<node_config>();
   auto before = std::vector<founder>{};
   for (const auto& x : node.founders) {
-    if (auto trouble = check_founder(node, config.of<link_config>().advertise, x, before))
-      return trouble;
+    if (auto failure = check_founder(node, config.of<link_config>().advertise, x, before))
+      return failure;
     before.push_back(x);
   }
   return {};
@@ -123,8 +123,8 @@ error check_founders(const config_set& config) {
 error check_join(const config_set& config) {
   const auto& node = config.of<node_config>();
   for (const auto& x : node.join)
-    if (auto trouble = check_port("cluster.join", x))
-      return trouble;
+    if (auto failure = check_port("cluster.join", x))
+      return failure;
   if (node.founders.empty() && !node.join.empty() && seeds_of(config).empty())
     return invalid_setting(
       "cluster.join",
@@ -143,7 +143,7 @@ error check_sizes(const config_set& config) {
       "data.request_max",
       "is " + to_text(request) + ", and link.frame_bytes_max " + to_text(message)
         + "; a request must fit into a message, with " + to_text(overhead) + " to spare");
-  const auto command = config.of<router::resp_limits>().request_max;
+  const auto command = config.of<router::redis::resp_limits>().request_max;
   if (command.bytes + overhead.bytes > request.bytes)
     return invalid_setting(
       "resp.request_max",

@@ -64,11 +64,11 @@ config_schema log_schema() {
 // -- questions
 
 void status(
-  const parts::asked& in, const v1::StatusQuery&,
+  const parts::rpc_context& in, const v1::StatusQuery&,
   const parts::answer<v1::StatusQuery>& to) {
-  const auto& board = *in.node->board;
-  const auto self = board.get<cluster::stored_identity>();
-  const auto cluster = board.get<cluster::charter>().cluster;
+  const auto& locator = *in.node->locator;
+  const auto self = locator.get<cluster::stored_identity>();
+  const auto cluster = locator.get<cluster::charter>().cluster;
   auto reply = v1::StatusQuery::Reply{};
   reply.set_name(self.name.value());
   reply.set_id(to_string(self.id));
@@ -76,8 +76,8 @@ void status(
   reply.set_cluster_name(in.node->config_of<node_config>().cluster_name);
   if (!cluster.value().nil())
     reply.set_cluster_id(to_string(cluster));
-  reply.set_phase(board.get<parts::health>().phase);
-  reply.set_pid(board.get<parts::program>().pid);
+  reply.set_phase(locator.get<parts::health>().phase);
+  reply.set_pid(locator.get<parts::program>().pid);
   to(std::move(reply));
 }
 
@@ -89,22 +89,22 @@ void to_wire(const actors::tree_node& x, v1::TreeNode& out) {
     to_wire(child, *out.add_children());
 }
 
-struct tree_facts {
+struct tree_info {
   actors::tree_node root;
   std::vector<storage::replica_status> replicas;
   std::vector<cluster::link_summary> links;
 };
 
 void tree(
-  const parts::asked& in, const v1::TreeQuery& query,
+  const parts::rpc_context& in, const v1::TreeQuery& query,
   const parts::answer<v1::TreeQuery>& to) {
   if (!query.node().empty()) {
     cluster::ask_member(in, query.node(), v1::TreeQuery{}, to);
     return;
   }
-  const auto& board = *in.node->board;
-  const auto shards = board.get<storage::shards_actor>();
-  auto all = parts::gathering<tree_facts>::make(shards ? 3 : 2, [to](tree_facts& x) {
+  const auto& locator = *in.node->locator;
+  const auto shards = locator.get<storage::shards_actor>();
+  auto all = parts::gathering<tree_info>::make(shards ? 3 : 2, [to](tree_info& x) {
     auto reply = v1::TreeQuery::Reply{};
     to_wire(
       grow_tree(std::move(x.root), std::move(x.replicas), x.links),
@@ -117,14 +117,14 @@ void tree(
   const auto each = in.deadline / 2;
   in.self
     ->request(
-      board.get<actors::supervisor_actor>(), in.deadline, actors::atom::tree_v, each)
+      locator.get<actors::supervisor_actor>(), in.deadline, actors::atom::tree_v, each)
     .then(
       [all](const actors::tree_node& x) {
         all->state.root = x;
         all->one_less();
       },
       to.failed());
-  in.self->request(board.get<cluster::links_actor>(), each, cluster::atom::list_links_v)
+  in.self->request(locator.get<cluster::links_actor>(), each, cluster::atom::list_links_v)
     .then(
       [all](const std::vector<cluster::link_summary>& x) {
         all->state.links = x;
@@ -160,13 +160,13 @@ shards_that_need(const std::string& leaving, const storage::v1::ShardsQuery::Rep
 }
 
 void leave_now(
-  const parts::asked& in, const std::string& name, const std::string& author,
+  const parts::rpc_context& in, const std::string& name, const std::string& author,
   const parts::answer<v1::LeaveCommand>& to) {
   monitor::record(
-    *in.node->board,
-    leave_event(in.node->board->get<cluster::stored_identity>(), author));
+    *in.node->locator,
+    leave_event(in.node->locator->get<cluster::stored_identity>(), author));
   const auto limit = in.node->config_of<node_config>().leave_max;
-  in.self->request(in.node->board->get<lifecycle_actor>(), limit, atom::leave_v)
+  in.self->request(in.node->locator->get<lifecycle_actor>(), limit, atom::leave_v)
     .then(
       [to, name](caf::ok_atom) {
         auto reply = v1::LeaveCommand::Reply{};
@@ -179,24 +179,24 @@ void leave_now(
 /// Lets the replicas of this node move to others, if they have room, and then leaves. It
 /// stays if that takes longer than the caller waits.
 void leave_for_good(
-  const parts::asked& in, const std::string& name, const std::string& author,
+  const parts::rpc_context& in, const std::string& name, const std::string& author,
   const parts::answer<v1::LeaveCommand>& to) {
-  const auto id = in.node->board->get<cluster::stored_identity>().id;
-  const auto patience
+  const auto id = in.node->locator->get<cluster::stored_identity>().id;
+  const auto timeout
     = in.deadline - duration{in.node->config_of<node_config>().leave_max} - 1s;
-  auto change = order_change{};
+  auto change = router::order_change{};
   change.nodes = to_string(id);
   change.of_node = [](storage::node_order& x, const cluster::member& node) {
     x.leaving = node.node.incarnation;
   };
-  order_nodes(in, change, [=](const expected<order_result>& x) {
+  router::order_nodes(in, change, [=](const expected<router::order_result>& x) {
     // Without the catalog nobody can take the replicas over, and nobody misses this node.
-    if (!x || !x->hindrances.empty() || patience <= duration{0})
+    if (!x || !x->hindrances.empty() || timeout <= duration{0})
       return leave_now(in, name, author, to);
     auto query = storage::v1::AwaitEmptied{};
     query.set_node(cluster::uuid_to_wire(id.value()));
     query.set_within_ms(static_cast<std::uint64_t>(
-      std::chrono::floor<std::chrono::milliseconds>(patience).count()));
+      std::chrono::floor<std::chrono::milliseconds>(timeout).count()));
     in.ask(query, [=](const expected<storage::v1::AwaitEmptied::Reply>& left) {
       if (!left)
         return to.fail(left.error());
@@ -221,7 +221,7 @@ error dead_node_cannot_leave(const std::string& name) {
 /// Asks another node to leave. Its answer is usually lost, because links to nodes that have
 /// left are closed. Then the members say whether it has left.
 void let_leave(
-  const parts::asked& in, const std::string& name, v1::LeaveCommand order,
+  const parts::rpc_context& in, const std::string& name, v1::LeaveCommand order,
   const parts::answer<v1::LeaveCommand>& to) {
   order.clear_node();
   const auto look = [=](const expected<v1::LeaveCommand::Reply>& reply) {
@@ -250,9 +250,9 @@ void let_leave(
 
 /// A node that has not joined yet does not know the shards, and no shard needs it.
 void leave(
-  const parts::asked& in, const v1::LeaveCommand& x,
+  const parts::rpc_context& in, const v1::LeaveCommand& x,
   const parts::answer<v1::LeaveCommand>& to) {
-  const auto name = in.node->board->get<cluster::stored_identity>().name.value();
+  const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
   const auto author = parts::author_of(in, x.author());
   if (!x.node().empty() && x.node() != name) {
     auto order = x;
@@ -302,9 +302,9 @@ parts::shown view_status(const v1::StatusQuery::Reply& x, const parts::invocatio
 
 /// Runs `status` on the node that the shell is connected to.
 error run_status(
-  const parts::asked& in, const parts::invocation& typed,
+  const parts::rpc_context& in, const parts::invocation& typed,
   const parts::receiver<parts::shown>& done) {
-  const auto* keys = in.node->board->get<cluster::tls_keys*>();
+  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
   const auto accepts_two_keys
     = keys != nullptr && keys->keys()->cluster_keys().size() > 1;
   in.ask(v1::StatusQuery{}, [=](const expected<v1::StatusQuery::Reply>& x) {
@@ -425,10 +425,10 @@ std::vector<parts::command> commands() {
   };
 }
 
-std::vector<parts::question> node_questions() {
+std::vector<parts::rpc> node_rpcs() {
   return {
-    parts::seeing(parts::using_services(parts::answering(status))),
-    parts::seeing(parts::answering(tree)), parts::answering(leave)};
+    parts::for_viewers(parts::using_services(parts::answering(status))),
+    parts::for_viewers(parts::answering(tree)), parts::answering(leave)};
 }
 
 } // namespace
@@ -438,7 +438,7 @@ parts::part node_part() {
     .name = "node",
     .config
     = {schema_of<node_config>(), schema_of<actors::engine_config>(), log_schema()},
-    .questions = node_questions(),
+    .rpcs = node_rpcs(),
     .commands = commands(),
   };
 }

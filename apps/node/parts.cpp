@@ -60,9 +60,10 @@ namespace troupe::apps {
 
 namespace {
 
-std::vector<front_action> front_actions() {
-  auto result = router::front_cache_actions();
-  for (const auto& more : {router::front_limits_actions(), router::front_room_actions()})
+std::vector<router::front::action> front_actions() {
+  auto result = router::front::cache_actions();
+  for (const auto& more :
+       {router::front::limits_actions(), router::front::room_actions()})
     result.insert(result.end(), more.begin(), more.end());
   return result;
 }
@@ -84,12 +85,12 @@ const std::vector<parts::part>& node_parts() {
     storage::placement_part(),
     router::client_tls_part(),
     router::data_part(),
-    router::pubsub_part(),
-    router::redis_databases_part(),
-    router::redis_scripts_part(),
-    router::redis_part(),
-    router::redis_import_part(),
-    router::redis_statistics_part(),
+    router::redis::pubsub_part(),
+    router::redis::redis_databases_part(),
+    router::redis::redis_scripts_part(),
+    router::redis::redis_part(),
+    router::redis::redis_import_part(),
+    router::redis::redis_statistics_part(),
     router::slots_part(),
     router::lost_records_part(),
     router::backups_part(),
@@ -99,7 +100,7 @@ const std::vector<parts::part>& node_parts() {
     router::listing_part(),
     router::explain_part(),
     router::streams_part(),
-    router::grpc_part(),
+    router::grpc::grpc_part(),
     router::web_sessions_part(),
     monitor::monitor_part(),
     monitor::traffic_part(),
@@ -113,25 +114,25 @@ const std::vector<parts::part>& node_parts() {
     monitor::inventory_part(program_commit()),
     monitor::settings_part(listed_settings),
     jobs::jobs_part(),
-    front_part(front_actions()),
-    router::front_cache_part(),
-    router::front_limits_part(),
-    router::front_room_part(),
-    router::certificates_part(),
-    router::sql_part(),
-    router::sql_keeper_part(),
-    router::sql_advice_part(),
-    router::sql_moves_part(),
-    sql_group_part(),
+    router::front::front_part(front_actions()),
+    router::front::front_cache_part(),
+    router::front::front_limits_part(),
+    router::front::front_room_part(),
+    router::front::certificates_part(),
+    sql::sql_part(),
+    sql::sql_keeper_part(),
+    sql::sql_advice_part(),
+    sql::sql_moves_part(),
+    sql::sql_group_part(),
     zookeeper::zookeeper_part(),
-    call_policy_part(),
-    router::providers_part(),
+    router::call_policy_part(),
+    router::grpc::providers_part(),
     dubbo::dubbo_part(),
-    operations_part(),
-    keys_part(),
+    router::operations_part(),
+    router::keys_part(),
     router::issuers_part(),
-    join_part(),
-    documents_part(),
+    router::join_part(),
+    router::documents_part(),
     services_part(),
   });
   return result;

@@ -13,7 +13,7 @@ namespace troupe::apps {
 /// The node itself: its name, its lifecycle, its log.
 [[nodiscard]] parts::part node_part();
 
-/// The services of the app. Requires a `service_maker` on the board.
+/// The services of the app. Requires a `service_maker` in the locator.
 [[nodiscard]] parts::part services_part();
 
 } // namespace troupe::apps

@@ -84,8 +84,8 @@ void print_stack_at_fatal_signals() {
 void print_all_stacks() {
   ::alarm(20); // In case stderr takes nothing.
   static_cast<void>(std::signal(SIGPROF, print_own_stack)); // No thread blocks this one.
-  auto trouble = std::error_code{};
-  for (const auto& x : std::filesystem::directory_iterator{"/proc/self/task", trouble}) {
+  auto failure = std::error_code{};
+  for (const auto& x : std::filesystem::directory_iterator{"/proc/self/task", failure}) {
     const auto thread = std::stoi(x.path().filename());
     if (thread == ::gettid() || ::tgkill(::getpid(), thread, SIGPROF) != 0)
       continue;

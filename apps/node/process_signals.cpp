@@ -52,7 +52,7 @@ process_signals::process_signals(process_kind kind)
   signals_ = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
   wakes_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (signals_ < 0 || wakes_ < 0)
-    trouble_ = fail(
+    failure_ = fail(
       ec::system, std::string{"cannot watch for signals: "} + std::strerror(errno));
 }
 

@@ -31,7 +31,7 @@ public:
   ~process_signals();
 
   /// The error that occurred in the constructor, or none.
-  [[nodiscard]] const error& trouble() const { return trouble_; }
+  [[nodiscard]] const error& trouble() const { return failure_; }
 
   /// `wait` calls `reopen` for each request to reopen the log, and goes on waiting.
   void on_reopen(std::function<void()> reopen) { reopen_ = std::move(reopen); }
@@ -47,7 +47,7 @@ private:
   int wakes_ = -1;
   bool hangup_ends_;
   std::function<void()> reopen_;
-  error trouble_;
+  error failure_;
 };
 
 } // namespace troupe::apps

@@ -76,9 +76,9 @@ constexpr auto stop_deadline = 10s;
 class stderr_file {
 public:
   stderr_file() {
-    auto trouble = std::error_code{};
-    const auto path = std::filesystem::read_symlink("/proc/self/fd/2", trouble);
-    if (!trouble && std::filesystem::is_regular_file(path, trouble))
+    auto failure = std::error_code{};
+    const auto path = std::filesystem::read_symlink("/proc/self/fd/2", failure);
+    if (!failure && std::filesystem::is_regular_file(path, failure))
       path_ = path.string();
   }
 
@@ -291,7 +291,7 @@ actors::turn_watchdog watch_turns(
 
 /// The budgets of this process, and what follows from them for its files.
 struct budgets {
-  budgets(const config_set& config, storage::posix_disk& disk, const logger& log)
+  budgets(const config_set& config, actors::posix_disk& disk, const logger& log)
       : ports{
         actors::plan_descriptors(
           actors::raise_descriptor_limit(),
@@ -319,7 +319,7 @@ struct budgets {
   actors::port_budget ports;
   storage::disk_plan space;
   storage::ballast ballast;
-  storage::room_maker when_full;
+  actors::room_maker when_full;
   storage::memory_plan memory;
   storage::store_config stores;
   std::shared_ptr<rocksdb::Env> store_files;
@@ -336,7 +336,7 @@ void keep_free_memory_longer() {
 
 /// @pre The arguments outlive the result.
 storage::shards_tools tools_for_shards(
-  const storage::rocksdb_engine& stores, storage::posix_disk& disk,
+  const storage::rocksdb_engine& stores, actors::posix_disk& disk,
   mastership_recorder& masterships, const storage::memory_plan& memory) {
   return {
     .open_store =
@@ -358,7 +358,7 @@ actors::event_loops loops_of(const actors::engine_config& threads) {
 }
 
 error migrate(
-  storage::posix_disk& disk, const config_set& config, const logger& log,
+  actors::posix_disk& disk, const config_set& config, const logger& log,
   own_process& own) {
   auto next_report = std::chrono::steady_clock::now();
   return migration::migrate_at_start(disk, config, log, [&] {
@@ -372,7 +372,7 @@ error migrate(
 }
 
 /// The node then goes on as it does without these files (docs/reference/damage.md).
-error set_damaged_files_aside(storage::posix_disk& disk, const logger& log) {
+error set_damaged_files_aside(actors::posix_disk& disk, const logger& log) {
   // Without NODE, they show that the node is not new.
   if (!cluster::read_cluster_name(disk))
     return {};
@@ -388,7 +388,7 @@ error set_damaged_files_aside(storage::posix_disk& disk, const logger& log) {
 }
 
 expected<cluster::stored_identity> begin_despite_full_disk(
-  storage::posix_disk& disk, const node_config& settings, budgets& limits,
+  actors::posix_disk& disk, const node_config& settings, budgets& limits,
   process_signals& signals, random_source& random) {
   // This thread may have to wait for room, so it must look for signals itself.
   disk.when_full([&](std::uint64_t bytes) {
@@ -403,7 +403,7 @@ expected<cluster::stored_identity> begin_despite_full_disk(
 
 error run_on_disk(
   const config_set& config, service_maker services,
-  const std::shared_ptr<cluster::tls_keys>& keys, storage::posix_disk& disk,
+  const std::shared_ptr<cluster::tls_keys>& keys, actors::posix_disk& disk,
   own_process& own, log_sink& log) {
   const auto& settings = config.of<node_config>();
   const auto node_log = logger{&log, settings.name.value(), "node"};
@@ -421,7 +421,7 @@ error run_on_disk(
   register_all_codecs(codecs);
   const auto& threads = config.of<actors::engine_config>();
   auto loops = loops_of(threads); // They end last: actors, sockets and ports use them.
-  if (auto why = keys ? load_revocations(disk, keys->revoked()) : error{})
+  if (auto why = keys ? router::load_revocations(disk, keys->revoked()) : error{})
     return why;
   auto transport = cluster::asio_transport{
     loops.of_node(),
@@ -459,8 +459,8 @@ error run_on_disk(
     auto node = apps::node{
       environment, config, *identity, std::move(services),
       [&](const error& why) { verdict.ended(why); }};
-    if (auto trouble = node.open_ports())
-      return trouble;
+    if (auto failure = node.open_ports())
+      return failure;
     node.start();
     result = wait_for_end(own, verdict, node, settings.leave_max, node_log, [&] {
       exit_if_hanging(own.manager, threads.hang_max, node_log, log);
@@ -486,7 +486,7 @@ error run_in(own_process& own, const config_set& config, service_maker services)
   const auto directory = data_directory::open(config.of<node_config>().data_dir);
   if (!directory)
     return directory.error();
-  if (auto why = *keys ? use_kept_keys(**keys, directory->path()) : error{})
+  if (auto why = *keys ? cluster::use_kept_keys(**keys, directory->path()) : error{})
     return why;
   const auto log = log_sink::open(config.of<log_config>());
   if (!log)
@@ -496,7 +496,7 @@ error run_in(own_process& own, const config_set& config, service_maker services)
     own.output.reopen();
     (*log)->reopen();
   });
-  auto disk = storage::posix_disk{directory->path()};
+  auto disk = actors::posix_disk{directory->path()};
   auto why = run_on_disk(config, std::move(services), *keys, disk, own, **log);
   own.signals.on_reopen({});
   return why;

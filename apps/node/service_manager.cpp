@@ -59,8 +59,8 @@ int send_datagram(const std::string& name, std::string_view text) {
   if (descriptor < 0)
     return errno;
   // While a machine boots, the manager's queue may be full for a moment.
-  const auto patience = timeval{5, 0};
-  ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  const auto timeout = timeval{5, 0};
+  ::setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   const auto count = ::sendto(
     descriptor, text.data(), text.size(), MSG_NOSIGNAL,
     reinterpret_cast<const sockaddr*>(&to), length);
@@ -106,8 +106,9 @@ error service_manager::send(const std::string& lines, std::string_view status) {
   status_ = status;
   const auto number
     = send_datagram(socket_, fmt::format("{}STATUS={}\n", lines, as_status(status)));
-  return number == 0 ? error{}
-                     : system_error("cannot send to NOTIFY_SOCKET " + socket_, number);
+  return number == 0
+           ? error{}
+           : actors::system_error("cannot send to NOTIFY_SOCKET " + socket_, number);
 }
 
 } // namespace troupe::apps

@@ -107,20 +107,20 @@ error check_no_tilde(std::string_view key, std::string_view path) {
 }
 
 error check_data_of_cluster(const config_set& config) {
-  const auto& folder = config.of<join_config>().seeds_dir;
+  const auto& folder = config.of<router::join_config>().seeds_dir;
   if (folder.empty())
     return {};
-  const auto path = folder + "/" + cluster_id_file_name;
-  const auto text = read_regular_file("the id of the cluster in", path);
+  const auto path = folder + "/" + router::cluster_id_file_name;
+  const auto text = actors::read_regular_file("the id of the cluster in", path);
   if (!text)
     return text.error() == ec::not_found ? error{} : as_mistake(text.error());
   const auto id = text->substr(0, text->find_first_of("\r\n"));
   const auto& data_dir = config.of<node_config>().data_dir;
-  auto files = storage::posix_disk{data_dir};
+  auto files = actors::posix_disk{data_dir};
   const auto charter = cluster::read_charter(files);
   const auto is_foreign = charter && *charter && to_string((*charter)->cluster) != id;
   const auto name = cluster::read_cluster_name(files);
-  const auto seeds = read_seed_folder(folder);
+  const auto seeds = router::read_seed_folder(folder);
   const auto would_found = !name && name.error() == ec::not_found && seeds
                            && seeds->empty() && seeds_of(config).empty();
   if (!is_foreign && !would_found)
@@ -135,7 +135,7 @@ error check_data_of_cluster(const config_set& config) {
 
 expected<std::shared_ptr<cluster::tls_keys>> check_start(const config_set& config) {
   const auto& own = config.of<node_config>();
-  auto keys = load_keys(own.key_file);
+  auto keys = cluster::load_keys(own.key_file);
   if (!keys)
     return as_mistake(keys.error());
   if (auto why = check_keys(keys->get(), config))
@@ -146,7 +146,7 @@ expected<std::shared_ptr<cluster::tls_keys>> check_start(const config_set& confi
     return why;
   if (auto why = data_directory::check(own.data_dir))
     return why;
-  auto files = storage::posix_disk{own.data_dir};
+  auto files = actors::posix_disk{own.data_dir};
   if (auto why = cluster::check_owner(files, own.name, own.cluster_name))
     return as_mistake(why);
   return keys;
@@ -162,7 +162,7 @@ int run_check(const config_set& config) {
   const auto keys = check_start(config);
   if (!keys)
     return conclude(keys.error());
-  if (const auto why = *keys ? use_kept_keys(**keys, own.data_dir) : error{})
+  if (const auto why = *keys ? cluster::use_kept_keys(**keys, own.data_dir) : error{})
     return conclude(why);
   warn_of_doubtful_paths(config);
   warn_of_doubtful_sizes(config);

@@ -1,8 +1,8 @@
 #include "apps/node/supervision.hpp"
 
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/on_demand.hpp"
 #include "actors/parts/own_name.hpp"
-#include "actors/parts/troubles.hpp"
 
 #include <algorithm>
 #include <array>
@@ -37,14 +37,15 @@ dependents_of(const parts::part& part, std::span<const parts::part> all) {
   return result;
 }
 
-actors::supervisor_config rules_for_part(const std::string& name, parts::board* board) {
+actors::supervisor_config
+rules_for_part(const std::string& name, parts::locator* locator) {
   // "alerts" would have to report its own end, "pubsub" has the deadlines of blocked clients, and
   // "documents" delivers the revocations of keys.
   if (name == "alerts" || name == "pubsub" || name == "documents")
     return restarts_for_ever();
-  const auto raise = [name, board](const error&) {
-    const auto node = board->get<parts::own_name>().text;
-    parts::troubles_of(*board)->raise(
+  const auto raise = [name, locator](const error&) {
+    const auto node = locator->get<parts::own_name>().text;
+    parts::alerts_of(*locator)->raise(
       {"part_off", node + " " + name,
        fmt::format(
          "The part {} of {} has ended again and again, and is off. Nobody does its work. "
@@ -66,7 +67,7 @@ actors::start_function beginning_with(
       return *std::exchange(*first, std::nullopt);
     ++in.restart_count;
     auto result = start(engine);
-    if (const auto root = in.board->get<actors::supervisor_actor>(); root && result)
+    if (const auto root = in.locator->get<actors::supervisor_actor>(); root && result)
       for (const auto& x : dependents)
         caf::anon_send(root, actors::atom::renew_v, x);
     return result;
@@ -93,7 +94,7 @@ expected<actors::child_handle> start_part(
       &x == &children.back() ? dependents : std::vector<std::string>{}, in);
   }
   return actors::child_handle{in.engine->spawn(
-    actors::make_supervisor, &in.context, name, rules_for_part(name, in.board),
+    actors::make_supervisor, &in.context, name, rules_for_part(name, in.locator),
     std::move(children))};
 }
 
@@ -122,15 +123,16 @@ std::vector<actors::child_spec> supervised_children(
   const auto start = [name, others, dependents = dependents_of(part, all), &in](auto&) {
     return start_part(name, others, dependents, in);
   };
-  if (auto unused = in.board->get<parts::unused_parts>(); unused.starts.contains(name)) {
+  if (auto unused = in.locator->get<parts::unused_parts>();
+      unused.starts.contains(name)) {
     unused.starts[name] = [name, start, &in] {
       const auto started = [running = start(*in.engine)](auto&) { return running; };
       caf::anon_send(
-        in.board->get<actors::supervisor_actor>(), caf::add_atom_v,
+        in.locator->get<actors::supervisor_actor>(), caf::add_atom_v,
         actors::child_spec{
           .name = name, .start = started, .shutdown_deadline = actors::no_deadline});
     };
-    in.board->put(unused);
+    in.locator->put(unused);
     return result;
   }
   result.push_back(

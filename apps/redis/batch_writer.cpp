@@ -19,9 +19,9 @@ constexpr auto round_bytes = std::size_t{1} << 20;
 constexpr auto round_weight_max = std::size_t{65'536};
 constexpr auto round_bytes_max = std::size_t{4} << 20;
 
-error refusal_of_step(const router::import_step& step, std::string_view why) {
+error refusal_of_step(const router::redis::import_step& step, std::string_view why) {
   auto what = std::string{"a command"};
-  if (const auto x = router::decode_data_command(step.what.bytes)) {
+  if (const auto x = router::redis::decode_data_command(step.what.bytes)) {
     auto words = std::vector{x->spec->name};
     x->for_each_key([&words](std::string_view key) { words.push_back(key); });
     if (x->spec->name.starts_with("import."))
@@ -55,7 +55,7 @@ bool batch_writer::is_full() const {
   return weight_ >= round_weight || bytes_ >= round_bytes;
 }
 
-std::span<const router::import_step> batch_writer::batch::next() const {
+std::span<const router::redis::import_step> batch_writer::batch::next() const {
   return std::span{steps}.subspan(
     done_count, std::min(sent_count_max, steps.size() - done_count));
 }
@@ -67,7 +67,7 @@ error batch_writer::batch::take(std::string_view reply) {
   const auto sent = next();
   auto text = reply.substr(0, reply.find('\r'));
   const auto index_in = [&sent](std::string_view digits, std::size_t end) {
-    const auto x = router::parse_integer(digits).value_or(-1);
+    const auto x = router::redis::parse_integer(digits).value_or(-1);
     return x >= 0 && static_cast<std::size_t>(x) < sent.size() + end ? x : -1;
   };
   if (text.starts_with(':') && index_in(text.substr(1), 1) > 0) {
@@ -82,7 +82,7 @@ error batch_writer::batch::take(std::string_view reply) {
     const auto space = text.find(' ');
     // One evaluation evicts only so many keys, and a failed batch takes that back.
     needs_room = text.substr(space + 1).starts_with("OOM")
-                 && database.policy != router::eviction_policy::noeviction
+                 && database.policy != router::redis::eviction_policy::noeviction
                  && ++eviction_count <= eviction_count_max;
     if (needs_room)
       return {};
@@ -106,8 +106,9 @@ error batch_writer::flush() {
     for (const auto& [place, x] : batches_)
       calls.push_back(
         {place.second,
-         x.needs_room ? router::database_command(router::make_room_id, x.database)
-                      : router::batch_command(x.database, place.second, run_, x.next())});
+         x.needs_room
+           ? router::redis::database_command(router::redis::make_room_id, x.database)
+           : router::redis::batch_command(x.database, place.second, run_, x.next())});
     const auto replies = send_(calls);
     if (!replies)
       return replies.error();

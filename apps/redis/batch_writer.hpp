@@ -41,14 +41,14 @@ public:
 
 private:
   struct batch {
-    router::database_terms database{};
-    std::vector<router::import_step> steps{};
+    router::redis::database_terms database{};
+    std::vector<router::redis::import_step> steps{};
     std::size_t done_count = 0;
     std::size_t sent_count_max = ~std::size_t{0};
     bool needs_room = false; ///< The next command only lets the master evict keys.
     int eviction_count = 0;  ///< Such commands since the last progress.
 
-    [[nodiscard]] std::span<const router::import_step> next() const;
+    [[nodiscard]] std::span<const router::redis::import_step> next() const;
     [[nodiscard]] error take(std::string_view reply);
   };
 

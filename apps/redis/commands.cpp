@@ -39,7 +39,7 @@ error read_server(typed_order& x) {
       x.password = secret{text};
     return {};
   }
-  auto text = read_text("the password", x.password_file);
+  auto text = actors::read_text("the password", x.password_file);
   if (!text)
     return text.error();
   auto password = password_in(*text, x.password_file);

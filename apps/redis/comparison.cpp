@@ -15,8 +15,9 @@ namespace {
 constexpr auto clock_margin_ms = std::int64_t{2'000};
 
 std::string_view difference_of(
-  const source_value& x, const router::digest_progress& stored, std::int64_t now_ms) {
-  using router::value_type;
+  const source_value& x, const router::redis::digest_progress& stored,
+  std::int64_t now_ms) {
+  using router::redis::value_type;
   if (stored.type == value_type::unknown) {
     const auto has_expired
       = x.expire_at_ms != 0
@@ -33,7 +34,7 @@ std::string_view difference_of(
   const auto plain = [](std::uint64_t time) {
     return time == 0 ? 0 : held(static_cast<std::int64_t>(time));
   };
-  const auto ours = stored.expire_at_ms >= router::held_expiry
+  const auto ours = stored.expire_at_ms >= router::redis::held_expiry
                       ? stored.expire_at_ms
                       : plain(stored.expire_at_ms);
   const auto is_same = x.has_exact_expiry ? x.expire_at_ms == stored.expire_at_ms
@@ -44,8 +45,8 @@ std::string_view difference_of(
 
 } // namespace
 
-bool source_value::add(const router::value_item& x) {
-  type = router::value_type_of(x.kind);
+bool source_value::add(const router::redis::value_item& x) {
+  type = router::redis::value_type_of(x.kind);
   digest.add(x);
   return true;
 }
@@ -53,7 +54,7 @@ bool source_value::add(const router::value_item& x) {
 expected<std::vector<comparison_result>> compare_values(
   const call_sender& send, const target_database& in,
   std::span<const source_value> values, std::int64_t now_ms) {
-  auto stored = std::vector<router::digest_progress>(values.size());
+  auto stored = std::vector<router::redis::digest_progress>(values.size());
   auto open = std::vector<std::size_t>(values.size());
   std::iota(open.begin(), open.end(), std::size_t{0});
   while (!open.empty()) {
@@ -62,19 +63,19 @@ expected<std::vector<comparison_result>> compare_values(
     for (const auto i : open)
       calls.push_back(
         {in.slot_of(values[i].key),
-         router::digest_command(in.terms, values[i].key, stored[i]), true});
+         router::redis::digest_command(in.terms, values[i].key, stored[i]), true});
     const auto replies = send(calls);
     if (!replies)
       return replies.error();
     auto reply = replies->begin();
     for (const auto i : std::exchange(open, {})) {
-      const auto next = router::read_digest_reply(*reply);
+      const auto next = router::redis::read_digest_reply(*reply);
       if (!next)
         return fail(
-          ec::unexpected_answer,
-          fmt::format(
-            "cannot compare {}: the cluster says {}", router::quoted_name(values[i].key),
-            router::quoted_name(*reply)));
+          ec::unexpected_answer, fmt::format(
+                                   "cannot compare {}: the cluster says {}",
+                                   router::redis::quoted_name(values[i].key),
+                                   router::redis::quoted_name(*reply)));
       ++reply;
       // A value that is larger than that of the source may keep growing.
       const auto goes_on = !next->is_done && next->digest.count <= values[i].digest.count
@@ -88,7 +89,7 @@ expected<std::vector<comparison_result>> compare_values(
   result.reserve(values.size());
   for (std::size_t i = 0; i < values.size(); ++i)
     result.push_back(
-      {stored[i].type != router::value_type::unknown,
+      {stored[i].type != router::redis::value_type::unknown,
        difference_of(values[i], stored[i], now_ms)});
   return result;
 }
@@ -105,7 +106,8 @@ void differences::add(
   if (what.empty())
     return;
   ++count_;
-  note(fmt::format("database {}: {} {}", to_string(in), router::quoted_name(key), what));
+  note(fmt::format(
+    "database {}: {} {}", to_string(in), router::redis::quoted_name(key), what));
 }
 
 void differences::add_unnamed(const database_name& in, std::uint64_t count) {

@@ -16,12 +16,12 @@ struct source_value {
   std::string key;
   std::uint64_t expire_at_ms = 0;
   bool has_exact_expiry = true; ///< Else it only counts whether there is one.
-  router::value_type type
-    = router::value_type::unknown; ///< Unknown: there is no such key.
-  router::value_digest digest{};
+  router::redis::value_type type
+    = router::redis::value_type::unknown; ///< Unknown: there is no such key.
+  router::redis::value_digest digest{};
 
   /// A `router::item_sink`.
-  bool add(const router::value_item& x);
+  bool add(const router::redis::value_item& x);
 };
 
 struct comparison_result {

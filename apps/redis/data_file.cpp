@@ -27,7 +27,7 @@ error data_file::open(const std::string& path) {
     = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK); // A pipe would wait.
   struct stat about {};
   if (descriptor_ < 0 || ::fstat(descriptor_, &about) != 0)
-    return system_error("cannot read " + path, errno);
+    return actors::system_error("cannot read " + path, errno);
   if (!S_ISREG(about.st_mode))
     return fail(
       ec::invalid_argument,
@@ -45,7 +45,7 @@ error data_file::create_spool(const std::string& directory) {
   auto path = place + "/troupe-redis-XXXXXX";
   descriptor_ = ::mkostemp(path.data(), O_CLOEXEC);
   if (descriptor_ < 0 || ::unlink(path.c_str()) != 0)
-    return system_error("cannot create " + name_, errno);
+    return actors::system_error("cannot create " + name_, errno);
   return {};
 }
 
@@ -54,12 +54,12 @@ error data_file::create(const std::string& path) {
   name_ = path;
   descriptor_
     = ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-  return descriptor_ < 0 ? system_error("cannot create " + path, errno) : error{};
+  return descriptor_ < 0 ? actors::system_error("cannot create " + path, errno) : error{};
 }
 
 error data_file::save_as(const std::string& path) {
   if (::fsync(descriptor_) != 0 || std::rename(name_.c_str(), path.c_str()) != 0)
-    return system_error("cannot write " + path, errno);
+    return actors::system_error("cannot write " + path, errno);
   name_ = path;
   return {};
 }
@@ -71,7 +71,7 @@ expected<std::string_view> data_file::read(std::uint64_t offset) {
   const auto count
     = ::pread(descriptor_, buffer_.data(), wanted, static_cast<off_t>(offset));
   if (count < 0)
-    return system_error("cannot read " + name_, errno);
+    return actors::system_error("cannot read " + name_, errno);
   if (count == 0 && wanted > 0)
     return fail(ec::corrupt, name_ + " has become shorter while it was read");
   return std::string_view{buffer_.data(), static_cast<std::size_t>(count)};
@@ -82,7 +82,7 @@ error data_file::write_at(std::uint64_t offset, std::string_view bytes) {
     const auto count
       = ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (count < 0)
-      return system_error("cannot write to " + name_, errno);
+      return actors::system_error("cannot write to " + name_, errno);
     bytes.remove_prefix(static_cast<std::size_t>(count));
     offset += static_cast<std::uint64_t>(count);
     size_ = std::max(size_, offset);

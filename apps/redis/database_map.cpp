@@ -18,13 +18,14 @@ parse_target(std::string_view text, std::string_view set) {
     return std::optional<database_name>{};
   const auto slash = text.find('/');
   const auto has_set = slash != std::string_view::npos;
-  const auto number = router::parse_integer(has_set ? text.substr(slash + 1) : text);
-  if (!number || *number < 0 || *number >= router::databases_per_set || slash == 0)
+  const auto number
+    = router::redis::parse_integer(has_set ? text.substr(slash + 1) : text);
+  if (!number || *number < 0 || *number >= router::redis::databases_per_set || slash == 0)
     return fail(
       ec::invalid_argument,
       fmt::format(
         "'{}' is no database; use NUMBER or SET/NUMBER, with a number from 0 to {}", text,
-        router::databases_per_set - 1));
+        router::redis::databases_per_set - 1));
   return std::optional{database_name{
     std::string{has_set ? text.substr(0, slash) : set},
     static_cast<std::uint32_t>(*number)}};
@@ -46,7 +47,7 @@ expected<database_map> database_map::parse(
   result.named_.clear();
   for (const std::string_view pair : all) {
     const auto sign = pair.find('=');
-    const auto source = router::parse_integer(pair.substr(0, sign));
+    const auto source = router::redis::parse_integer(pair.substr(0, sign));
     if (
       sign == std::string_view::npos || !source || *source < 0
       || *source > std::numeric_limits<std::int32_t>::max())
@@ -84,7 +85,7 @@ database_map::target_of(std::uint32_t source) const {
         : database_name{named_.at(0).value_or(database_name{set_}).set, source};
   if (!result)
     return result;
-  if (result->number >= router::databases_per_set)
+  if (result->number >= router::redis::databases_per_set)
     return fail(
       ec::invalid_argument,
       fmt::format(

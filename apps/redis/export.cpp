@@ -50,7 +50,7 @@ error check_export_sets(const order& x) {
   auto unknown = std::set<std::string>{};
   for (const auto number : x.databases.named_sources())
     if (const auto set = x.databases.target_of(number)->value().set;
-        !set.empty() && set != router::standalone_set)
+        !set.empty() && set != router::redis::standalone_set)
       unknown.insert(set);
   if (unknown.empty())
     return {};
@@ -118,15 +118,17 @@ private:
 
   [[nodiscard]] database_name name_of_id(std::uint32_t id) const {
     return {
-      list_.sets().at(id / router::databases_per_set), id % router::databases_per_set};
+      list_.sets().at(id / router::redis::databases_per_set),
+      id % router::redis::databases_per_set};
   }
 
   error read_list() {
     const auto path = backup::shard_path(scratch_, storage::catalog_shard);
     return storage::with_rows_of_copy(path, [this](const storage::row_view& rows) {
       const auto entry = rows.get(
-        storage::catalog_slot, storage::entry_row(router::database_list::document));
-      auto list = router::database_list::parse(entry ? entry->bytes : "");
+        storage::catalog_slot,
+        storage::entry_row(router::redis::database_list::document));
+      auto list = router::redis::database_list::parse(entry ? entry->bytes : "");
       if (!list)
         return list.error();
       list_ = std::move(*list);
@@ -143,8 +145,8 @@ private:
     };
     for (auto in = slot{0}; in < slot{storage::slot_count}; in = in.next())
       add(in, 0);
-    for (auto id = 1U; id < list_.sets().size() * router::databases_per_set; ++id)
-      add(router::slot_of_database(id), id);
+    for (auto id = 1U; id < list_.sets().size() * router::redis::databases_per_set; ++id)
+      add(router::redis::slot_of_database(id), id);
     for (auto& shard : shares) {
       const auto visit = [&](const storage::row_view& rows) {
         for (auto& x : shard.second) {
@@ -208,7 +210,7 @@ private:
 
   [[nodiscard]] error warn_of_open_imports() const {
     const auto look = [](std::string_view key, const storage::row& value) {
-      if (!key.starts_with(router::import_record_prefix))
+      if (!key.starts_with(router::redis::import_record_prefix))
         return false;
       if (auto x = ImportRecord{};
           parts::parse(value.bytes, x) && x.stage() == ImportRecord::LOADING)
@@ -218,12 +220,12 @@ private:
             to_string(name_of(each))));
       return true;
     };
-    const auto shard = cut_.sources.at(router::import_record_slot.value()).value();
+    const auto shard = cut_.sources.at(router::redis::import_record_slot.value()).value();
     return storage::with_rows_of_copy(
       backup::shard_path(scratch_, shard), [&](const storage::row_view& rows) {
         rows.scan(
-          {router::import_record_slot, storage::space::app}, router::import_record_prefix,
-          look);
+          {router::redis::import_record_slot, storage::space::app},
+          router::redis::import_record_prefix, look);
         return error{};
       });
   }
@@ -235,8 +237,8 @@ private:
     const auto name = name_of_id(from.id);
     const auto is_followed = list_.find(name.set, name.number).value().is_followed;
     return from.for_each_key([&](std::string_view key, storage::row_ref value) {
-      if (is_followed && value.expire_at_ms > router::held_expiry)
-        value.expire_at_ms -= router::held_expiry;
+      if (is_followed && value.expire_at_ms > router::redis::held_expiry)
+        value.expire_at_ms -= router::redis::held_expiry;
       ++found->second.key_count;
       return to.add(*found->second.number, from, key, value);
     });
@@ -245,7 +247,7 @@ private:
   const order& order_;
   std::string scratch_;
   backup::fetched_cut cut_;
-  router::database_list list_;
+  router::redis::database_list list_;
   std::map<std::uint32_t, used_database> used_; // Those with keys, by id.
   std::vector<std::string> left_out_;
 };
@@ -287,7 +289,7 @@ error export_file(const order& x) {
   auto why = backup::with_scratch_directory(
     [&x](const std::string& scratch) { return export_through(x, scratch); }, folder);
   // The directory may be one that this user can write to, but not read.
-  static_cast<void>(storage::posix_disk{folder}.sync_directory(""));
+  static_cast<void>(actors::posix_disk{folder}.sync_directory(""));
   return why;
 }
 

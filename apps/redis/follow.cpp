@@ -126,14 +126,14 @@ private:
 
   /// Marks an error of the feed after which another connection may help.
   error of_source(const error& why) {
-    source_is_lost_ = why == ec::link_lost && !is_cluster_trouble_;
+    source_is_lost_ = why == ec::link_lost && !is_cluster_failure_;
     return why;
   }
 
   error follow_connection() {
     const auto waiting = [this] {
       auto why = pulse();
-      is_cluster_trouble_ = static_cast<bool>(why);
+      is_cluster_failure_ = static_cast<bool>(why);
       return why;
     };
     const auto id = can_continue_ ? run_.record().replication_id() : std::string{};
@@ -295,7 +295,7 @@ private:
   }
 
   error apply() {
-    const auto name = router::lower_case(words_.front());
+    const auto name = lower_case(words_.front());
     has_begun_command_ = false;
     auto why = error{};
     if (name == "select")
@@ -317,7 +317,7 @@ private:
 
   error select() {
     const auto number
-      = words_.size() == 2 ? router::parse_integer(words_[1]) : std::nullopt;
+      = words_.size() == 2 ? router::redis::parse_integer(words_[1]) : std::nullopt;
     if (!number || *number < 0 || *number >> 31 != 0)
       return fail(ec::unexpected_answer, "cannot apply " + command_description(words_));
     read_.selected = static_cast<std::uint32_t>(*number);
@@ -387,12 +387,12 @@ private:
       return info.error();
     const auto at = info->find(mark);
     const auto rest = at == std::string::npos ? "" : info->substr(at + mark.size());
-    const auto offset = router::parse_integer(rest.substr(0, rest.find('\r')));
+    const auto offset = router::redis::parse_integer(rest.substr(0, rest.find('\r')));
     if (!offset)
       return source.unexpected(*info);
-    while (!trouble_ && static_cast<std::int64_t>(done_.offset) < *offset)
-      trouble_ = advance();
-    return trouble_;
+    while (!failure_ && static_cast<std::int64_t>(done_.offset) < *offset)
+      failure_ = advance();
+    return failure_;
   }
 
   /// Returns why the follower must not finish.
@@ -412,7 +412,7 @@ private:
     };
     if (run_.record().finish() == ImportRecord::COMPARED) {
       const auto found = compare_live(
-        source, cluster_, order_, {[this] { return trouble_ = pulse(); }, check_quiet});
+        source, cluster_, order_, {[this] { return failure_ = pulse(); }, check_quiet});
       if (!found || found->count() > 0)
         return found ? found->verdict() : found.error();
       say(fmt::format("compared {} keys: no difference", found->compared_count()));
@@ -421,10 +421,10 @@ private:
   }
 
   error finish() {
-    trouble_ = {};
+    failure_ = {};
     const auto why = objection();
-    if (trouble_)
-      return trouble_;
+    if (failure_)
+      return failure_;
     if (why)
       return refuse_to_finish(why);
     if (run_.record().finish() == ImportRecord::NOT_WANTED)
@@ -467,8 +467,8 @@ private:
 
   bool is_connected_ = false; // The last connection has got as far as the commands.
   bool source_is_lost_ = false;
-  bool is_cluster_trouble_ = false;
-  error trouble_; // What has ended following during an attempt to finish.
+  bool is_cluster_failure_ = false;
+  error failure_; // What has ended following during an attempt to finish.
   bool has_news_ = false;
   steady_clock::time_point reported_at_{};
 };

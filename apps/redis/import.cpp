@@ -28,7 +28,7 @@ error check_is_no_aof(const std::string& path) {
     fmt::format(
       "cannot use {}: it belongs to an append-only file (AOF), whose base lacks "
       "all writes since the last rewrite{}; nothing was written",
-      path, router::aof_remedy));
+      path, router::redis::aof_remedy));
 }
 
 class file_import {

@@ -250,7 +250,7 @@ error import_run::release() {
       for (const auto& key : keys)
         if (
           auto why = writer.add(
-            *into, {into->slot_of(key), router::release_command(key)}, ++position))
+            *into, {into->slot_of(key), router::redis::release_command(key)}, ++position))
           return why;
       return writer.flush();
     };

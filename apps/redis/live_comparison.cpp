@@ -34,8 +34,8 @@ std::map<std::uint32_t, std::uint64_t> key_counts_in(std::string_view info) {
     if (!line.starts_with("db") || at == std::string::npos)
       continue;
     const auto rest = line.substr(at + mark.size());
-    const auto number = router::parse_integer(line.substr(2, at - 2));
-    const auto count = router::parse_integer(rest.substr(0, rest.find(',')));
+    const auto number = router::redis::parse_integer(line.substr(2, at - 2));
+    const auto count = router::redis::parse_integer(rest.substr(0, rest.find(',')));
     if (number && count)
       result[static_cast<std::uint32_t>(*number)] = static_cast<std::uint64_t>(*count);
   }
@@ -56,7 +56,7 @@ public:
       return info.error();
     // A payload has its version at its end, which is too late for a reader that holds nothing.
     if (server->find("\nvalkey_version:") != std::string::npos)
-      dialect_ = router::rdb_dialect::valkey;
+      dialect_ = router::redis::rdb_dialect::valkey;
     auto counts = key_counts_in(*info);
     auto total = std::uint64_t{0};
     for (const auto& x : counts)
@@ -144,24 +144,24 @@ private:
     if (!size || *size < 0)
       return size ? expected<bool>{true} : size.error();
     auto left = static_cast<std::uint64_t>(*size) + 2;
-    auto trouble = error{};
+    auto failure = error{};
     const auto next_bytes = [&]() -> std::string_view {
-      if (left == 0 || trouble)
+      if (left == 0 || failure)
         return {};
       const auto bytes = source_.receive(left);
       if (!bytes)
-        trouble = bytes.error();
+        failure = bytes.error();
       left -= bytes ? bytes->size() : 0;
       return bytes ? *bytes : std::string_view{};
     };
-    auto in = router::rdb_input{next_bytes, {cluster_.value_bytes_max()}};
-    router::read_rdb_value(
-      in, dialect_, router::rdb_code{in.byte()},
+    auto in = router::redis::rdb_input{next_bytes, {cluster_.value_bytes_max()}};
+    router::redis::read_rdb_value(
+      in, dialect_, router::redis::rdb_code{in.byte()},
       [&x](const auto& item) { return x.add(item); });
     while (!next_bytes().empty()) {
     }
-    if (trouble)
-      return trouble;
+    if (failure)
+      return failure;
     return in.is_good() && in.refusal().empty();
   }
 
@@ -217,7 +217,7 @@ private:
   const order& order_;
   const comparison_hooks& hooks_;
   backup::progress progress_{"", 0};
-  router::rdb_dialect dialect_ = router::rdb_dialect::redis;
+  router::redis::rdb_dialect dialect_ = router::redis::rdb_dialect::redis;
   bool has_exact_expiry_ = true;
   differences found_;
 };

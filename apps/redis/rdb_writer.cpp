@@ -14,9 +14,9 @@ namespace troupe::apps::redis {
 
 namespace {
 
-using router::item_kind;
-using router::rdb_code;
-using router::value_type;
+using router::redis::item_kind;
+using router::redis::rdb_code;
+using router::redis::value_type;
 
 constexpr auto written_bytes_max = std::size_t{256} << 10;
 constexpr auto written_count_max = std::uint64_t{1'024};
@@ -24,8 +24,8 @@ constexpr auto written_count_max = std::uint64_t{1'024};
 } // namespace
 
 void rdb_writer::flush() {
-  if (!trouble_)
-    trouble_ = file_->append(buffer_);
+  if (!failure_)
+    failure_ = file_->append(buffer_);
   buffer_.clear();
 }
 
@@ -37,39 +37,39 @@ void rdb_writer::flush_if_full() {
 error rdb_writer::add(
   std::uint32_t number, const stored_database& from, std::string_view key,
   const storage::row_ref& value) {
-  const auto type = router::value_type_of(value.type);
+  const auto type = router::redis::value_type_of(value.type);
   if (type == value_type::unknown)
     return fail(
       ec::version_mismatch,
       fmt::format(
         "the key {} has a type that this program does not know; use the version of the nodes",
-        router::quoted_name(key)));
+        router::redis::quoted_name(key)));
   if (std::exchange(selected_, number) != number) {
     put_code(rdb_code::select_database);
-    router::put_rdb_length(buffer_, number);
+    router::redis::put_rdb_length(buffer_, number);
   }
   if (value.expire_at_ms != 0) {
     put_code(rdb_code::expiry_ms);
-    router::put_little_endian(buffer_, value.expire_at_ms, 8);
+    router::redis::put_little_endian(buffer_, value.expire_at_ms, 8);
   }
-  put_code(router::dump_writer::code_of(type));
-  router::put_rdb_text(buffer_, key);
+  put_code(router::redis::dump_writer::code_of(type));
+  router::redis::put_rdb_text(buffer_, key);
   from_ = &from;
   key_ = key;
   if (type == value_type::string)
-    router::put_rdb_text(buffer_, value.bytes);
+    router::redis::put_rdb_text(buffer_, value.bytes);
   else
     put_value(value);
   flush_if_full();
-  return trouble_;
+  return failure_;
 }
 
 void rdb_writer::put_value(const storage::row_ref& value) {
-  auto at = router::walk_cursor{};
-  for (auto is_done = false; !is_done && !trouble_;) {
+  auto at = router::redis::walk_cursor{};
+  for (auto is_done = false; !is_done && !failure_;) {
     auto rows = from_->rows();
     auto bytes = std::size_t{0};
-    const auto put = [&](const router::value_item& x) {
+    const auto put = [&](const router::redis::value_item& x) {
       if (x.kind <= item_kind::history)
         put_element(x);
       if (x.kind >= item_kind::history)
@@ -78,13 +78,13 @@ void rdb_writer::put_value(const storage::row_ref& value) {
       bytes += x.bytes();
       return bytes < written_bytes_max;
     };
-    is_done = router::walk_value(rows, key_, value, at, {written_count_max}, put);
+    is_done = router::redis::walk_value(rows, key_, value, at, {written_count_max}, put);
   }
-  if (router::value_type_of(value.type) != value_type::stream)
+  if (router::redis::value_type_of(value.type) != value_type::stream)
     end_elements();
 }
 
-void rdb_writer::put_element(const router::value_item& x) {
+void rdb_writer::put_element(const router::redis::value_item& x) {
   elements_.add(x);
   if (x.kind == item_kind::history)
     return end_elements();
@@ -92,7 +92,7 @@ void rdb_writer::put_element(const router::value_item& x) {
     return;
   // The count comes first, but is known last. The longest form of a length has room for any.
   if (!count_offset_) {
-    router::put_rdb_length(buffer_, std::numeric_limits<std::uint64_t>::max());
+    router::redis::put_rdb_length(buffer_, std::numeric_limits<std::uint64_t>::max());
     count_offset_ = file_->size() + buffer_.size() - 8;
   }
   buffer_ += elements_.take_body();
@@ -102,52 +102,52 @@ void rdb_writer::put_element(const router::value_item& x) {
 void rdb_writer::end_elements() {
   auto ended = std::exchange(elements_, {});
   if (const auto offset = std::exchange(count_offset_, std::nullopt); !offset) {
-    router::put_rdb_length(buffer_, ended.count());
-  } else if (!trouble_) {
+    router::redis::put_rdb_length(buffer_, ended.count());
+  } else if (!failure_) {
     auto bytes = std::string{};
-    router::put_rdb_big_endian(bytes, ended.count(), 8);
-    trouble_ = file_->write_at(*offset, bytes);
+    router::redis::put_rdb_big_endian(bytes, ended.count(), 8);
+    failure_ = file_->write_at(*offset, bytes);
   }
   buffer_ += ended.take_body();
 }
 
 /// `dump_writer` would hold a whole group, to count and to sort its pending entries. Here the
 /// stored stream has the counts and the order.
-void rdb_writer::put_group_item(const router::value_item& x) {
+void rdb_writer::put_group_item(const router::redis::value_item& x) {
   if (x.kind == item_kind::pending)
-    return router::put_raw_id(buffer_, x.id);
+    return router::redis::put_raw_id(buffer_, x.id);
   auto rows = from_->rows();
-  const auto stream = router::stored_stream{rows, key_};
+  const auto stream = router::redis::stored_stream{rows, key_};
   const auto& groups = stream.groups();
   if (x.kind == item_kind::history)
-    return router::put_rdb_length(buffer_, groups.size());
+    return router::redis::put_rdb_length(buffer_, groups.size());
   const auto group = groups.find(x.name).value();
   if (x.kind == item_kind::consumer) {
-    router::put_rdb_text(buffer_, x.value);
-    router::put_little_endian(buffer_, x.time_ms, 8);
+    router::redis::put_rdb_text(buffer_, x.value);
+    router::redis::put_little_endian(buffer_, x.time_ms, 8);
     const auto consumer = groups.find_consumer(group, x.value).value();
-    return router::put_rdb_length(buffer_, groups.pending_count(group, consumer));
+    return router::redis::put_rdb_length(buffer_, groups.pending_count(group, consumer));
   }
-  router::put_rdb_text(buffer_, x.name);
-  router::put_rdb_id(buffer_, x.id);
-  router::put_rdb_length(buffer_, x.count);
-  router::put_rdb_length(buffer_, groups.pending_count(group));
+  router::redis::put_rdb_text(buffer_, x.name);
+  router::redis::put_rdb_id(buffer_, x.id);
+  router::redis::put_rdb_length(buffer_, x.count);
+  router::redis::put_rdb_length(buffer_, groups.pending_count(group));
   put_deliveries(x.name);
-  router::put_rdb_length(buffer_, groups.consumer_count(group));
+  router::redis::put_rdb_length(buffer_, groups.consumer_count(group));
 }
 
 void rdb_writer::put_deliveries(std::string_view group_name) {
-  for (auto next = std::optional{router::stream_id{}}; next && !trouble_;
+  for (auto next = std::optional{router::redis::stream_id{}}; next && !failure_;
        flush_if_full()) {
     auto rows = from_->rows();
-    const auto stream = router::stored_stream{rows, key_};
+    const auto stream = router::redis::stored_stream{rows, key_};
     const auto& groups = stream.groups();
-    const auto put = [&](const router::pending_entry& x) {
-      router::put_raw_id(buffer_, x.id);
-      router::put_little_endian(buffer_, x.delivered_ms, 8);
-      router::put_rdb_length(buffer_, x.delivery_count);
+    const auto put = [&](const router::redis::pending_entry& x) {
+      router::redis::put_raw_id(buffer_, x.id);
+      router::redis::put_little_endian(buffer_, x.delivered_ms, 8);
+      router::redis::put_rdb_length(buffer_, x.delivery_count);
       if (buffer_.size() >= written_bytes_max)
-        next = router::id_after(x.id);
+        next = router::redis::id_after(x.id);
       return !next;
     };
     groups.visit_pending(
@@ -159,16 +159,16 @@ error rdb_writer::finish() {
   put_code(rdb_code::end);
   flush();
   auto checksum = std::uint64_t{0};
-  for (auto offset = std::uint64_t{0}; offset < file_->size() && !trouble_;) {
+  for (auto offset = std::uint64_t{0}; offset < file_->size() && !failure_;) {
     const auto bytes = file_->read(offset);
     if (!bytes)
       return bytes.error();
-    checksum = router::rdb_checksum(*bytes, checksum);
+    checksum = router::redis::rdb_checksum(*bytes, checksum);
     offset += bytes->size();
   }
-  router::put_little_endian(buffer_, checksum, 8);
+  router::redis::put_little_endian(buffer_, checksum, 8);
   flush();
-  return trouble_;
+  return failure_;
 }
 
 } // namespace troupe::apps::redis

@@ -26,24 +26,24 @@ public:
   [[nodiscard]] error finish();
 
 private:
-  void put_code(router::rdb_code x) { buffer_ += static_cast<char>(x); }
+  void put_code(router::redis::rdb_code x) { buffer_ += static_cast<char>(x); }
   void put_value(const storage::row_ref& value);
-  void put_element(const router::value_item& x);
+  void put_element(const router::redis::value_item& x);
   void end_elements();
-  void put_group_item(const router::value_item& x);
+  void put_group_item(const router::redis::value_item& x);
   void put_deliveries(std::string_view group_name);
   void flush();
   void flush_if_full();
 
   data_file* file_;
   std::string buffer_ = "REDIS0010";
-  error trouble_;
+  error failure_;
   std::optional<std::uint32_t> selected_;
 
   // Of the present value.
   const stored_database* from_ = nullptr;
   std::string_view key_;
-  router::dump_writer elements_;
+  router::redis::dump_writer elements_;
   std::optional<std::uint64_t> count_offset_; // Where the file has room for their count.
 };
 

@@ -21,7 +21,7 @@ constexpr auto any_count = std::numeric_limits<std::uint64_t>::max();
 constexpr auto feed_silence_min = duration{60s};
 
 /// What a Redis accepts from its clients.
-constexpr auto feed_limits = router::resp_limits{
+constexpr auto feed_limits = router::redis::resp_limits{
   .argument_count_max = std::size_t{1} << 25,
   .bulk_max = mib(512),
   .request_max = mib(1'024)};
@@ -70,14 +70,14 @@ expected<sync_answer> replication_feed::start(
   auto result
     = sync_answer{words[0] == "+FULLRESYNC", words.size() > 1 ? words[1] : id, offset};
   const auto first
-    = words.size() == 3 ? router::parse_integer(words[2]).value_or(-1) : -1;
+    = words.size() == 3 ? router::redis::parse_integer(words[2]).value_or(-1) : -1;
   if (result.needs_copy ? first < 0 : (words[0] != "+CONTINUE" || id.empty()))
     return link_.unexpected(*line);
   if (result.needs_copy)
     result.offset = static_cast<std::uint64_t>(first);
   first_offset_ = offset_ = confirmed_ = result.offset;
   parsed_bytes_ = 0;
-  parser_ = router::resp_parser{feed_limits};
+  parser_ = router::redis::resp_parser{feed_limits};
   arrivals_.clear();
   end_ = {};
   heard_at_ = clock::now();
@@ -95,7 +95,7 @@ error replication_feed::receive_copy(
     return line.error();
   const auto mark
     = line->starts_with(marked) ? line->substr(marked.size()) : std::string{};
-  const auto size = router::parse_integer(line->substr(1)).value_or(-1);
+  const auto size = router::redis::parse_integer(line->substr(1)).value_or(-1);
   if (mark.empty() && (size < 0 || !line->starts_with('$')))
     return link_.unexpected(*line);
   auto left = mark.empty() ? static_cast<std::uint64_t>(size) : any_count;
@@ -167,7 +167,7 @@ duration replication_feed::lag_time() const {
 }
 
 expected<bool> replication_feed::next_command(std::vector<std::string_view>& words) {
-  using outcome = router::resp_parser::outcome;
+  using outcome = router::redis::resp_parser::outcome;
   for (;;) {
     const auto found = parser_.next(words);
     if (found == outcome::request) {

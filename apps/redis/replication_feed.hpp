@@ -83,7 +83,7 @@ private:
   data_file spool_;
   std::uint64_t first_offset_ = 0; // Of the spool.
   std::uint64_t parsed_bytes_ = 0; // Of the spool; the parser has got them.
-  router::resp_parser parser_;
+  router::redis::resp_parser parser_;
   std::uint64_t offset_ = 0;
   std::uint64_t confirmed_ = 0;
   bool has_copy_ = false; // Whether the cluster has the data up to `confirmed_`.

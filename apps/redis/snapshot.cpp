@@ -8,21 +8,21 @@
 
 namespace troupe::apps::redis {
 
-using router::rdb_file_reader;
-using router::rdb_key;
-using router::value_item;
+using router::redis::rdb_file_reader;
+using router::redis::rdb_key;
+using router::redis::value_item;
 
 error snapshot::read(const std::string& doing, const key_visitor& each) {
   auto progress = backup::progress{doing, file_->size()};
   auto offset = std::uint64_t{0};
-  auto trouble = error{}; // Not of the file's content.
+  auto failure = error{}; // Not of the file's content.
   const auto next_bytes = [&]() -> std::string_view {
-    if (!trouble && meanwhile_)
-      trouble = meanwhile_();
+    if (!failure && meanwhile_)
+      failure = meanwhile_();
     const auto bytes
-      = trouble ? expected<std::string_view>{trouble} : file_->read(offset);
+      = failure ? expected<std::string_view>{failure} : file_->read(offset);
     if (!bytes) {
-      trouble = bytes.error();
+      failure = bytes.error();
       return {};
     }
     offset += bytes->size();
@@ -33,8 +33,8 @@ error snapshot::read(const std::string& doing, const key_visitor& each) {
   while (const auto* key = file.next_key())
     if (auto why = each(*key, file))
       return why;
-  if (trouble)
-    return trouble;
+  if (failure)
+    return failure;
   if (checksum_ && (file.trouble() || file.checksum() != *checksum_))
     return fail(ec::corrupt, name_ + " has changed while it was read");
   if (const auto why = file.trouble())
@@ -68,7 +68,7 @@ error snapshot::check(std::size_t value_bytes_max) {
       if (!name || !*name)
         return error{};
     }
-    const auto refusal = router::is_staging_key(key.name)
+    const auto refusal = router::redis::is_staging_key(key.name)
                            ? std::string{"troupe reserves names that begin like this"}
                            : file.refusal();
     if (refusal.empty()) {

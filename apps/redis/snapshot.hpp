@@ -52,10 +52,11 @@ public:
   compare(const database_finder& find, target& cluster, differences& out);
 
 private:
-  using key_visitor
-    = std::function<error(const router::rdb_key&, router::rdb_file_reader&)>;
+  using key_visitor = std::function<error(
+    const router::redis::rdb_key&, router::redis::rdb_file_reader&)>;
   using wanted_key_visitor = std::function<error(
-    const target_database&, const router::rdb_key&, router::rdb_file_reader&)>;
+    const target_database&, const router::redis::rdb_key&,
+    router::redis::rdb_file_reader&)>;
 
   [[nodiscard]] error read(const std::string& doing, const key_visitor& each);
   [[nodiscard]] error read_wanted(
@@ -67,7 +68,7 @@ private:
   std::string name_;
   const order* order_;
   std::function<error()> meanwhile_;
-  router::rdb_limits limits_{};
+  router::redis::rdb_limits limits_{};
 
   std::optional<std::uint64_t> checksum_;
   std::uint32_t stream_database_ = 0;

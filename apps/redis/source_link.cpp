@@ -36,13 +36,14 @@ error source_link::lost(std::string_view why) const {
 
 error source_link::unexpected(std::string_view reply) const {
   return fail(
-    ec::unexpected_answer, fmt::format(
-                             "{} does not answer like a Redis, but with {}",
-                             to_string(*order_->server), router::quoted_name(reply)));
+    ec::unexpected_answer,
+    fmt::format(
+      "{} does not answer like a Redis, but with {}", to_string(*order_->server),
+      router::redis::quoted_name(reply)));
 }
 
 error source_link::error_of(std::string_view reply) const {
-  const auto says = "it says " + router::quoted_name(reply.substr(1));
+  const auto says = "it says " + router::redis::quoted_name(reply.substr(1));
   for (const auto* code : {"-LOADING", "-NOMASTERLINK", "-MASTERDOWN", "-BUSY "})
     if (reply.starts_with(code))
       return lost(says);
@@ -87,26 +88,26 @@ error source_link::connect() {
     return lost(::gai_strerror(code));
   const auto all
     = std::unique_ptr<::addrinfo, void (*)(::addrinfo*)>{found, ::freeaddrinfo};
-  auto trouble = 0;
+  auto failure = 0;
   for (const auto* x = all.get(); x != nullptr; x = x->ai_next) {
     close();
     descriptor_ = ::socket(x->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    auto size = ::socklen_t{sizeof(trouble)};
+    auto size = ::socklen_t{sizeof(failure)};
     if (
       descriptor_ < 0
       || (::connect(descriptor_, x->ai_addr, x->ai_addrlen) != 0 && errno != EINPROGRESS))
-      trouble = errno;
+      failure = errno;
     else if (
       !wait_for(POLLOUT, order_->deadline)
-      || ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &trouble, &size) != 0)
-      trouble = ETIMEDOUT;
-    if (trouble == 0) {
+      || ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &failure, &size) != 0)
+      failure = ETIMEDOUT;
+    if (failure == 0) {
       const auto on = 1; // Only for speed, so a failure does not matter.
       ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
       return {};
     }
   }
-  return lost(std::strerror(trouble));
+  return lost(std::strerror(failure));
 }
 
 error source_link::open() {
@@ -137,9 +138,9 @@ error source_link::open() {
 
 error source_link::send(const std::vector<std::string_view>& words) {
   auto bytes = std::string{};
-  router::put_array(bytes, words.size());
+  router::redis::put_array(bytes, words.size());
   for (const auto x : words)
-    router::put_bulk(bytes, x);
+    router::redis::put_bulk(bytes, x);
   for (auto rest = std::string_view{bytes}; !rest.empty();) {
     const auto count = ::send(descriptor_, rest.data(), rest.size(), MSG_NOSIGNAL);
     if (count >= 0)
@@ -194,8 +195,9 @@ expected<std::int64_t> source_link::read_number(char mark) {
   const auto line = read_line();
   if (!line)
     return line.error();
-  const auto number
-    = line->starts_with(mark) ? router::parse_integer(line->substr(1)) : std::nullopt;
+  const auto number = line->starts_with(mark)
+                        ? router::redis::parse_integer(line->substr(1))
+                        : std::nullopt;
   if (!number)
     return unexpected(*line);
   return *number;

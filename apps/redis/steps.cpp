@@ -13,30 +13,30 @@ constexpr auto piece_bytes_max = std::size_t{256} << 10;
 } // namespace
 
 std::uint64_t held(std::int64_t expire_at_ms) {
-  constexpr auto latest = static_cast<std::int64_t>(router::held_expiry - 1);
-  return router::held_expiry
+  constexpr auto latest = static_cast<std::int64_t>(router::redis::held_expiry - 1);
+  return router::redis::held_expiry
          + static_cast<std::uint64_t>(std::clamp<std::int64_t>(expire_at_ms, 1, latest));
 }
 
-bool value_cutter::add(const router::value_item& x) {
+bool value_cutter::add(const router::redis::value_item& x) {
   if (count_ == piece_count_max || items_.size() >= piece_bytes_max)
     cut(false);
-  router::put_item(items_, x);
+  router::redis::put_item(items_, x);
   ++count_;
-  return !trouble_;
+  return !failure_;
 }
 
 error value_cutter::finish() {
   if (count_ > 0)
     cut(true);
-  return trouble_;
+  return failure_;
 }
 
 void value_cutter::cut(bool is_last) {
   piece_.items = items_;
   piece_.is_last = is_last;
-  if (!trouble_)
-    trouble_ = (*to_)({in_, router::piece_command(in_, piece_), count_});
+  if (!failure_)
+    failure_ = (*to_)({in_, router::redis::piece_command(in_, piece_), count_});
   piece_.is_first = false;
   items_.clear();
   count_ = 0;

@@ -20,12 +20,12 @@ namespace troupe::apps::redis {
 
 struct target_database {
   database_name name;
-  router::database_terms terms{};
+  router::redis::database_terms terms{};
   std::optional<slot> home{}; ///< None if it is spread over all slots.
   bool is_followed = false;
 
   [[nodiscard]] slot slot_of(std::string_view key) const {
-    return home ? *home : router::key_slot(key);
+    return home ? *home : storage::key_slot(key);
   }
 };
 
@@ -49,22 +49,22 @@ public:
       : in_{in}, piece_{.key = key, .expire_at_ms = expire_at_ms}, to_{&to} {}
 
   /// Returns false after an error of the sink.
-  bool add(const router::value_item& x);
+  bool add(const router::redis::value_item& x);
 
   /// Passes the last piece on, if the value had items. Returns the error of the sink.
   [[nodiscard]] error finish();
 
-  [[nodiscard]] const error& trouble() const { return trouble_; }
+  [[nodiscard]] const error& trouble() const { return failure_; }
 
 private:
   void cut(bool is_last);
 
   slot in_;
-  router::value_piece piece_;
+  router::redis::value_piece piece_;
   const command_sink* to_;
   std::string items_;
   std::size_t count_ = 0;
-  error trouble_;
+  error failure_;
 };
 
 } // namespace troupe::apps::redis

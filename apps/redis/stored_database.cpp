@@ -43,16 +43,16 @@ error stored_database::for_each_key(const key_visitor& each) const {
   const auto pass = [&](std::string_view row, const storage::row_ref& value) {
     const auto key = row.substr(prefix.size());
     const auto is_hidden
-      = now.has_expired(value.expire_at_ms) || router::is_staging_key(key);
+      = now.has_expired(value.expire_at_ms) || router::redis::is_staging_key(key);
     return is_hidden ? error{} : each(key, value);
   };
-  if (id != 0 || router::database_in(in) == 0)
+  if (id != 0 || router::redis::database_in(in) == 0)
     return visit_stored_rows(*this, prefix, storage::key_behind(prefix), pass);
   // The keys of the spread database lie before and behind the rows of the other one.
-  if (auto why = visit_stored_rows(*this, "", router::database_row_prefix, pass))
+  if (auto why = visit_stored_rows(*this, "", router::redis::database_row_prefix, pass))
     return why;
   return visit_stored_rows(
-    *this, storage::key_behind(router::database_row_prefix), "", pass);
+    *this, storage::key_behind(router::redis::database_row_prefix), "", pass);
 }
 
 } // namespace troupe::apps::redis

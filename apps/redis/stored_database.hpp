@@ -18,7 +18,7 @@ struct stored_database {
   std::uint64_t time_ms = 0; ///< Keys that have expired by then are absent.
 
   /// The result keeps all that it has read, so take a new one for each part of a value.
-  [[nodiscard]] router::live_rows rows() const {
+  [[nodiscard]] router::redis::live_rows rows() const {
     return {*stored, in, time_ms, {}, {.id = id}};
   }
 

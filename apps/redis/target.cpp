@@ -47,8 +47,8 @@ error read_page(
   auto malformed = fail(ec::malformed, "the node's list of keys is malformed");
   if (!reply.starts_with("*2\r\n$") || list_at == std::string_view::npos)
     return malformed;
-  auto list = router::read_reply(reply.substr(list_at));
-  auto* elements = list ? std::get_if<router::resp_array>(&*list) : nullptr;
+  auto list = router::redis::read_reply(reply.substr(list_at));
+  auto* elements = list ? std::get_if<router::redis::resp_array>(&*list) : nullptr;
   if (elements == nullptr)
     return malformed;
   keys.clear();
@@ -72,7 +72,7 @@ Query query_about(const database_name& x) {
 
 template <class Query, class Accept>
 error target::ask(const Query& query, Accept accept) {
-  return backup::keep_trying(patience_, [&]() -> error {
+  return backup::keep_trying(timeout_, [&]() -> error {
     if (meanwhile_)
       meanwhile_();
     auto reply = client_->ask(query, question_deadline);
@@ -81,7 +81,7 @@ error target::ask(const Query& query, Accept accept) {
 }
 
 error target::connect(const std::string& address) {
-  if (auto why = client_->connect(address, patience_))
+  if (auto why = client_->connect(address, timeout_))
     return why;
   auto why = ask(rpc::ImportLimitsQuery{}, [this](const auto& reply) {
     value_bytes_max_ = reply.value_bytes_max();
@@ -97,7 +97,7 @@ error target::connect(const std::string& address) {
 error target::prepare(const database_map& databases) {
   for (const auto source : databases.named_sources()) {
     const auto x = databases.target_of(source);
-    if (!x || !*x || (*x)->set != router::standalone_set || open(**x))
+    if (!x || !*x || (*x)->set != router::redis::standalone_set || open(**x))
       continue;
     auto creation = rpc::BindRedisKey{};
     creation.set_set((*x)->set);
@@ -112,7 +112,7 @@ error target::prepare(const database_map& databases) {
     backup::warn(fmt::format(
       "clients of {} will not see these keys, which go to the databases of the port "
       "resp.listen; for that URL, add --set {}",
-      reply->url(), router::standalone_set));
+      reply->url(), router::redis::standalone_set));
   return {};
 }
 
@@ -122,8 +122,8 @@ expected<target_database> target::open(const database_name& x) {
   const auto why = ask(query, [&result](const auto& reply) {
     result.terms = {
       reply.id(),
-      router::parse_eviction_policy(reply.policy())
-        .value_or(router::eviction_policy::noeviction),
+      router::redis::parse_eviction_policy(reply.policy())
+        .value_or(router::redis::eviction_policy::noeviction),
       reply.max_bytes()};
     if (reply.has_slot())
       result.home = slot{static_cast<std::uint16_t>(reply.slot())};
@@ -200,7 +200,7 @@ expected<std::vector<std::string>> target::send(std::span<const slot_call> calls
         if (const auto code = static_cast<ec>(outcome.code()); outcome.code() == 0) {
           result[index] = std::move(*outcome.mutable_text());
         } else if (code == ec::too_large) {
-          result[index] = router::error_reply(outcome.text());
+          result[index] = router::redis::error_reply(outcome.text());
         } else {
           why = fail(std::min(code, last_ec), outcome.text());
           *failed.add_calls() = std::move(call);

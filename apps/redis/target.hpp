@@ -28,8 +28,7 @@ using call_sender
 class target {
 public:
   /// `client` must outlive this object.
-  target(admin_client& client, duration patience)
-      : client_{&client}, patience_{patience} {}
+  target(admin_client& client, duration timeout) : client_{&client}, timeout_{timeout} {}
 
   /// Connects, and asks for the limits.
   [[nodiscard]] error connect(const std::string& address);
@@ -68,7 +67,7 @@ private:
   [[nodiscard]] error ask(const Query& query, Accept accept);
 
   admin_client* client_;
-  duration patience_;
+  duration timeout_;
   std::size_t value_bytes_max_ = 0;
   std::function<void()> meanwhile_;
 };

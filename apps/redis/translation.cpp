@@ -16,8 +16,8 @@ namespace troupe::apps::redis {
 
 namespace {
 
-using router::equals_ignoring_case;
-using router::request_arguments;
+using router::redis::request_arguments;
+using troupe::equals_ignoring_case;
 using word_list = std::vector<std::string_view>;
 
 constexpr auto part_words_max = std::size_t{8'192};
@@ -69,7 +69,7 @@ public:
   translator(
     request_arguments words, const translation_terms& terms, const command_sink& to)
       : original_{words}, words_{words.begin(), words.end()},
-        name_{router::lower_case(words.front())}, terms_{terms}, to_{to} {}
+        name_{lower_case(words.front())}, terms_{terms}, to_{to} {}
 
   error run() {
     if (name_ == "restore" || name_ == "restore-asking")
@@ -120,7 +120,7 @@ private:
 
   [[nodiscard]] std::optional<std::uint64_t>
   held_time(std::string_view text, const time_word& form) const {
-    const auto number = router::parse_integer(text);
+    const auto number = router::redis::parse_integer(text);
     if (!number)
       return std::nullopt;
     const auto bound = std::numeric_limits<std::int64_t>::max() / 2 / form.unit_ms;
@@ -158,7 +158,7 @@ private:
   /// Redis turns "~" into "=" for its replicas, and leaves the LIMIT that only "~" allows.
   void drop_trim_limit() {
     for (std::size_t i = 2; i + 1 < words_.size();) {
-      const auto word = router::lower_case(words_[i]);
+      const auto word = lower_case(words_[i]);
       const auto at = words_.begin() + static_cast<std::ptrdiff_t>(i);
       if (word == "limit")
         words_.erase(at, at + 2);
@@ -184,21 +184,21 @@ private:
 
   /// The value goes in pieces, so the payload may have any size.
   error restore() {
-    if (words_.size() < 4 || !router::is_dump(words_[3]))
+    if (words_.size() < 4 || !router::redis::is_dump(words_[3]))
       return refusal("its payload is damaged");
     const auto time = held_time(words_[2], {"", "", 1, !has_word(4, "absttl")});
     if (!time)
       return refusal("its time is malformed");
-    const auto limits = router::rdb_limits{terms_.value_bytes_max};
-    const auto read = [&](const router::item_sink& each) {
-      return router::read_dump(words_[3], limits, each);
+    const auto limits = router::redis::rdb_limits{terms_.value_bytes_max};
+    const auto read = [&](const router::redis::item_sink& each) {
+      return router::redis::read_dump(words_[3], limits, each);
     };
-    if (const auto why = read([](const router::value_item&) { return true; }))
+    if (const auto why = read([](const router::redis::value_item&) { return true; }))
       return refusal(sentence_of(why));
     auto cutter = value_cutter{
       terms_.into->slot_of(words_[1]), words_[1], words_[2] == "0" ? 0 : *time, to_};
     const auto why
-      = read([&cutter](const router::value_item& x) { return cutter.add(x); });
+      = read([&cutter](const router::redis::value_item& x) { return cutter.add(x); });
     return why ? cutter.trouble() : cutter.finish();
   }
 
@@ -207,7 +207,7 @@ private:
       = std::to_array<std::string_view>({"nx", "xx", "gt", "lt", "ch", "incr"});
     auto head = form.head;
     while (name_ == "zadd" && head < words_.size()
-           && std::ranges::count(zadd_options, router::lower_case(words_[head])) > 0)
+           && std::ranges::count(zadd_options, lower_case(words_[head])) > 0)
       ++head;
     if ((words_.size() - head) % form.element_words != 0)
       return pass(words_);
@@ -236,20 +236,20 @@ private:
   }
 
   error pass(const word_list& words) {
-    const auto found = router::look_up_command(words);
-    if (found.spec == nullptr && router::find_command(name_) != nullptr)
-      return refusal(found.trouble);
+    const auto found = router::redis::look_up_command(words);
+    if (found.spec == nullptr && router::redis::find_command(name_) != nullptr)
+      return refusal(found.failure);
     if (found.spec == nullptr || !found.spec->is_data())
       return refusal("troupe does not have this command");
-    auto x = router::data_command{};
+    auto x = router::redis::data_command{};
     if (const auto why = parse_data_command(*found.spec, words, x); !why.empty())
       return refusal(why);
-    const auto in = terms_.into->home ? terms_.into->home : router::common_slot(x);
+    const auto in = terms_.into->home ? terms_.into->home : router::redis::common_slot(x);
     if (!in)
       return refusal(
         "its keys are in several slots of database 0; follow into another database, such as "
         "--into 1, or with --set standalone");
-    return to_({*in, router::encode(x), (words.size() + 1) / 2});
+    return to_({*in, router::redis::encode(x), (words.size() + 1) / 2});
   }
 
   request_arguments original_;
@@ -263,21 +263,21 @@ private:
 } // namespace
 
 error translate(
-  router::request_arguments words, const translation_terms& terms,
+  router::redis::request_arguments words, const translation_terms& terms,
   const command_sink& to) {
   return translator{words, terms, to}.run();
 }
 
-std::string command_description(router::request_arguments words) {
-  auto result = router::quoted_name(router::upper_case(words.front().substr(0, 100)));
+std::string command_description(router::redis::request_arguments words) {
+  auto result = router::redis::quoted_name(upper_case(words.front().substr(0, 100)));
   result = result.substr(1, result.size() - 2);
-  return words.size() > 1 ? result + ' ' + router::quoted_name(words[1]) : result;
+  return words.size() > 1 ? result + ' ' + router::redis::quoted_name(words[1]) : result;
 }
 
-bool uses_two_databases(router::request_arguments words) {
-  const auto name = router::lower_case(words.front());
+bool uses_two_databases(router::redis::request_arguments words) {
+  const auto name = lower_case(words.front());
   for (auto i = std::size_t{3}; name == "copy" && i < words.size(); ++i)
-    if (router::lower_case(words[i]) == "db")
+    if (lower_case(words[i]) == "db")
       return true;
   return name == "move" || name == "swapdb";
 }

@@ -23,13 +23,13 @@ struct translation_terms {
 /// Fails with the error of `to`, or with ec::unexpected_answer and why troupe cannot apply it.
 /// @pre `words` is not empty, and no command that concerns the stream itself, such as SELECT.
 [[nodiscard]] error translate(
-  router::request_arguments words, const translation_terms& terms,
+  router::redis::request_arguments words, const translation_terms& terms,
   const command_sink& to);
 
 /// Whether the command may change another database than the selected one. `translate` refuses it.
-[[nodiscard]] bool uses_two_databases(router::request_arguments words);
+[[nodiscard]] bool uses_two_databases(router::redis::request_arguments words);
 
 /// For messages: the name of the command and its first argument.
-[[nodiscard]] std::string command_description(router::request_arguments words);
+[[nodiscard]] std::string command_description(router::redis::request_arguments words);
 
 } // namespace troupe::apps::redis

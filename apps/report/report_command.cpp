@@ -6,7 +6,7 @@
 #include "actors/parts/readable.hpp"
 #include "apps/base/build_words.hpp"
 #include "apps/base/key_command.hpp"
-#include "apps/report/facts.hpp"
+#include "apps/report/info.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -56,7 +56,7 @@ error write_report(int file, const std::string& path, std::string_view text) {
   if (number == 0)
     return {};
   ::unlink(path.c_str());
-  return system_error("cannot write " + path, number);
+  return actors::system_error("cannot write " + path, number);
 }
 
 /// A node uses only some of these places, so the others are no gaps.
@@ -92,8 +92,8 @@ logs_for_report(const report_options& x, std::vector<std::string>& gaps) {
 
 expected<int> run_report(const report_options& x) {
   using namespace std::chrono_literals;
-  if (const auto trouble = check_range("--timeout", x.timeout, 1s, 1h))
-    return fail(ec::invalid_argument, sentence_of(trouble));
+  if (const auto failure = check_range("--timeout", x.timeout, 1s, 1h))
+    return fail(ec::invalid_argument, sentence_of(failure));
   const auto end = report::report_clock::now() + x.timeout;
   const auto time
     = iso_time(wall_point{std::chrono::system_clock::now().time_since_epoch()});
@@ -103,31 +103,31 @@ expected<int> run_report(const report_options& x) {
   all["format"] = 1;
   all["time"] = time;
   all["program"] = x.program + " " + build_words();
-  all["machine"] = report::facts_of_machine();
+  all["machine"] = report::info_of_machine();
   auto logs = logs_for_report(x, gaps);
-  auto facts = report::ask_cluster(to_string(x.address), end);
-  gaps.insert(gaps.end(), facts.gaps.begin(), facts.gaps.end());
+  auto info = report::ask_cluster(to_string(x.address), end);
+  gaps.insert(gaps.end(), info.gaps.begin(), info.gaps.end());
   all["gaps"] = gaps;
-  all["nodes"] = std::move(facts.nodes);
+  all["nodes"] = std::move(info.nodes);
   all["logs"] = std::move(logs);
   const auto text
     = all.dump(1, ' ', false, report::document::error_handler_t::replace) + "\n";
   const auto file
     = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
   if (file < 0)
-    return system_error("cannot create " + path, errno);
-  if (auto trouble = write_report(file, path, text))
-    return trouble;
+    return actors::system_error("cannot create " + path, errno);
+  if (auto failure = write_report(file, path, text))
+    return failure;
   for (const auto& gap : gaps)
     std::cerr << "warning: " << parts::printable(gap) << '\n';
   std::cout
     << "wrote " << path << " (" << parts::readable_bytes(static_cast<double>(text.size()))
     << "). It has the names and addresses of your nodes and services; read it before you "
        "publish it.\n";
-  if (!facts.why_unreached)
+  if (!info.why_unreached)
     return 0;
   std::cerr << "error: the report lacks the cluster; "
-            << (facts.why_unreached == ec::unauthorized
+            << (info.why_unreached == ec::unauthorized
                   ? "name a key that the node accepts with --key-file"
                   : "no node has answered at " + to_string(x.address)
                       + ", so name the link port of one that runs with --connect")

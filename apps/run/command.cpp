@@ -37,7 +37,7 @@ struct run_options {
   std::string host;
   std::optional<std::uint16_t> port;
   std::chrono::milliseconds stop_max = 30s;
-  router::server_spec server;
+  router::grpc::server_spec server;
   std::vector<std::string> program;
 };
 

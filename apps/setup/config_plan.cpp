@@ -58,7 +58,7 @@ void plan_standalone_port(config_settings& to) {
   const auto port_of = [&to](const char* key) -> std::uint32_t {
     return address_in(to, key).value_or(actors::address{}).port;
   };
-  const auto port = port_of("resp.listen") + router::standalone_port_offset;
+  const auto port = port_of("resp.listen") + router::redis::standalone_port_offset;
   if (
     port <= std::numeric_limits<std::uint16_t>::max() && port != port_of("link.listen")
     && port != port_of("http.listen"))
@@ -113,8 +113,8 @@ config_settings plan_settings(
   // The node has another working directory than this command.
   for (const auto* key : {"node.data_dir", "log.file"})
     if (const auto* found = result.find(key); found != nullptr && !found->value.empty()) {
-      auto trouble = std::error_code{};
-      if (const auto whole = std::filesystem::absolute(found->value, trouble); !trouble)
+      auto failure = std::error_code{};
+      if (const auto whole = std::filesystem::absolute(found->value, failure); !failure)
         put_setting(result, key, whole.string());
     }
   return result;

@@ -11,7 +11,7 @@
 #include "router/join/admin.pb.h"
 #include "router/join/seed_folder.hpp"
 #include "router/join/token_line.hpp"
-#include "router/join/token_questions.hpp"
+#include "router/join/token_rpcs.hpp"
 #include "storage/shards/storage_config.hpp"
 
 #include <algorithm>
@@ -55,7 +55,7 @@ error set_up_first(machine& x, std::uint32_t node_count) {
       x.settings, "storage.replicas",
       std::to_string(std::min(node_count, usual_replica_count)));
   if (!path_exists(x.places.cluster_key())) {
-    const auto random = random_key();
+    const auto random = cluster::random_key();
     if (!random)
       return random.error();
     if (auto why = write_cluster_key(x, cluster::cluster_key_line(*random) + "\n"))
@@ -68,7 +68,7 @@ error set_up_first(machine& x, std::uint32_t node_count) {
 
 /// Gives a new cluster the key of a former one. Never replaces a key.
 error adopt_cluster_key(const machine& x, const std::string& file) {
-  const auto given = load_keys(file);
+  const auto given = cluster::load_keys(file);
   if (!given)
     return given.error();
   if (!*given || !(*given)->keys()->is_of_node())
@@ -100,7 +100,7 @@ tokens_for_missing(const machine& x, connection& client, std::uint32_t node_coun
       return error{};
     auto question = v1::MakeJoinTokens{};
     question.set_count(node_count - static_cast<std::uint32_t>(names.size()));
-    question.set_life_seconds(static_cast<std::uint32_t>(token_life_max.count()));
+    question.set_life_seconds(static_cast<std::uint32_t>(router::token_life_max.count()));
     const auto reply = client.ask(question, setup_answer_deadline);
     if (!reply)
       return reply.error();
@@ -121,13 +121,13 @@ void print_lines(const machine& x, const v1::MakeJoinTokens::Reply& made) {
   if (made.tokens().empty())
     return;
   const auto program = (std::getenv("SUDO_USER") != nullptr ? "sudo " : "")
-                       + as_shell_word(x.program.typed);
+                       + router::as_shell_word(x.program.typed);
   const auto link = to_string(x.config.of<cluster::link_config>().advertise);
   std::cout
     << "\nRun one of these lines on each further machine. Each is valid once, for an hour."
        "\n\n";
   for (const auto& token : made.tokens())
-    std::cout << token_line(program, token.token(), link) << '\n';
+    std::cout << router::token_line(program, token.token(), link) << '\n';
 }
 
 expected<int> run_init(const program_names& program, const init_request& request) {
@@ -141,7 +141,7 @@ expected<int> run_init(const program_names& program, const init_request& request
     return x.error();
   if (
     x->is_set_up ? !x->config.of<node_config>().join.empty()
-                 : path_exists(x->places.cluster_dir() + "/" + seed_file_name))
+                 : path_exists(x->places.cluster_dir() + "/" + router::seed_file_name))
     return fail(
       ec::already_exists, "this machine has joined a cluster, as " + x->places.config_dir
                             + " says; 'join' starts its node");

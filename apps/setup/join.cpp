@@ -33,7 +33,7 @@ namespace {
 using welcome = v1::RedeemJoinToken::Reply;
 
 // A wrong address is more likely than a node that is about to start.
-constexpr auto contact_patience = duration{std::chrono::seconds{30}};
+constexpr auto contact_timeout = duration{std::chrono::seconds{30}};
 
 struct join_request {
   std::string member;
@@ -53,13 +53,13 @@ expected<actors::address> member_named(const std::string& text) {
 expected<std::string> claim_of(const machine& x) {
   const auto path = x.places.claim_file();
   if (!path_exists(path)) {
-    const auto random = random_key();
+    const auto random = cluster::random_key();
     if (!random)
       return random.error();
     if (auto why = put_file(path, cluster::fingerprint_of(*random) + "\n", {}))
       return why;
   }
-  return read_text("the file", path);
+  return actors::read_text("the file", path);
 }
 
 expected<welcome> redeem_token(
@@ -79,13 +79,12 @@ expected<welcome> redeem_token(
   const auto dial
     = [&] { return client.connect(to_string(member), setup_answer_deadline); };
   if (
-    auto why
-    = keep_trying(std::min<duration>(x.options.deadline, contact_patience), dial))
+    auto why = keep_trying(std::min<duration>(x.options.deadline, contact_timeout), dial))
     return why;
   auto result = welcome{};
   const auto why = keep_trying(x.options.deadline, [&] {
-    if (auto trouble = dial())
-      return trouble;
+    if (auto failure = dial())
+      return failure;
     const auto reply = client.ask(question, setup_answer_deadline);
     if (!reply)
       return reply.error();
@@ -125,8 +124,8 @@ error store_welcome(machine& x, const welcome& got) {
       "this machine has the address of the node that it asks; see --address");
   if (
     auto why = put_file(
-      x.places.cluster_dir() + "/" + seed_file_name, seed_file_text(seeds),
-      {.replaces = true, .owner = x.places.unit_user}))
+      x.places.cluster_dir() + "/" + router::seed_file_name,
+      router::seed_file_text(seeds), {.replaces = true, .owner = x.places.unit_user}))
     return why;
   if (!path_exists(x.config.of<node_config>().key_file))
     if (auto why = write_cluster_key(x, got.key_file()))

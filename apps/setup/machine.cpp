@@ -36,8 +36,8 @@ namespace {
 constexpr auto operator_name = "admin";
 
 error check_no_data(const std::string& folder) {
-  auto trouble = std::error_code{};
-  for (const auto& x : std::filesystem::directory_iterator{folder, trouble})
+  auto failure = std::error_code{};
+  for (const auto& x : std::filesystem::directory_iterator{folder, failure})
     if (x.path().filename() != "lost+found")
       return fail(
         ec::already_exists,
@@ -50,7 +50,7 @@ error check_no_data(const std::string& folder) {
 error check_listeners(const config_set& config) {
   const auto ports = std::array{
     std::pair{"link", config.of<cluster::link_config>().listen},
-    std::pair{"resp", config.of<router::resp_port_config>().listen},
+    std::pair{"resp", config.of<router::redis::resp_port_config>().listen},
     std::pair{"http", config.of<monitor::http_port_config>().listen}};
   for (auto [section, place] : ports) {
     if (place.host == "::") // It has the port of IPv4, too.
@@ -111,7 +111,7 @@ error plan_new_node(machine& x, const std::function<expected<std::string>()>& fi
 error keep_former_config(const std::string& path) {
   if (!path_exists(path))
     return {};
-  const auto text = read_text("the config file", path);
+  const auto text = actors::read_text("the config file", path);
   if (!text)
     return text.error();
   const auto why = put_file(path + ".before", *text, {});
@@ -121,10 +121,10 @@ error keep_former_config(const std::string& path) {
 error replace_config(const machine& x, const std::string& text) {
   const auto path = x.places.config_file();
   // A file that was closed to others may have passwords.
-  auto trouble = std::error_code{};
-  const auto mode = std::filesystem::status(path, trouble).permissions();
+  auto failure = std::error_code{};
+  const auto mode = std::filesystem::status(path, failure).permissions();
   const auto is_secret
-    = !trouble
+    = !failure
       && (mode & std::filesystem::perms::others_read) == std::filesystem::perms::none;
   return put_file(
     path, text, {is_secret, true, is_secret ? x.places.unit_user : std::nullopt});
@@ -145,10 +145,10 @@ error change_address(machine& x) {
     return fail(
       ec::in_use,
       "the node runs with its former address; stop it with '"
-        + (x.places.unit_user ? "systemctl stop " + x.places.unit() : "kill $(cat " + as_shell_word(lock_file_of(data)) + ")")
+        + (x.places.unit_user ? "systemctl stop " + x.places.unit() : "kill $(cat " + router::as_shell_word(lock_file_of(data)) + ")")
         + "', and repeat this command");
   const auto path = x.places.config_file();
-  const auto text = read_text("the config file", path);
+  const auto text = actors::read_text("the config file", path);
   if (!text)
     return text.error();
   if (auto why = replace_config(x, with_host(*text, x.settings, x.options.address)))
@@ -177,12 +177,12 @@ error open_known_node(machine& x) {
 }
 
 std::string shell_line(const machine& x) {
-  const auto program = as_shell_word(x.program.typed);
+  const auto program = router::as_shell_word(x.program.typed);
   if (!x.options.dir.empty())
     return fmt::format(
       "{} shell --connect {} --key-file {}", program,
-      as_shell_word(to_string(local_link_of(x.config))),
-      as_shell_word(x.places.operator_key()));
+      router::as_shell_word(to_string(local_link_of(x.config))),
+      router::as_shell_word(x.places.operator_key()));
   return (std::getenv("SUDO_USER") != nullptr ? "sudo " : "") + program + " shell";
 }
 
@@ -200,9 +200,9 @@ expected<machine> open_machine(
     if (auto why = check_for_slips(options.address, options.settings))
       return why;
   if (result.places.unit_user) { // The node must be able to enter it.
-    auto trouble = std::error_code{};
-    if (std::filesystem::create_directories(folder, trouble))
-      std::filesystem::permissions(folder, std::filesystem::perms{0755}, trouble);
+    auto failure = std::error_code{};
+    if (std::filesystem::create_directories(folder, failure))
+      std::filesystem::permissions(folder, std::filesystem::perms{0755}, failure);
   }
   if (auto why = first_error({make_private_folder(folder), lock_folder(folder)}))
     return why;
@@ -223,12 +223,12 @@ expected<machine> open_machine(
 
 expected<std::shared_ptr<cluster::tls_keys>> keys_of(const machine& x) {
   const auto& node = x.config.of<node_config>();
-  auto keys = load_keys(node.key_file);
+  auto keys = cluster::load_keys(node.key_file);
   if (!keys)
     return keys.error();
   if (!*keys || !(*keys)->keys()->is_of_node())
     return fail(ec::invalid_config, "cluster.key_file names no file with a cluster key");
-  if (auto why = use_kept_keys(**keys, node.data_dir))
+  if (auto why = cluster::use_kept_keys(**keys, node.data_dir))
     return why;
   return keys;
 }
@@ -266,7 +266,7 @@ error write_client_files(const machine& x, const cluster::tls_keys& keys) {
       return key.error();
     if (auto why = put_file(x.places.operator_key(), *key + "\n", {}))
       return why;
-  } else if (const auto own = load_keys(x.places.operator_key());
+  } else if (const auto own = cluster::load_keys(x.places.operator_key());
              own && !ring->find((*own)->keys()->own().identity)) {
     std::cerr << "note: " << x.places.operator_key()
               << " has ended with its cluster key; remove it, and repeat this command\n";
@@ -283,9 +283,9 @@ void print_usage(
   const auto& tls = x.config.of<router::client_tls_config>();
   const auto has_tls = tls.automatic || !tls.certificates.empty();
   const auto has_own_root = has_tls && tls.certificates.empty();
-  const auto& redis = x.config.of<router::resp_port_config>().advertise;
-  const auto root = as_shell_word(x.places.root_certificate());
-  const auto key = as_shell_word(x.places.operator_key());
+  const auto& redis = x.config.of<router::redis::resp_port_config>().advertise;
+  const auto root = router::as_shell_word(x.places.root_certificate());
+  const auto key = router::as_shell_word(x.places.operator_key());
   std::cout << "\nShell:    " << shell_line(x)
             << "\nConsole:  " << (has_tls ? "https" : "http") << "://"
             << x.config.of<monitor::http_port_config>().advertise
@@ -305,12 +305,12 @@ void print_usage(
       "Redis URL: {}\n          Applications use it with a key as the password{}:\n          {} -u {}\n"
       "          The port below has other data, and behaves like a Redis Cluster.\n",
       *redis_url, has_own_root ? ", and trust the same root" : "", client,
-      as_shell_word(*redis_url));
+      router::as_shell_word(*redis_url));
   else
     std::cerr << "note: this node has no standalone Redis port: "
               << sentence_of(redis_url.error()) << '\n';
   std::cout << fmt::format(
-    "Redis:    {} -h {} -p {}\n", client, as_shell_word(redis.host), redis.port);
+    "Redis:    {} -h {} -p {}\n", client, router::as_shell_word(redis.host), redis.port);
 }
 
 } // namespace troupe::apps

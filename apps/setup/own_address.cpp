@@ -46,7 +46,7 @@ bool is_link_local(const std::string& host) {
 expected<std::string> source_for(const addrinfo& to) {
   const auto probe = ::socket(to.ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (probe < 0)
-    return system_error("socket", errno);
+    return actors::system_error("socket", errno);
   auto own = sockaddr_storage{};
   auto size = socklen_t{sizeof(own)};
   auto* place = reinterpret_cast<sockaddr*>(&own);
@@ -55,7 +55,7 @@ expected<std::string> source_for(const addrinfo& to) {
   const auto why = errno;
   ::close(probe);
   if (!is_found)
-    return system_error("no route", why);
+    return actors::system_error("no route", why);
   return numeric_host(*place);
 }
 
@@ -63,7 +63,7 @@ expected<std::string> source_for(const addrinfo& to) {
 expected<std::vector<interface_address>> interface_addresses(unsigned unwanted_flags) {
   ifaddrs* first = nullptr;
   if (::getifaddrs(&first) != 0)
-    return system_error("cannot list the addresses of this machine", errno);
+    return actors::system_error("cannot list the addresses of this machine", errno);
   auto all = std::vector<interface_address>{};
   for (const auto* x = first; x != nullptr; x = x->ifa_next) {
     if (
@@ -142,7 +142,7 @@ expected<std::string> own_address() {
   const auto all = interface_addresses(IFF_LOOPBACK);
   if (!all)
     return all.error();
-  const auto routes = read_text("the routes in", "/proc/net/route");
+  const auto routes = actors::read_text("the routes in", "/proc/net/route");
   return choose_address(*all, routes ? default_device_in(*routes) : "");
 }
 

@@ -27,7 +27,9 @@ struct own_node_flags {
 };
 
 error use_own_node(const own_node_flags& flags, const std::string& program) {
-  if (std::getenv(key_file_variable) != nullptr || std::getenv(key_variable) != nullptr)
+  if (
+    std::getenv(cluster::key_file_variable) != nullptr
+    || std::getenv(cluster::key_variable) != nullptr)
     return {};
   const auto places = find_places(program, {});
   if (!places || ::access(places->operator_key().c_str(), R_OK) != 0)

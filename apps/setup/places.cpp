@@ -51,10 +51,10 @@ std::string users_folder(const char* variable, const char* in_home) {
 
 expected<node_places> find_places(const std::string& program, const std::string& dir) {
   if (!dir.empty()) {
-    auto trouble = std::error_code{};
-    const auto whole = std::filesystem::absolute(dir, trouble).string();
-    if (trouble)
-      return fail(ec::invalid_argument, "--dir: " + trouble.message());
+    auto failure = std::error_code{};
+    const auto whole = std::filesystem::absolute(dir, failure).string();
+    if (failure)
+      return fail(ec::invalid_argument, "--dir: " + failure.message());
     return node_places{program, whole, whole + "/data", whole + "/node.log"};
   }
   if (const auto user = user_of_unit(program))

@@ -17,12 +17,12 @@ namespace troupe::apps {
 namespace {
 
 expected<int> write_protos(const std::filesystem::path& folder) {
-  auto trouble = std::error_code{};
-  std::filesystem::create_directories(folder, trouble);
-  if (trouble)
+  auto failure = std::error_code{};
+  std::filesystem::create_directories(folder, failure);
+  if (failure)
     return fail(
       ec::system,
-      fmt::format("cannot create the folder {}: {}", folder.string(), trouble.message()));
+      fmt::format("cannot create the folder {}: {}", folder.string(), failure.message()));
   for (const auto& [name, text] :
        {std::pair{"options.proto", options_proto},
         std::pair{"entity_code.proto", entity_code_proto}}) {

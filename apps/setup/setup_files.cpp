@@ -21,7 +21,8 @@ namespace {
 
 error sync_parent(const std::string& path) {
   const auto why = sync_folder(std::filesystem::path{path}.parent_path().string());
-  return why == 0 ? error{} : system_error("cannot sync the folder of " + path, why);
+  return why == 0 ? error{}
+                  : actors::system_error("cannot sync the folder of " + path, why);
 }
 
 /// Returns 0 or an errno.
@@ -44,16 +45,16 @@ bool path_exists(const std::string& path) {
 
 error make_private_folder(
   const std::string& path, const std::optional<file_owner>& owner) {
-  auto trouble = std::error_code{};
-  if (std::filesystem::is_directory(path, trouble))
+  auto failure = std::error_code{};
+  if (std::filesystem::is_directory(path, failure))
     return {};
-  std::filesystem::create_directories(path, trouble);
-  if (trouble)
-    return system_error("cannot create " + path, trouble.value());
+  std::filesystem::create_directories(path, failure);
+  if (failure)
+    return actors::system_error("cannot create " + path, failure.value());
   if (
     ::chmod(path.c_str(), 0700) != 0
     || (owner && ::lchown(path.c_str(), owner->user, owner->group) != 0))
-    return system_error("cannot set the owner and mode of " + path, errno);
+    return actors::system_error("cannot set the owner and mode of " + path, errno);
   return sync_parent(path);
 }
 
@@ -61,7 +62,7 @@ error put_file(const std::string& path, const std::string& text, const file_form
   auto next = path + ".XXXXXX";
   const auto file = ::mkostemp(next.data(), O_CLOEXEC);
   if (file < 0)
-    return system_error("cannot create " + path, errno);
+    return actors::system_error("cannot create " + path, errno);
   auto why = fill_file(file, text, form);
   ::close(file);
   // Unlike rename, link never replaces a file.
@@ -70,13 +71,13 @@ error put_file(const std::string& path, const std::string& text, const file_form
   ::unlink(next.c_str());
   if (why == EEXIST)
     return fail(ec::already_exists, path + " exists");
-  return why == 0 ? sync_parent(path) : system_error("cannot write " + path, why);
+  return why == 0 ? sync_parent(path) : actors::system_error("cannot write " + path, why);
 }
 
 error lock_folder(const std::string& path) {
   const auto folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (folder < 0)
-    return system_error("cannot open " + path, errno);
+    return actors::system_error("cannot open " + path, errno);
   // Some file systems cannot lock folders. Keys are not overwritten there, either.
   if (::flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
     return {};

@@ -42,7 +42,7 @@ constexpr auto retry_pause = 100ms;
 constexpr auto explain_after = 5s;
 
 // A cluster with other troubles must not hold up a join.
-constexpr auto shards_patience = duration{30s};
+constexpr auto shards_timeout = duration{30s};
 
 /// A node that this command has started in the background.
 struct background_node {
@@ -55,7 +55,7 @@ std::vector<std::string> environment_of_node(const machine& x) {
   auto result = process_environment();
   std::erase_if(result, [&x](const std::string& entry) {
     const auto name = std::string_view{entry}.substr(0, entry.find('='));
-    return name == token_variable || name == key_variable
+    return name == token_variable || name == cluster::key_variable
            || std::ranges::any_of(keys_and_aliases(), [&](const config_key& key) {
                 return x.settings.find(key.main_name()) != nullptr
                        && key.variable() == name;
@@ -65,7 +65,7 @@ std::vector<std::string> environment_of_node(const machine& x) {
 }
 
 std::string journal_command(const machine& x) {
-  return "journalctl -u " + as_shell_word(x.places.unit());
+  return "journalctl -u " + router::as_shell_word(x.places.unit());
 }
 
 std::string where_the_log_is(const machine& x) {
@@ -75,7 +75,7 @@ std::string where_the_log_is(const machine& x) {
 }
 
 expected<background_node> start_unit(const machine& x) {
-  const auto done = router::run_program(
+  const auto done = actors::run_program(
     {.command = {"systemctl", "enable", "--now", x.places.unit()}}, {},
     x.options.deadline);
   if (!done)
@@ -89,15 +89,15 @@ expected<background_node> start_unit(const machine& x) {
 expected<background_node> start_in_background(const machine& x) {
   if (data_directory_locked(x.config.of<node_config>().data_dir))
     return background_node{};
-  auto trouble = std::error_code{};
-  const auto program = std::filesystem::read_symlink("/proc/self/exe", trouble).string();
-  if (trouble)
-    return fail(ec::system, "cannot find this program: " + trouble.message());
+  auto failure = std::error_code{};
+  const auto program = std::filesystem::read_symlink("/proc/self/exe", failure).string();
+  if (failure)
+    return fail(ec::system, "cannot find this program: " + failure.message());
   const auto& log = x.places.log_file;
   if (auto why = make_private_folder(std::filesystem::path{log}.parent_path().string()))
     return why;
-  const auto size = std::filesystem::file_size(log, trouble);
-  const auto started = start_detached(
+  const auto size = std::filesystem::file_size(log, failure);
+  const auto started = actors::start_detached(
     {program,
      {"node", "--config", x.places.config_file()},
      environment_of_node(x),
@@ -105,11 +105,11 @@ expected<background_node> start_in_background(const machine& x) {
      log});
   if (!started)
     return started.error();
-  return background_node{*started, trouble ? 0 : size};
+  return background_node{*started, failure ? 0 : size};
 }
 
 error check_still_runs(const machine& x, const background_node& node) {
-  const auto end = node.process != 0 ? how_ended(node.process) : std::nullopt;
+  const auto end = node.process != 0 ? actors::how_ended(node.process) : std::nullopt;
   if (!end)
     return {};
   return fail(
@@ -124,7 +124,7 @@ error check_still_runs(const machine& x, const background_node& node) {
 void stop_node(const machine& x, const background_node& node) {
   if (node.process != 0 && ::kill(node.process, SIGTERM) == 0)
     static_cast<void>(keep_trying(x.options.deadline, [&] {
-      return how_ended(node.process) ? error{} : fail(ec::busy, "the node stops");
+      return actors::how_ended(node.process) ? error{} : fail(ec::busy, "the node stops");
     }));
 }
 
@@ -132,13 +132,13 @@ void stop_node(const machine& x, const background_node& node) {
 /// may be that of a router (NAT), so only a failed connection shows that it is wrong.
 error connect_to_own(const machine& x, const background_node& node, connection& client) {
   const auto& link = x.config.of<cluster::link_config>().advertise;
-  auto trouble
+  auto failure
     = client.connect(to_string(local_link_of(x.config)), setup_answer_deadline);
-  if (!trouble || sentence_of(trouble).find(" " + to_string(link)) == std::string::npos)
-    return trouble;
+  if (!failure || sentence_of(failure).find(" " + to_string(link)) == std::string::npos)
+    return failure;
   const auto foreign = check_own_host(link.host);
   if (!foreign)
-    return trouble;
+    return failure;
   stop_node(x, node);
   return fail(
     code_of(foreign), "the node does not answer at its address: " + sentence_of(foreign));
@@ -152,8 +152,8 @@ await_node(const machine& x, const background_node& node, connection& client) {
   const auto why = keep_trying(x.options.deadline, [&] {
     if (auto ended = check_still_runs(x, node))
       return ended;
-    if (auto trouble = connect_to_own(x, node, client))
-      return trouble;
+    if (auto failure = connect_to_own(x, node, client))
+      return failure;
     const auto status = client.ask(v1::StatusQuery{}, setup_answer_deadline);
     if (!status)
       return status.error();
@@ -191,7 +191,7 @@ std::string await_shards(const machine& x, connection& client) {
   const auto& wanted = x.config.of<storage::storage_config>();
   auto result = std::string{"The cluster stores data."};
   const auto why
-    = keep_trying(std::min<duration>(x.options.deadline, shards_patience), [&] {
+    = keep_trying(std::min<duration>(x.options.deadline, shards_timeout), [&] {
         const auto members
           = client.ask(cluster::v1::MembersQuery{}, setup_answer_deadline);
         if (!members)
@@ -222,7 +222,8 @@ void print_node(const machine& x, std::uint64_t process, const std::string& shar
     node.name.value(), to_string(x.config.of<cluster::link_config>().advertise), shards,
     x.places.config_file(), node.data_dir, where_the_log_is(x));
   if (x.places.unit_user)
-    std::cout << "Stop:     systemctl stop " << as_shell_word(x.places.unit()) << '\n';
+    std::cout << "Stop:     systemctl stop " << router::as_shell_word(x.places.unit())
+              << '\n';
   else
     std::cout
       << "Stop:     kill " << process

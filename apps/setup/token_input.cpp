@@ -29,7 +29,7 @@ expected<std::string> read_token_text(bool is_needed, duration deadline) {
     }
     return line;
   }
-  auto text = router::read_from_program(
+  auto text = actors::read_from_program(
     STDIN_FILENO, token_input_bytes_max,
     is_needed ? deadline : duration{std::chrono::seconds{1}});
   if (text)

@@ -126,14 +126,14 @@ expected<typed_command> parse_line(const command_list& commands, std::string_vie
     if (!is_flag(rest.front(), result)) {
       result.given.arguments.push_back(rest.front());
       rest = rest.subspan(1);
-    } else if (auto trouble = take_flag(rest, result)) {
-      return trouble;
+    } else if (auto failure = take_flag(rest, result)) {
+      return failure;
     }
   // The help of `front` also explains `front set`.
   if (what->name() == "help" && commands.find(result.given.first_argument()) != nullptr)
     result.given.arguments.resize(1);
-  if (auto trouble = check_arguments(result.what, result.given))
-    return trouble;
+  if (auto failure = check_arguments(result.what, result.given))
+    return failure;
   const auto& first = result.given.first_argument();
   if (what->name() != "help" || first.empty() || commands.find(first) != nullptr)
     return result;

@@ -23,13 +23,13 @@ error write_to(const std::string& path, int flags, const std::string& text) {
   const auto file
     = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | flags, owner_only);
   if (file < 0)
-    return system_error("open " + path, errno);
+    return actors::system_error("open " + path, errno);
   const auto written = ::write(file, text.data(), text.size());
   const auto reason = written < 0 ? errno : ENOSPC;
   ::close(file);
   return written == static_cast<ssize_t>(text.size())
            ? error{}
-           : system_error("write " + path, reason);
+           : actors::system_error("write " + path, reason);
 }
 
 } // namespace
@@ -40,7 +40,7 @@ expected<std::vector<std::string>> history_file::load() const {
     return result;
   auto file = std::ifstream{path_};
   if (!file)
-    return system_error("open " + path_, errno);
+    return actors::system_error("open " + path_, errno);
   for (auto line = std::string{}; std::getline(file, line);)
     result.push_back(std::move(line));
   const auto too_long = result.size() >= 2 * lines_max_;
@@ -48,8 +48,8 @@ expected<std::vector<std::string>> history_file::load() const {
     result.erase(
       result.begin(), std::prev(result.end(), static_cast<std::ptrdiff_t>(lines_max_)));
   if (too_long)
-    if (auto trouble = shorten(result))
-      return trouble;
+    if (auto failure = shorten(result))
+      return failure;
   return result;
 }
 
@@ -62,10 +62,10 @@ error history_file::shorten(const std::vector<std::string>& lines) const {
   for (const auto& line : lines)
     text += line + "\n";
   const auto fresh = path_ + ".new";
-  if (auto trouble = write_to(fresh, O_TRUNC, text))
-    return trouble;
+  if (auto failure = write_to(fresh, O_TRUNC, text))
+    return failure;
   if (std::rename(fresh.c_str(), path_.c_str()) != 0)
-    return system_error("rename " + fresh, errno);
+    return actors::system_error("rename " + fresh, errno);
   return {};
 }
 

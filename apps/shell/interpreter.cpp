@@ -26,7 +26,7 @@ using parts::v1::Effect;
 
 /// Checked here, because a request can contain only UTF-8.
 expected<std::string> file_argument(const std::string& path) {
-  const auto text = read_text("the file", path);
+  const auto text = actors::read_text("the file", path);
   if (!text)
     return text.error();
   return checked_text(
@@ -47,7 +47,7 @@ error check_encoding(const parts::v1::RunCommand& x) {
 /// `front explain` and `front purge` have a URL where the other actions have a file.
 bool names_file(const typed_command& x, std::size_t index) {
   const auto action = x.given.first_argument();
-  return find_parameter(x.what, index)->kind() == file_parameter
+  return find_parameter(x.what, index)->kind() == actors::file_parameter
          && (index == 0 || (action != "explain" && action != "purge"));
 }
 
@@ -126,14 +126,14 @@ exit_status interpreter::run(const typed_command& x) {
   }
   if (x.what.name() == "help")
     return print(help(where_->commands(), x.given));
-  if (x.what.name() == "sql" && router::is_sql_log_check(x.given))
+  if (x.what.name() == "sql" && sql::is_sql_log_check(x.given))
     return check_log(x.given);
   if (!is_inject_command(x.what.name()))
     return run_on_node(x);
-  if (const auto trouble = check_inject(x.what.name(), x.given))
-    return report(trouble, exit_status::misuse);
-  if (const auto trouble = where_->reach())
-    return report(trouble, exit_status::unconnected);
+  if (const auto failure = check_inject(x.what.name(), x.given))
+    return report(failure, exit_status::misuse);
+  if (const auto failure = where_->reach())
+    return report(failure, exit_status::unconnected);
   auto given = x.given;
   given.user = user_name();
   const auto result
@@ -148,13 +148,13 @@ exit_status interpreter::check_log(const parts::invocation& x) {
       const auto other
       = find_other_encoding(x.arguments[i] + x.value_of("--key"), "the command"))
       return report(fail(ec::invalid_argument, other->sentence), exit_status::misuse);
-  const auto question = router::sql_log_question(x);
+  const auto question = sql::log_query(x);
   if (!question)
     return report(question.error(), exit_status::misuse);
-  if (const auto trouble = where_->reach())
-    return report(trouble, exit_status::unconnected);
+  if (const auto failure = where_->reach())
+    return report(failure, exit_status::unconnected);
   const auto basis = where_->client().ask(*question, where_->deadline());
-  const auto result = basis ? router::check_sql_log(x, *basis) : basis.error();
+  const auto result = basis ? sql::check_sql_log(x, *basis) : basis.error();
   return result ? print(*result) : report(result.error(), exit_status::failed);
 }
 
@@ -164,12 +164,12 @@ exit_status interpreter::run_on_node(const typed_command& x) {
   if (x.what.effect() != Effect::NONE)
     static_cast<void>(
       where_->client().ask(cluster::v1::MembersQuery{}, where_->deadline()));
-  if (const auto trouble = where_->reach())
-    return report(trouble, exit_status::unconnected);
+  if (const auto failure = where_->reach())
+    return report(failure, exit_status::unconnected);
   const auto named = named_node(x);
   if (named.empty())
-    if (const auto trouble = check_meant(x, meant))
-      return report(trouble, exit_status::failed);
+    if (const auto failure = check_meant(x, meant))
+      return report(failure, exit_status::failed);
   const auto connected = where_->node()->name.value();
   const auto& subject = named.empty() ? connected : named;
   const auto& question = x.what.confirmation();
@@ -222,7 +222,7 @@ expected<parts::v1::RunCommand::Reply> interpreter::ask(const typed_command& x) 
     (*request.mutable_flags())[name] = value;
   for (const auto& flag : x.what.flags())
     if (flag.value() == parts::binary_file_value && x.given.has_flag(flag.name())) {
-      const auto content = read_text("the file", x.given.value_of(flag.name()));
+      const auto content = actors::read_text("the file", x.given.value_of(flag.name()));
       if (!content)
         return content.error();
       google::protobuf::Base64Escape(*content, &(*request.mutable_flags())[flag.name()]);

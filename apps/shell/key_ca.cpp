@@ -37,7 +37,7 @@ expected<root_reply> ask_for_root(const root_request& x) {
 }
 
 expected<root_reply> find_root(const root_request& x) {
-  const auto keys = keys_of_environment();
+  const auto keys = cluster::keys_of_environment();
   if (!keys)
     return keys.error();
   if (!*keys)

@@ -180,21 +180,22 @@ error check_unused(
 
 /// The file may be that of a node, which has written it already, with comments that it needs.
 error store_step(const std::string& path, const std::string& text) {
-  const auto keys = load_keys(path);
-  return keys && (*keys)->keys()->file() == text ? error{} : replace_key_file(path, text);
+  const auto keys = cluster::load_keys(path);
+  return keys && (*keys)->keys()->file() == text ? error{}
+                                                 : cluster::replace_key_file(path, text);
 }
 
 /// Copies the present key to `out`, unless an interrupted run has done so, and connects with that
 /// file from now on.
 error continue_in(const std::string& out) {
-  const auto keys = keys_of_environment();
+  const auto keys = cluster::keys_of_environment();
   if (!keys)
     return keys.error();
   if (!*keys || !(*keys)->keys()->is_of_node())
     return fail(
       ec::invalid_argument,
       "name the file of the cluster key with --key-file, or set TROUPE_KEY");
-  const auto why = create_key_file(out, (*keys)->keys()->file());
+  const auto why = cluster::create_key_file(out, (*keys)->keys()->file());
   return why && why != ec::already_exists ? why : key_file_flag().into.read(out);
 }
 
@@ -202,7 +203,7 @@ error continue_in(const std::string& out) {
 expected<int> rotate_in(const std::string& path, const key_request& x) {
   auto left_out = std::set<std::string>{};
   for (auto is_first = true;; is_first = false) {
-    const auto keys = load_keys(path);
+    const auto keys = cluster::load_keys(path);
     if (!keys)
       return keys.error();
     const auto ring = (*keys)->keys();
@@ -217,7 +218,7 @@ expected<int> rotate_in(const std::string& path, const key_request& x) {
         return why;
     if (goes_back && known.size() == 1)
       break;
-    const auto random = random_key();
+    const auto random = cluster::random_key();
     if (!random)
       return random.error();
     auto next = goes_back ? ring->undo_file() : ring->next_file(*random);
@@ -253,19 +254,19 @@ expected<int> rotate_in(const std::string& path, const key_request& x) {
 expected<int> rotate(const key_request& x) {
   if (auto why = x.out.empty() ? error{} : continue_in(x.out))
     return why;
-  const auto* path = std::getenv(key_file_variable);
+  const auto* path = std::getenv(cluster::key_file_variable);
   if (path == nullptr)
     return fail(
       ec::invalid_argument,
       "name the file of the cluster key with --key-file, or one for the new key with --out");
-  if (auto why = check_key_file_replaceable(path); why == ec::system)
+  if (auto why = cluster::check_key_file_replaceable(path); why == ec::system)
     return fail(
       ec::invalid_argument,
       sentence_of(why) + "; name a file for the new key with --out");
   if (x.undo && x.new_authority)
     return fail(ec::invalid_argument, "--new-ca needs a new key; leave out --undo");
   auto result = rotate_in(path, x);
-  const auto keys = load_keys(path);
+  const auto keys = cluster::load_keys(path);
   if (result || !keys || !*keys || (*keys)->keys()->cluster_keys().size() < 2)
     return result;
   return fail(

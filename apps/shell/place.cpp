@@ -7,8 +7,8 @@
 namespace troupe::apps::shell {
 
 error place::reach() {
-  if (auto trouble = client_->connect(address_, deadline_))
-    return trouble;
+  if (auto failure = client_->connect(address_, deadline_))
+    return failure;
   address_.clear();
   const auto now = client_->node();
   if (node_ && node_->id != now.id) {

@@ -14,17 +14,17 @@ namespace troupe::apps {
 namespace {
 
 expected<int> check_rule_file(const std::string& path) {
-  const auto text = read_text("the rules", path);
+  const auto text = actors::read_text("the rules", path);
   if (!text)
     return text.error();
-  const auto rules = parse_rule_file(*text, path);
+  const auto rules = router::parse_rule_file(*text, path);
   if (!rules)
     return rules.error();
-  if (rules->empty() && !says_no_rules(*text)) {
+  if (rules->empty() && !router::says_no_rules(*text)) {
     std::cerr << path << ":1:1: the file has no rules; to remove all, write: rule = []\n";
     return EXIT_FAILURE;
   }
-  const auto findings = rule_findings(*rules, path);
+  const auto findings = router::rule_findings(*rules, path);
   if (findings.empty())
     std::cout << rules->size() << (rules->size() == 1 ? " rule is" : " rules are")
               << " in order\n";

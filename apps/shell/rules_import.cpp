@@ -56,7 +56,7 @@ expected<dubbo::yaml_file> read_yaml_file(const std::string& path) {
   auto file = std::ifstream{path, std::ios::binary};
   file.read(text.data(), static_cast<std::streamsize>(text.size()));
   if (!file.is_open() || file.bad())
-    return system_error("cannot read the rules " + path, errno);
+    return actors::system_error("cannot read the rules " + path, errno);
   return dubbo::yaml_file{path, text.substr(0, static_cast<std::size_t>(file.gcount()))};
 }
 
@@ -66,7 +66,7 @@ error write_translation(const dubbo::translation& x, const std::string& settings
     for (const auto& command : x.commands)
       file << command << '\n';
     if (!file.flush())
-      return system_error("cannot write " + settings_path, errno);
+      return actors::system_error("cannot write " + settings_path, errno);
   }
   for (const auto& remark : x.remarks) {
     std::cerr << remark + '\n';
@@ -79,7 +79,7 @@ error write_translation(const dubbo::translation& x, const std::string& settings
     std::cout << fmt::format(
       "\n# Settings, as commands of the shell:\n# {}\n", fmt::join(x.commands, "\n# "));
   if (!std::cout.flush())
-    return system_error("cannot write the rules", errno);
+    return actors::system_error("cannot write the rules", errno);
   std::cerr << fmt::format(
     "rules: {}, settings: {}, not translated: {}\n", x.rule_count, x.commands.size(),
     x.omitted_count);

@@ -113,8 +113,8 @@ private:
   }
 
   exit_status converse() {
-    if (const auto trouble = place_.reach())
-      return interpreter_.report(trouble, exit_status::unconnected);
+    if (const auto failure = place_.reach())
+      return interpreter_.report(failure, exit_status::unconnected);
     auto editor
       = shell::line_editor{[this](std::string_view line) { return completion_of(line); }};
     recall(editor);
@@ -172,8 +172,8 @@ private:
 
   void keep(const std::string& line, shell::line_editor& editor) {
     editor.remember(line);
-    if (const auto trouble = history_.append(line))
-      complain_of_history(trouble);
+    if (const auto failure = history_.append(line))
+      complain_of_history(failure);
   }
 
   void complain_of_history(const error& why) {

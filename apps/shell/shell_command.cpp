@@ -26,8 +26,8 @@ app_command shell_command() {
     .about = "operate a cluster from a prompt",
     .flags = std::move(flags),
     .run = [x]() -> expected<int> {
-      if (const auto trouble = check_range("--timeout", x->deadline, 1ms, 1h))
-        return fail(ec::invalid_argument, sentence_of(trouble));
+      if (const auto failure = check_range("--timeout", x->deadline, 1ms, 1h))
+        return fail(ec::invalid_argument, sentence_of(failure));
       return run_shell(*x);
     },
     .details

@@ -261,7 +261,7 @@ struct certificate_authority::root {
   owned<X509> certificate;
 };
 
-bool certificate_order::is_due(std::int64_t at) const {
+bool certificate_spec::is_due(std::int64_t at) const {
   return at - now >= std::max<std::int64_t>(life.count() / 3, 1)
          || now - at > certificate_lead.count() / 24;
 }
@@ -310,7 +310,7 @@ std::string certificate_authority::fingerprint() const {
   return fmt::format("{:02X}", fmt::join(digest, ":"));
 }
 
-expected<secret> certificate_authority::issue(const certificate_order& x) const {
+expected<secret> certificate_authority::issue(const certificate_spec& x) const {
   const auto key
     = owned<EVP_PKEY>{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"), EVP_PKEY_free};
   const auto certificate = owned<X509>{X509_new(), X509_free};
@@ -343,7 +343,7 @@ std::optional<std::string> certificate_host(std::string_view text) {
     text = text.substr(1, text.size() - 2);
   else if (text.ends_with('.'))
     text.remove_suffix(1);
-  auto host = router::lower_case(text);
+  auto host = lower_case(text);
   if (!looks_like_address(host)) {
     const auto name = std::string_view{host}.substr(host.starts_with("*.") ? 2 : 0);
     return is_dns_name(name) ? std::optional{host} : std::nullopt;

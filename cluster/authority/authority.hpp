@@ -22,7 +22,7 @@ namespace troupe::cluster {
 inline constexpr auto certificate_lead = std::chrono::seconds{std::chrono::days{1}};
 
 /// What the certificate of a node says.
-struct certificate_order {
+struct certificate_spec {
   std::string node;
   std::vector<std::string> hosts; ///< As `certificate_host` returns them. One at least.
   std::int64_t now = 0;           ///< In seconds since 1970.
@@ -48,7 +48,7 @@ public:
 
   /// Returns a new certificate, the root and a new private key, in PEM. Takes less than a
   /// millisecond. Fails with ec::system.
-  [[nodiscard]] expected<secret> issue(const certificate_order& x) const;
+  [[nodiscard]] expected<secret> issue(const certificate_spec& x) const;
 
 private:
   struct root;

@@ -50,7 +50,7 @@ own_certificate::~own_certificate() {
   thread_.join();
 }
 
-std::shared_ptr<const router::tls_certificates> own_certificate::current() {
+std::shared_ptr<const actors::tls_certificates> own_certificate::current() {
   const auto lock = std::lock_guard{mutex_};
   const auto now = keys_.now_seconds();
   if (std::abs(now - hosts_asked_at_) >= settings_.find_interval.count()) {
@@ -82,11 +82,11 @@ std::vector<std::string> own_certificate::all_hosts() const {
 }
 
 error own_certificate::renew(std::int64_t now) {
-  auto order = certificate_order{settings_.node, hosts_, now, settings_.life};
+  auto order = certificate_spec{settings_.node, hosts_, now, settings_.life};
   const auto text = authority_.issue(order);
   if (!text)
     return text.error();
-  auto made = router::tls_certificates::from_pem(text->reveal());
+  auto made = actors::tls_certificates::from_pem(text->reveal());
   if (!made)
     return std::move(made.error());
   current_ = std::move(*made);

@@ -48,7 +48,7 @@ public:
   ~own_certificate();
 
   /// For a new connection. A renewal takes about as long as two handshakes.
-  [[nodiscard]] std::shared_ptr<const router::tls_certificates> current();
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current();
 
 private:
   [[nodiscard]] std::vector<std::string> all_hosts() const;
@@ -67,8 +67,8 @@ private:
   bool ended_ = false;
   secret seed_; // Of `authority_`.
   certificate_authority authority_;
-  certificate_order order_; // The last one.
-  std::shared_ptr<const router::tls_certificates> current_;
+  certificate_spec order_; // The last one.
+  std::shared_ptr<const actors::tls_certificates> current_;
   std::int64_t failed_at_ = 0;
   std::thread thread_;
 };

@@ -6,7 +6,7 @@
 namespace troupe::cluster {
 
 /// Agrees with the other founders on a new cluster. Needs `founding_config`,
-/// `stored_identity` and `disk*` on the board; publishes `founding_actor`.
+/// `stored_identity` and `disk*` in the locator; publishes `founding_actor`.
 [[nodiscard]] parts::part founding_part();
 
 } // namespace troupe::cluster

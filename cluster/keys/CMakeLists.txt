@@ -2,7 +2,7 @@ troupe_library(NAME cluster_keys
   SOURCES
     base64.cpp
     client_keys.cpp
-    issuer_book.cpp
+    issuer_registry.cpp
     kept_keys.cpp
     keys.cpp
     own_keys.cpp

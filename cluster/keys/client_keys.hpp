@@ -5,7 +5,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/line_limit.hpp"
 #include "actors/engine/behavior.hpp"
-#include "cluster/keys/issuer_book.hpp"
+#include "cluster/keys/issuer_registry.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "cluster/keys/token.hpp"
 
@@ -46,7 +46,7 @@ public:
   void issuers_are(std::vector<token_issuer> x);
 
   /// For the part that fetches the keys of issuers.
-  [[nodiscard]] issuer_book& issuers() { return issuers_; }
+  [[nodiscard]] issuer_registry& issuers() { return issuers_; }
 
   struct login {
     actors::peer_proof who;
@@ -74,7 +74,7 @@ private:
   const tls_keys& keys_;
   const actors::actor_context& context_;
   const token_config tokens_;
-  issuer_book issuers_;
+  issuer_registry issuers_;
   std::mutex mutex_; // Guards the next one.
   line_limit refusals_{10, std::chrono::minutes{1}};
 };

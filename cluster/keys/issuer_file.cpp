@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::cluster {
 
 namespace {
 
@@ -27,7 +27,7 @@ void read_issuer_keys(const toml_entry& from, token_issuer& to) {
     from.need("jwks_uri")
       .reject("write jwks_uri or public_key; for both, use two tables");
   if (from.has("public_key")) {
-    auto keys = cluster::read_public_keys(issuer_value(from, "public_key"));
+    auto keys = read_public_keys(issuer_value(from, "public_key"));
     if (!keys)
       from.need("public_key").reject(sentence_of(keys.error()));
     to.keys = std::move(*keys);
@@ -35,11 +35,11 @@ void read_issuer_keys(const toml_entry& from, token_issuer& to) {
     to.jwks_uri = issuer_value(from, "jwks_uri");
     to.jwks_uri.erase(to.jwks_uri.find_last_not_of(" \t\r\n") + 1);
     to.jwks_uri.erase(0, to.jwks_uri.find_first_not_of(" \t\r\n"));
-    if (const auto why = cluster::check_key_url(to.jwks_uri))
+    if (const auto why = check_key_url(to.jwks_uri))
       from.need("jwks_uri").reject(sentence_of(why));
   } else {
-    to.jwks_uri = cluster::discovery_url(to.issuer);
-    if (const auto why = cluster::check_key_url(to.jwks_uri))
+    to.jwks_uri = discovery_url(to.issuer);
+    if (const auto why = check_key_url(to.jwks_uri))
       from.need("issuer").reject(
         "without jwks_uri or public_key, the keys are fetched from the issuer, and "
         + sentence_of(why));
@@ -52,7 +52,7 @@ token_issuer read_issuer(const toml_entry& from) {
   auto result = token_issuer{
     issuer_value(from, "name"), issuer_value(from, "issuer"),
     issuer_value(from, "audience")};
-  if (!cluster::is_key_name(result.name))
+  if (!is_key_name(result.name))
     from.need("name").reject("a name consists of letters, digits, '.', '_' and '-'");
   read_issuer_keys(from, result);
   if (from.has("groups_claim"))
@@ -83,9 +83,9 @@ parse_issuer_file(std::string_view text, const std::string& path) {
   const auto report
     = toml_report{.path = path, .code = ec::invalid_argument, .with_column = true};
   const auto read = [&](const toml_entry& root) { result = read_issuers(root); };
-  if (auto trouble = read_toml(text, report, read))
-    return trouble;
+  if (auto failure = read_toml(text, report, read))
+    return failure;
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::cluster

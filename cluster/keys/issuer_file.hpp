@@ -17,11 +17,11 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::cluster {
 
 /// @param path Of the file, for messages.
 /// Fails with ec::invalid_argument, naming the place of the first mistake.
-[[nodiscard]] expected<std::vector<cluster::token_issuer>>
+[[nodiscard]] expected<std::vector<token_issuer>>
 parse_issuer_file(std::string_view text, const std::string& path);
 
-} // namespace troupe::apps
+} // namespace troupe::cluster

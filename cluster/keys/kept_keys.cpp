@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::cluster {
 
 namespace {
 
@@ -19,8 +19,8 @@ constexpr auto replaces_prefix = std::string_view{"# replaces "};
 // A replacement of the cluster key has three steps.
 constexpr auto replaced_count_max = std::size_t{3'000};
 
-std::string replaces_line(const cluster::key_ring& x) {
-  return std::string{replaces_prefix} + cluster::fingerprint_of(x.file());
+std::string replaces_line(const key_ring& x) {
+  return std::string{replaces_prefix} + fingerprint_of(x.file());
 }
 
 std::vector<std::string> replaces_lines(const std::string& text) {
@@ -36,13 +36,13 @@ std::vector<std::string> replaces_lines(const std::string& text) {
 
 std::string kept_keys_file(const std::string& data_dir) { return data_dir + "/KEYS"; }
 
-error use_kept_keys(cluster::tls_keys& configured, const std::string& data_dir) {
+error use_kept_keys(tls_keys& configured, const std::string& data_dir) {
   const auto path = kept_keys_file(data_dir);
   // Its mode is not checked: Kubernetes opens all files of a volume to the pod's group.
-  const auto text = read_text("the key file", path);
+  const auto text = actors::read_text("the key file", path);
   if (!text)
     return text.error() == ec::not_found ? error{} : text.error();
-  auto kept = cluster::key_ring::parse(*text);
+  auto kept = key_ring::parse(*text);
   if (!kept || !kept->is_of_node())
     return fail(
       ec::corrupt,
@@ -55,10 +55,9 @@ error use_kept_keys(cluster::tls_keys& configured, const std::string& data_dir) 
 }
 
 error keep_keys(
-  const std::string& data_dir, const cluster::key_ring& present,
-  const cluster::key_ring& next) {
+  const std::string& data_dir, const key_ring& present, const key_ring& next) {
   const auto path = kept_keys_file(data_dir);
-  const auto before = read_text("the key file", path);
+  const auto before = actors::read_text("the key file", path);
   if (!before && before.error() != ec::not_found)
     return before.error();
   auto lines = before ? replaces_lines(*before) : std::vector<std::string>{};
@@ -73,4 +72,4 @@ error keep_keys(
   return write_key_file(path, text + next.file());
 }
 
-} // namespace troupe::apps
+} // namespace troupe::cluster

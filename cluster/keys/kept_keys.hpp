@@ -12,18 +12,16 @@
 
 #include <string>
 
-namespace troupe::apps {
+namespace troupe::cluster {
 
 [[nodiscard]] std::string kept_keys_file(const std::string& data_dir);
 
 /// Puts the kept keys in the place of `configured`, if they replace these. Changes no file.
 /// Fails with ec::corrupt if the file is damaged, and with ec::system.
-[[nodiscard]] error
-use_kept_keys(cluster::tls_keys& configured, const std::string& data_dir);
+[[nodiscard]] error use_kept_keys(tls_keys& configured, const std::string& data_dir);
 
 /// Stores durably that `next` replaces `present`, and all that `present` has replaced.
-[[nodiscard]] error keep_keys(
-  const std::string& data_dir, const cluster::key_ring& present,
-  const cluster::key_ring& next);
+[[nodiscard]] error
+keep_keys(const std::string& data_dir, const key_ring& present, const key_ring& next);
 
-} // namespace troupe::apps
+} // namespace troupe::cluster

@@ -94,8 +94,8 @@ std::vector<std::string_view> split(std::string_view text, char at) {
 
 bool read_time(std::string_view text, std::int64_t& out) {
   const auto* end = text.data() + text.size();
-  const auto [rest, trouble] = std::from_chars(text.data(), end, out);
-  return trouble == std::errc{} && rest == end && out >= 0;
+  const auto [rest, failure] = std::from_chars(text.data(), end, out);
+  return failure == std::errc{} && rest == end && out >= 0;
 }
 
 /// Reads an identity without its first part.

@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace troupe::apps {
+namespace troupe::cluster {
 
 namespace {
 
@@ -42,7 +42,7 @@ expected<std::string> read_key_file(const std::string& path) {
         "other users can read or change the key file " + path + "; run 'chmod 600 " + path
           + "', or give it to root with the mode 440 and the group of this user");
   }
-  return read_text("the key file", path);
+  return actors::read_text("the key file", path);
 }
 
 /// @param like The file whose owner and mode it gets; null: those of a new key file.
@@ -51,17 +51,17 @@ error create_like(
   const auto file = ::open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
   if (file < 0)
     return errno == EEXIST ? fail(ec::already_exists, path + " exists; name another file")
-                           : system_error("cannot create " + path, errno);
+                           : actors::system_error("cannot create " + path, errno);
   auto result = error{};
   // Whoever replaces it, the node must be able to read it.
   if (
     like != nullptr
     && (::fchown(file, like->st_uid, like->st_gid) != 0 || ::fchmod(file, like->st_mode & 0640U) != 0))
-    result = system_error("cannot give " + path + " its former owner", errno);
+    result = actors::system_error("cannot give " + path + " its former owner", errno);
   else if (
     std::cmp_not_equal(::write(file, text.data(), text.size()), text.size())
     || ::fsync(file) != 0)
-    result = system_error("cannot write " + path, errno);
+    result = actors::system_error("cannot write " + path, errno);
   if (result)
     ::unlink(path.c_str());
   ::close(file);
@@ -75,13 +75,14 @@ error put_key_file(
   if (auto why = create_like(next, text, like))
     return why;
   if (::rename(next.c_str(), path.c_str()) != 0) {
-    auto result = system_error("cannot replace " + path, errno);
+    auto result = actors::system_error("cannot replace " + path, errno);
     ::unlink(next.c_str());
     return result;
   }
   const auto folder = std::filesystem::path{path}.parent_path();
   const auto why = sync_folder(folder.empty() ? "." : folder.string());
-  return why == 0 ? error{} : system_error("cannot sync the folder of " + path, why);
+  return why == 0 ? error{}
+                  : actors::system_error("cannot sync the folder of " + path, why);
 }
 
 /// Returns the path of the file that `path` names or links to, and its status in `file`. The
@@ -95,31 +96,31 @@ expected<std::string> find_key_file(const std::string& path, struct stat& file) 
   if (::geteuid() == 0 && file.st_uid != 0)
     return fail(
       ec::system, path + " is a link of another user, which root does not follow");
-  auto trouble = std::error_code{};
-  auto result = std::filesystem::canonical(path, trouble).string();
-  if (trouble || ::stat(result.c_str(), &file) != 0)
+  auto failure = std::error_code{};
+  auto result = std::filesystem::canonical(path, failure).string();
+  if (failure || ::stat(result.c_str(), &file) != 0)
     return gone;
   return result;
 }
 
 } // namespace
 
-expected<std::shared_ptr<cluster::tls_keys>> load_keys(const std::string& file) {
+expected<std::shared_ptr<tls_keys>> load_keys(const std::string& file) {
   const auto text
     = file.empty() ? expected<std::string>{variable(key_variable)} : read_key_file(file);
   if (!text)
     return fail(ec::invalid_config, sentence_of(text.error()));
   if (file.empty() && text->empty())
-    return std::shared_ptr<cluster::tls_keys>{};
-  auto keys = cluster::key_ring::parse(*text);
+    return std::shared_ptr<tls_keys>{};
+  auto keys = key_ring::parse(*text);
   if (!keys)
     return fail(
       code_of(keys.error()), (file.empty() ? std::string{key_variable} : file) + ": "
                                + sentence_of(keys.error()));
-  return {std::make_shared<cluster::tls_keys>(std::move(*keys), now_seconds)};
+  return {std::make_shared<tls_keys>(std::move(*keys), now_seconds)};
 }
 
-expected<std::shared_ptr<cluster::tls_keys>> keys_of_environment() {
+expected<std::shared_ptr<tls_keys>> keys_of_environment() {
   return load_keys(variable(key_file_variable));
 }
 
@@ -141,7 +142,7 @@ error check_key_file_replaceable(const std::string& path) {
     return found.error();
   const auto folder = std::filesystem::path{*found}.parent_path();
   if (::access(folder.empty() ? "." : folder.c_str(), W_OK) != 0)
-    return system_error("cannot write to the folder of " + path, errno);
+    return actors::system_error("cannot write to the folder of " + path, errno);
   if (::geteuid() != 0 && file.st_uid != ::geteuid())
     return fail(ec::system, path + " belongs to another user");
   return {};
@@ -157,4 +158,4 @@ error write_key_file(const std::string& path, const std::string& text) {
   return put_key_file(path, text, nullptr);
 }
 
-} // namespace troupe::apps
+} // namespace troupe::cluster

@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-namespace troupe::apps {
+namespace troupe::cluster {
 
 /// Names the file. It is the variable of the setting `cluster.key_file`, so nodes that this
 /// process starts use the same one.
@@ -19,7 +19,7 @@ inline constexpr auto key_file_variable = "TROUPE_CLUSTER_KEY_FILE";
 /// Has the key itself.
 inline constexpr auto key_variable = "TROUPE_KEY";
 
-/// The file with the keys of a node. Published on the board.
+/// The file with the keys of a node. Published in the locator.
 struct key_file_path {
   std::string path; ///< Empty: the key is in the environment, or there is none.
   std::string
@@ -29,11 +29,10 @@ struct key_file_path {
 /// Reads the keys from `file`, or else from the variable TROUPE_KEY. Returns null if there are
 /// none. Fails with ec::invalid_config if the file is missing or malformed, or if others may
 /// read it. A file of root may be readable by its group, as secrets in containers are.
-[[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>>
-load_keys(const std::string& file);
+[[nodiscard]] expected<std::shared_ptr<tls_keys>> load_keys(const std::string& file);
 
 /// The same for a program that has no setting for the file.
-[[nodiscard]] expected<std::shared_ptr<cluster::tls_keys>> keys_of_environment();
+[[nodiscard]] expected<std::shared_ptr<tls_keys>> keys_of_environment();
 
 /// The random bytes of a new cluster key.
 [[nodiscard]] expected<std::string> random_key();
@@ -51,4 +50,4 @@ load_keys(const std::string& file);
 /// The same for a file that need not exist. Afterwards only this user can read it.
 [[nodiscard]] error write_key_file(const std::string& path, const std::string& text);
 
-} // namespace troupe::apps
+} // namespace troupe::cluster

@@ -121,7 +121,7 @@ constexpr auto pem_dashes = std::string_view{"-----"};
 /// OpenSSL's reader is not used, because it refuses indented and joined lines.
 expected<std::vector<public_key>> read_pem_keys(std::string_view text) {
   auto result = std::vector<public_key>{};
-  auto trouble = no_key("the line -----END is missing");
+  auto failure = no_key("the line -----END is missing");
   for (auto at = text.find(pem_begin); at != text.npos; at = text.find(pem_begin)) {
     text.remove_prefix(at + pem_begin.size());
     const auto label = text.substr(0, text.find(pem_dashes));
@@ -137,12 +137,12 @@ expected<std::vector<public_key>> read_pem_keys(std::string_view text) {
     if (key)
       result.push_back(std::move(*key));
     else
-      trouble = std::move(key.error());
+      failure = std::move(key.error());
     if (is_certificate)
       break;
   }
   if (result.empty())
-    return trouble;
+    return failure;
   return result;
 }
 

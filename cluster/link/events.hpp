@@ -14,7 +14,7 @@
 namespace troupe::cluster {
 
 /// Asks for a connection to the peer.
-struct dial_order {
+struct dial_request {
   association_id association;
   actors::lane lane = actors::lane::control;
   std::string where;

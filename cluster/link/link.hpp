@@ -72,7 +72,7 @@ public:
     link_frame frame;
   };
 
-  using dial = dial_order;
+  using dial = dial_request;
 
   /// A message from the peer to a local actor. When the actor has processed it, call
   /// `consumed` with this association and lane, and with `credit_cost(payload)`.

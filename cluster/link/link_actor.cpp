@@ -82,9 +82,9 @@ std::optional<caf::message_id> mid_of(const payload& x) {
 
 /// Counts the processed bytes of one lane and association. Reports them to the link in
 /// portions, which takes fewer messages than one report per delivery.
-class receipt_book final : public actors::consumption {
+class receipt_table final : public actors::consumption {
 public:
-  receipt_book(
+  receipt_table(
     const link_actor& link, association_id association, lane lane,
     std::uint64_t portion_bytes)
       : link_{caf::actor_cast<caf::actor_addr>(link)},
@@ -457,7 +457,7 @@ std::shared_ptr<actors::consumption>
 link_state::receipt_for(association_id association, lane lane) {
   auto& book = receipts_[lane == lane::control ? 0 : 1];
   if (!book || book->association() != association)
-    book = std::make_shared<receipt_book>(
+    book = std::make_shared<receipt_table>(
       caf::actor_cast<link_actor>(self_), association, lane,
       config_.window_bytes(lane) / 8);
   return book;

@@ -6,8 +6,8 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/awaited_rules.hpp"
-#include "actors/parts/troubles.hpp"
 #include "actors/remote/codec.hpp"
 #include "actors/remote/delivery.hpp"
 #include "actors/remote/reference_table.hpp"
@@ -40,7 +40,7 @@ struct link_environment {
   actors::transport* transport = nullptr;
   const actors::message_codecs* codecs = nullptr;
   actors::directory* directory = nullptr;
-  std::shared_ptr<parts::troubles> troubles{}; ///< May be null.
+  std::shared_ptr<parts::alerts> troubles{}; ///< May be null.
   parts::awaited_rules awaits_rules{};
 };
 
@@ -145,7 +145,7 @@ struct link_metrics {
 };
 
 class link_carrier;
-class receipt_book;
+class receipt_table;
 
 class link_state {
 public:
@@ -227,7 +227,7 @@ private:
   std::map<connection_id, open_connection> connections_;
   actors::export_table exports_;
   actors::reference_table references_;
-  std::array<std::shared_ptr<receipt_book>, 2> receipts_;
+  std::array<std::shared_ptr<receipt_table>, 2> receipts_;
   std::map<caf::actor_addr, std::vector<link_target>> watched_here_;
   std::uint64_t ticks_unused_ = 0;
 };

@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t greeting_bytes_max = 8U << 10;
 
 // For how long a refused clone is reported.
-constexpr auto clone_trouble_time = std::chrono::minutes{10};
+constexpr auto clone_failure_time = std::chrono::minutes{10};
 
 /// Removes and returns the values in `map` for which `matches` returns true.
 template <class Map, class Matches>
@@ -94,8 +94,8 @@ links_state::~links_state() {
 }
 
 void links_state::tick() {
-  if (clone_trouble_until_ && now() >= *clone_trouble_until_) {
-    clone_trouble_until_.reset();
+  if (clone_failure_until_ && now() >= *clone_failure_until_) {
+    clone_failure_until_.reset();
     environment_->troubles->end("clone_refused", greeter_->self().self.name.value());
   }
   perform(greeter_->tick(now()));
@@ -417,7 +417,7 @@ void links_state::note_clone(const std::string& where) {
   if (!environment_->troubles)
     return;
   const auto& node = greeter_->self().self.name.value();
-  clone_trouble_until_ = now() + clone_trouble_time;
+  clone_failure_until_ = now() + clone_failure_time;
   // The port is that of an outgoing connection, and helps nobody to find the process.
   const auto source = actors::parse_address(where);
   const auto host = source ? source->host : where;

@@ -114,7 +114,7 @@ private:
   const link_environment* environment_ = nullptr;
   link_config config_;
   std::optional<greeter> greeter_;
-  std::optional<time_point> clone_trouble_until_;
+  std::optional<time_point> clone_failure_until_;
   refusal_log refusals_;
   std::optional<random_source> random_;
   std::unique_ptr<actors::listener> listener_;

@@ -109,7 +109,7 @@ struct link_summary {
 /// Asks to dial.
 struct link_dial {
   node_id peer;
-  dial_order dial;
+  dial_request dial;
 };
 
 /// Reports a change of a link.

@@ -6,7 +6,7 @@
 namespace troupe::cluster {
 
 /// Connections to other nodes. Needs `local_identity`, `actors::transport*` and
-/// `const actors::message_codecs*` on the board; publishes `links_actor`.
+/// `const actors::message_codecs*` in the locator; publishes `links_actor`.
 [[nodiscard]] parts::part links_part();
 
 } // namespace troupe::cluster

@@ -16,5 +16,5 @@ troupe_library(NAME cluster_membership
   COLD
     admin.proto
     membership_part.cpp
-    seed_keeper_actor.cpp
+    seed_store_actor.cpp
   DEPS troupe::cluster_founding)

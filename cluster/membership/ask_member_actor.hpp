@@ -15,9 +15,9 @@ namespace troupe::cluster {
 /// no such member.
 template <class Query>
 void ask_member(
-  const parts::asked& in, const std::string& name, const Query& query,
+  const parts::rpc_context& in, const std::string& name, const Query& query,
   const parts::answer<Query>& to) {
-  const auto membership = in.node->board->get<membership_actor>();
+  const auto membership = in.node->locator->get<membership_actor>();
   if (!membership) {
     to.fail(fail(
       ec::wrong_state,

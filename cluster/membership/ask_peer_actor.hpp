@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
@@ -20,8 +20,8 @@ namespace troupe::cluster {
 /// that of a node, so the rights of a person must have been checked before.
 template <class Query>
 void ask_peer(
-  const parts::asked& in, const node_id& peer, const Query& query, duration deadline,
-  parts::receiver<typename Query::Reply> done) {
+  const parts::rpc_context& in, const node_id& peer, const Query& query,
+  duration deadline, parts::receiver<typename Query::Reply> done) {
   const auto failed = [done](const error& why) { done(why); };
   const auto request = parts::admin_request{
     parts::method_of(Query::descriptor()), parts::serialize(query), deadline};
@@ -37,11 +37,11 @@ void ask_peer(
         },
         failed);
   };
-  if (in.node->board->get<stored_identity>().id == peer)
+  if (in.node->locator->get<stored_identity>().id == peer)
     return ask(in.self->ctrl());
   in.self
     ->request(
-      in.node->board->get<links_actor>(), deadline, refer{peer, parts::admin_name})
+      in.node->locator->get<links_actor>(), deadline, refer{peer, parts::admin_name})
     .then(ask, failed);
 }
 
@@ -49,10 +49,10 @@ void ask_peer(
 /// node, and `done` once after the last answer, or at once with an error.
 template <class Query>
 void ask_all(
-  const parts::asked& in, const Query& query, duration deadline,
+  const parts::rpc_context& in, const Query& query, duration deadline,
   std::function<void(const std::string& node, expected<typename Query::Reply>)> each,
   std::function<void(const error&)> done) {
-  const auto membership = in.node->board->get<membership_actor>();
+  const auto membership = in.node->locator->get<membership_actor>();
   if (!membership) {
     done(fail(
       ec::wrong_state,

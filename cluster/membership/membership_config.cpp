@@ -43,10 +43,10 @@ config_key preset_key() {
     "about five times as fast). Keys that are set explicitly override the preset. The "
     "defaults shown here are those of lan. Set the same value on all nodes.");
   result.read = [read = result.read](config_set& all, std::string_view text) {
-    auto trouble = read(all, text);
-    if (!trouble)
+    auto failure = read(all, text);
+    if (!failure)
       all.of<membership_config>() = membership_of(all.of<membership_config>().preset);
-    return trouble;
+    return failure;
   };
   return result.with_flag("--preset");
 }

@@ -5,7 +5,7 @@
 #include "cluster/membership/membership_config.hpp"
 #include "cluster/membership/membership_wire.hpp"
 #include "cluster/membership/parts.hpp"
-#include "cluster/membership/seed_keeper_actor.hpp"
+#include "cluster/membership/seed_store_actor.hpp"
 #include "cluster/model/member_meta.hpp"
 
 #include <algorithm>
@@ -19,31 +19,31 @@ using parts::tone;
 
 std::vector<actors::child_spec> membership_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    auto seeds = in.board->get<seed_list>().addresses;
-    for (auto& x : read_seeds(*in.board->get<disk*>()))
+    auto seeds = in.locator->get<seed_list>().addresses;
+    for (auto& x : read_seeds(*in.locator->get<disk*>()))
       seeds.push_back(std::move(x));
     auto core = membership{
-      in.config_of<membership_config>(), in.board->get<member>(), seeds, in.random()};
+      in.config_of<membership_config>(), in.locator->get<member>(), seeds, in.random()};
     const auto actor = engine.spawn(
-      make_membership, &in.context, in.board->get<links_actor>(), std::move(core));
+      make_membership, &in.context, in.locator->get<links_actor>(), std::move(core));
     in.names->put(membership_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   const auto start_keeper = [&in](caf::actor_system&) {
     return expected<actors::child_handle>{in.spawn_blocking(
-      make_seed_keeper, &in.context, in.board->get<disk*>(),
-      in.board->get<member>().node.id, in.board->get<membership_actor>())};
+      make_seed_store, &in.context, in.locator->get<disk*>(),
+      in.locator->get<member>().node.id, in.locator->get<membership_actor>())};
   };
   return {{"membership", start}, {"seed-keeper", start_keeper}};
 }
 
-struct facts {
+struct info {
   std::vector<member> members;
   std::set<node_id> linked;
 };
 
-v1::MembersQuery::Reply reply_of(const facts& x, const node_id& self) {
+v1::MembersQuery::Reply reply_of(const info& x, const node_id& self) {
   auto result = v1::MembersQuery::Reply{};
   for (const auto& each : x.members) {
     auto& row = *result.add_members();
@@ -66,16 +66,16 @@ v1::MembersQuery::Reply reply_of(const facts& x, const node_id& self) {
 }
 
 void members(
-  const parts::asked& in, const v1::MembersQuery&,
+  const parts::rpc_context& in, const v1::MembersQuery&,
   const parts::answer<v1::MembersQuery>& to) {
-  const auto membership = in.node->board->get<membership_actor>();
+  const auto membership = in.node->locator->get<membership_actor>();
   if (!membership) {
     to({}); // The node has not joined yet, and knows no members.
     return;
   }
-  const auto self = in.node->board->get<member>().node.id;
-  auto all = parts::gathering<facts>::make(
-    2, [to, self](const facts& x) { to(reply_of(x, self)); });
+  const auto self = in.node->locator->get<member>().node.id;
+  auto all = parts::gathering<info>::make(
+    2, [to, self](const info& x) { to(reply_of(x, self)); });
   in.self->request(membership, in.deadline, atom::members_v)
     .then(
       [all](const std::vector<member>& x) {
@@ -83,7 +83,7 @@ void members(
         all->one_less();
       },
       to.failed());
-  in.self->request(in.node->board->get<links_actor>(), in.deadline, atom::list_links_v)
+  in.self->request(in.node->locator->get<links_actor>(), in.deadline, atom::list_links_v)
     .then(
       [all](const std::vector<link_summary>& links) {
         for (const auto& x : links)
@@ -174,7 +174,7 @@ parts::shown view(const std::vector<v1::MemberRow>& rows) {
   return {parts::to_json_array(rows), std::move(text)};
 }
 
-void add_facts(const v1::OwnFactsQuery::Reply& x, std::vector<v1::MemberRow>& rows) {
+void add_info(const v1::OwnFactsQuery::Reply& x, std::vector<v1::MemberRow>& rows) {
   const auto row = std::ranges::find(rows, x.id(), &v1::MemberRow::id);
   if (row == rows.end())
     return;
@@ -187,7 +187,7 @@ void add_facts(const v1::OwnFactsQuery::Reply& x, std::vector<v1::MemberRow>& ro
 }
 
 void show_members(
-  const parts::asked& in, const v1::MembersQuery::Reply& x, const std::string& name,
+  const parts::rpc_context& in, const v1::MembersQuery::Reply& x, const std::string& name,
   const parts::receiver<parts::shown>& to) {
   auto rows = parts::sorted_rows(
     x.members(), [&](const auto& row) { return name.empty() || row.name() == name; },
@@ -208,13 +208,13 @@ void show_members(
   in.ask(query, [rows, to](const expected<v1::MemberFactsQuery::Reply>& found) mutable {
     if (found)
       for (const auto& each : found->nodes())
-        add_facts(each, rows);
+        add_info(each, rows);
     to(view(rows));
   });
 }
 
 error run_members(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   const parts::receiver<parts::shown>& to) {
   in.ask(
     v1::MembersQuery{},
@@ -245,7 +245,7 @@ parts::part membership_part() {
     .config = {schema_of<membership_config>()},
     .register_codecs = register_codecs,
     .children = membership_children,
-    .questions = {parts::seeing(parts::using_services(parts::answering(members)))},
+    .rpcs = {parts::for_viewers(parts::using_services(parts::answering(members)))},
     .commands
     = {{.name = "members",
         .parameters = {{"NAME", "member"}},

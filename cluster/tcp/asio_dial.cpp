@@ -22,7 +22,7 @@ error dial_failure(const actors::address& where, const boost::system::error_code
   if (code == boost::asio::error::connection_refused)
     return actors::dial_refused(where);
   return actors::dial_error(
-    where, reason_of(code) + "; check that the machine is up and reachable");
+    where, actors::reason_of(code) + "; check that the machine is up and reachable");
 }
 
 /// Whether a socket is connected to itself: TCP does that when nobody listens and the
@@ -35,7 +35,7 @@ bool is_own_echo(const boost::asio::ip::tcp::socket& socket) {
 
 } // namespace
 
-tcp_dial::tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_order order)
+tcp_dial::tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_request order)
     : home_{std::move(home)}, order_{std::move(order)}, name_{home_->context()},
       socket_{home_->context()}, timer_{home_->context()},
       due_{

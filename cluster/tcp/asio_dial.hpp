@@ -21,7 +21,7 @@
 
 namespace troupe::cluster {
 
-struct tcp_dial_order {
+struct tcp_dial_request {
   actors::address where;
   actors::dial_id id;
   duration deadline;
@@ -32,7 +32,7 @@ struct tcp_dial_order {
 
 class tcp_dial final : public io_resident, public std::enable_shared_from_this<tcp_dial> {
 public:
-  tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_order order);
+  tcp_dial(std::shared_ptr<io_residents> home, tcp_dial_request order);
 
   void start();
   void stop() override;
@@ -50,7 +50,7 @@ private:
   void finish();
 
   std::shared_ptr<io_residents> home_;
-  tcp_dial_order order_;
+  tcp_dial_request order_;
   actors::name_query name_;
   boost::asio::ip::tcp::socket socket_;
   boost::asio::steady_timer timer_;

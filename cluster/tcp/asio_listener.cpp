@@ -31,7 +31,7 @@ error listen_error(const actors::address& where, const boost::system::error_code
     return actors::listen_in_use(where);
   return fail(
     code == boost::asio::error::access_denied ? ec::invalid_config : ec::system,
-    "cannot listen on " + to_string(where) + ": " + reason_of(code) + "; "
+    "cannot listen on " + to_string(where) + ": " + actors::reason_of(code) + "; "
       + std::string{remedy_for(code)});
 }
 
@@ -106,8 +106,9 @@ void tcp_acceptor::on_accept(tcp::socket socket, const tcp::endpoint& peer) {
 void tcp_acceptor::on_failure(const error_code& code) {
   if (!present_owner())
     return close_socket(); // The `shutdown` in `close` has made the accept fail.
-  setup_.accept_failed(
-    fail(ec::system, "cannot accept a connection on " + where_ + ": " + reason_of(code)));
+  setup_.accept_failed(fail(
+    ec::system,
+    "cannot accept a connection on " + where_ + ": " + actors::reason_of(code)));
 }
 
 void tcp_acceptor::close() {

@@ -5,7 +5,7 @@ namespace troupe::cluster {
 // The poller needs a descriptor, and when the first connection comes there may be none.
 io_residents::io_residents(actors::event_loop& loop) : loop_{loop} {
   loop_.run_and_settle(
-    [this] { poller_ = std::make_unique<router::socket_poller>(context()); });
+    [this] { poller_ = std::make_unique<actors::socket_poller>(context()); });
 }
 
 bool io_residents::enter(const std::shared_ptr<io_resident>& resident) {

@@ -40,7 +40,7 @@ public:
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
 
   /// Watches the sockets of all connections. Call it on the loop's thread, before the end.
-  [[nodiscard]] router::socket_poller& poller() { return *poller_; }
+  [[nodiscard]] actors::socket_poller& poller() { return *poller_; }
 
   /// Runs `f` on the loop's thread, soon. After `end`, drops it and returns false. Any
   /// thread may call this.
@@ -74,7 +74,7 @@ private:
 
   actors::event_loop& loop_;
   std::map<const io_resident*, std::weak_ptr<io_resident>> residents_;
-  std::unique_ptr<router::socket_poller> poller_;
+  std::unique_ptr<actors::socket_poller> poller_;
 
   // What is posted before the end runs, and nothing is posted after it. A handle, for
   // example, may be used much later.

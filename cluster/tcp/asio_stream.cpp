@@ -62,12 +62,12 @@ tcp_stream::tcp_stream(
 void tcp_stream::start() {
   if (!home_->enter(shared_from_this()))
     return;
-  auto trouble = error_code{};
+  auto failure = error_code{};
   // Asio would follow each read with one that finds nothing.
-  descriptor_ = socket_.release(trouble);
+  descriptor_ = socket_.release(failure);
   itself_ = shared_from_this();
   awaits_input_ = true;
-  if (trouble || !home_->poller().add(descriptor_, *this)) {
+  if (failure || !home_->poller().add(descriptor_, *this)) {
     finish(actors::broken(peer_, "the system cannot watch another socket"));
     return;
   }
@@ -242,7 +242,7 @@ void tcp_stream::end_input(error_code code) {
   else if (code == boost::asio::error::eof)
     finish(actors::closed_by(peer_));
   else
-    finish(actors::broken(peer_, reason_of(code)));
+    finish(actors::broken(peer_, actors::reason_of(code)));
 }
 
 void tcp_stream::take_in(std::size_t count) {

@@ -45,7 +45,7 @@ enum class tcp_standing : std::uint8_t {
 };
 
 class tcp_stream final : public io_resident,
-                         public router::socket_owner,
+                         public actors::socket_owner,
                          public std::enable_shared_from_this<tcp_stream> {
 public:
   /// @param dialled Whether this process has made the connection.

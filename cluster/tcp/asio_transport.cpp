@@ -81,7 +81,7 @@ void asio_transport::dial(
   const actors::address& where, actors::dial_id id, duration deadline,
   actors::dial_owner owner) {
   auto dial = std::make_shared<tcp_dial>(
-    shared_->home, tcp_dial_order{
+    shared_->home, tcp_dial_request{
                      .where = where,
                      .id = id,
                      .deadline = deadline,

@@ -1,7 +1,7 @@
 troupe_library(NAME monitor_alerts
   COLD
     alert.cpp
-    alert_book.cpp
+    alert_tracker.cpp
     alert_formats.cpp
     alert_gauges.cpp
     alert_repeater.cpp
@@ -15,7 +15,7 @@ troupe_library(NAME monitor_alerts
     command_part.cpp
     own_alerts.cpp
     posts_actor.cpp
-    shard_facts.cpp
+    shard_info.cpp
     webhook_file.cpp
   DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol
     troupe::monitor_stats troupe::monitor_journal troupe::actors_os troupe::actors_toml)

@@ -1,16 +1,16 @@
 #include "monitor/alerts/alert.hpp"
 
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 
 namespace troupe::monitor {
 
 namespace {
 
 /// Where the name of a trouble ends in the subject. None for other findings.
-std::size_t end_of_trouble_name(const finding& x) {
-  const auto is_trouble = x.condition == alert_condition::trouble
-                          || x.condition == alert_condition::critical_trouble;
-  return is_trouble ? x.subject.find(' ') : std::string::npos;
+std::size_t end_of_failure_name(const finding& x) {
+  const auto is_failure = x.condition == alert_condition::failure
+                          || x.condition == alert_condition::critical_failure;
+  return is_failure ? x.subject.find(' ') : std::string::npos;
 }
 
 } // namespace
@@ -35,27 +35,27 @@ std::string_view to_string(alert_condition x) {
       return "job_failed";
     case alert_condition::peers_unreachable:
       return "peers_unreachable";
-    case alert_condition::trouble:
-    case alert_condition::critical_trouble:
+    case alert_condition::failure:
+    case alert_condition::critical_failure:
       return "trouble";
   }
   return "unknown"; // Of a newer version.
 }
 
-finding finding_of(const parts::trouble& x) {
+finding finding_of(const parts::alert& x) {
   return {
-    x.is_critical ? alert_condition::critical_trouble : alert_condition::trouble,
+    x.is_critical ? alert_condition::critical_failure : alert_condition::failure,
     x.condition + " " + x.subject, x.text};
 }
 
 std::string condition_of(const finding& x) {
-  const auto end = end_of_trouble_name(x);
+  const auto end = end_of_failure_name(x);
   return end == std::string::npos ? std::string{to_string(x.condition)}
                                   : x.subject.substr(0, end);
 }
 
 std::string subject_of(const finding& x) {
-  const auto end = end_of_trouble_name(x);
+  const auto end = end_of_failure_name(x);
   return end == std::string::npos ? x.subject : x.subject.substr(end + 1);
 }
 

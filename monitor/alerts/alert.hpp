@@ -9,7 +9,7 @@
 #include <vector>
 
 namespace troupe::parts {
-struct trouble;
+struct alert;
 } // namespace troupe::parts
 
 namespace troupe::monitor {
@@ -27,8 +27,8 @@ enum class alert_condition : std::uint8_t {
   peers_unreachable = 9,
   /// What a part of a node reports (troubles.hpp). The subject begins with the name of the
   /// condition and a space: a master of an earlier version would drop a further field.
-  trouble = 10,
-  critical_trouble = 11,
+  failure = 10,
+  critical_failure = 11,
 };
 
 [[nodiscard]] std::string_view to_string(alert_condition x);
@@ -36,7 +36,7 @@ enum class alert_condition : std::uint8_t {
 /// Others are warnings.
 [[nodiscard]] constexpr bool is_critical(alert_condition x) {
   return x == alert_condition::shard_without_master || x == alert_condition::disk_full
-         || x == alert_condition::node_dead || x == alert_condition::critical_trouble;
+         || x == alert_condition::node_dead || x == alert_condition::critical_failure;
 }
 
 /// A condition that is met now.
@@ -50,7 +50,7 @@ struct finding {
   friend bool operator==(const finding&, const finding&) = default;
 };
 
-[[nodiscard]] finding finding_of(const parts::trouble& x);
+[[nodiscard]] finding finding_of(const parts::alert& x);
 
 /// As people and programs see them.
 [[nodiscard]] std::string condition_of(const finding& x);

@@ -9,7 +9,7 @@ void alert_gauges::family::add(const finding& x, double count) {
 }
 
 alert_gauges::alert_gauges(metrics_registry& registry) : registry_{&registry} {
-  for (auto x = 1; x < static_cast<int>(alert_condition::trouble); ++x)
+  for (auto x = 1; x < static_cast<int>(alert_condition::failure); ++x)
     alerts_.add({static_cast<alert_condition>(x), {}, {}}, 0);
   show({}, {});
 }

@@ -20,7 +20,7 @@ std::string percent(double share) {
 }
 
 /// Whether the shard has slaves, and none of them is recent enough to answer reads.
-bool all_slaves_are_old(const shard_facts& x, std::chrono::milliseconds age_max) {
+bool all_slaves_are_old(const shard_info& x, std::chrono::milliseconds age_max) {
   auto slave_count = 0;
   for (const auto& replica : x.replicas) {
     if (replica.is_master)
@@ -33,7 +33,7 @@ bool all_slaves_are_old(const shard_facts& x, std::chrono::milliseconds age_max)
 }
 
 void find_in_shards(
-  const cluster_facts& x, const alerts_config& config, std::vector<finding>& out) {
+  const cluster_info& x, const alerts_config& config, std::vector<finding>& out) {
   auto shards_behind = std::map<std::string, std::vector<std::string>>{}; // By node.
   auto absent = std::set<std::string>{};
   for (const auto& shard : x.shards) {
@@ -76,8 +76,8 @@ void find_in_shards(
 }
 
 void find_errors(
-  const cluster_facts& x, const alerts_config& config, std::vector<finding>& out) {
-  auto all = std::map<std::string, traffic_facts>{};
+  const cluster_info& x, const alerts_config& config, std::vector<finding>& out) {
+  auto all = std::map<std::string, traffic_info>{};
   for (const auto& node : x.nodes)
     for (const auto& traffic : node.traffic) {
       all[traffic.service].calls += traffic.calls;
@@ -98,7 +98,7 @@ void find_errors(
 }
 
 void find_in_node(
-  const node_facts& x, const alerts_config& config, std::vector<finding>& out) {
+  const node_info& x, const alerts_config& config, std::vector<finding>& out) {
   if (x.disk && x.disk->bytes > 0) {
     const auto free
       = static_cast<double>(x.disk->free_bytes) / static_cast<double>(x.disk->bytes);
@@ -131,21 +131,21 @@ void find_in_node(
 }
 
 /// Nodes with the same master raise one alert.
-void find_in_databases(const cluster_facts& x, std::vector<finding>& out) {
+void find_in_databases(const cluster_info& x, std::vector<finding>& out) {
   auto unused = std::map<std::string, std::vector<std::string>>{}; // By master.
-  auto views = std::vector<std::vector<database_facts>>{}; // Of each group, by each node.
+  auto views = std::vector<std::vector<database_info>>{}; // Of each group, by each node.
   for (const auto& node : x.nodes) {
-    auto groups = std::map<std::string, std::vector<database_facts>>{};
+    auto groups = std::map<std::string, std::vector<database_info>>{};
     for (const auto& each : node.databases)
       groups[each.group].push_back(each);
     for (auto& each : groups)
       views.push_back(std::move(each.second));
   }
   for (const auto& all : views) {
-    const auto master = std::ranges::find(all, "master", &database_facts::state);
+    const auto master = std::ranges::find(all, "master", &database_info::state);
     if (
       master == all.end() || all.size() == 1 || unused.contains(master->server)
-      || std::ranges::find(all, "slave", &database_facts::state) != all.end())
+      || std::ranges::find(all, "slave", &database_info::state) != all.end())
       continue;
     for (const auto& each : all)
       if (each.server != master->server)
@@ -159,7 +159,7 @@ void find_in_databases(const cluster_facts& x, std::vector<finding>& out) {
          + ". 'sql status' shows what to do."});
 }
 
-void find_jobs(const cluster_facts& x, std::vector<finding>& out) {
+void find_jobs(const cluster_info& x, std::vector<finding>& out) {
   auto others = std::uint64_t{0};
   for (const auto& node : x.nodes) {
     const auto& jobs = node.failing_jobs;
@@ -180,7 +180,7 @@ void find_jobs(const cluster_facts& x, std::vector<finding>& out) {
 }
 
 /// Reports of the same trouble by several nodes become one.
-void find_troubles(const cluster_facts& x, std::vector<finding>& out) {
+void find_troubles(const cluster_info& x, std::vector<finding>& out) {
   auto all = std::map<std::pair<alert_condition, std::string>, finding>{};
   for (const auto& node : x.nodes)
     for (const auto& each : node.troubles) {
@@ -193,8 +193,7 @@ void find_troubles(const cluster_facts& x, std::vector<finding>& out) {
 
 } // namespace
 
-std::vector<finding>
-find_conditions(const cluster_facts& x, const alerts_config& config) {
+std::vector<finding> find_conditions(const cluster_info& x, const alerts_config& config) {
   auto result = std::vector<finding>{};
   find_in_shards(x, config, result);
   for (const auto& node : x.dead_nodes)

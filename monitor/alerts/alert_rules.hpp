@@ -3,7 +3,7 @@
 
 #include "monitor/alerts/alert.hpp"
 #include "monitor/alerts/alerts_config.hpp"
-#include "monitor/alerts/shard_facts.hpp"
+#include "monitor/alerts/shard_info.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -15,13 +15,13 @@
 namespace troupe::monitor {
 
 /// The calls that a node has made within a minute.
-struct traffic_facts {
+struct traffic_info {
   std::string service;
   std::uint64_t calls = 0;
   std::uint64_t failures = 0; ///< Of them.
 };
 
-struct disk_facts {
+struct disk_info {
   std::uint64_t bytes = 0;
   std::uint64_t free_bytes = 0;
 };
@@ -30,45 +30,45 @@ struct disk_facts {
 inline constexpr auto certificate_end_metric
   = "troupe_tls_certificate_end_timestamp_seconds";
 
-struct certificate_facts {
+struct certificate_info {
   std::string file;
   std::chrono::seconds left{}; ///< Negative: it has expired.
 };
 
 /// Scheduled jobs whose last run has failed.
-struct job_facts {
+struct job_info {
   std::uint64_t count = 0;                    ///< Some may be missing in `reasons`.
   std::map<std::string, std::string> reasons; ///< By job.
 };
 
 /// A server behind the SQL port of a node.
-struct database_facts {
+struct database_info {
   std::string server;
   std::string state; ///< "master", "slave", or why it is not used.
   std::string group{};
 };
 
-struct node_facts {
+struct node_info {
   std::string node;
-  std::vector<traffic_facts> traffic;
-  std::optional<disk_facts> disk;
-  std::vector<certificate_facts> certificates;
-  job_facts failing_jobs{};
-  std::vector<database_facts> databases{};
+  std::vector<traffic_info> traffic;
+  std::optional<disk_info> disk;
+  std::vector<certificate_info> certificates;
+  job_info failing_jobs{};
+  std::vector<database_info> databases{};
   std::vector<finding> troubles{};
   /// They are alive and share a shard with it, but it has no link to them.
   std::vector<std::string> unreachable_peers{};
 };
 
-struct cluster_facts {
-  std::vector<shard_facts> shards;
+struct cluster_info {
+  std::vector<shard_info> shards;
   std::vector<std::string> dead_nodes; ///< Those that have not left.
-  std::vector<node_facts> nodes;
+  std::vector<node_info> nodes;
   /// Slaves with older data do not answer reads. 0: slaves never do.
   std::chrono::milliseconds read_lag_max{};
 };
 
 [[nodiscard]] std::vector<finding>
-find_conditions(const cluster_facts& x, const alerts_config& config);
+find_conditions(const cluster_info& x, const alerts_config& config);
 
 } // namespace troupe::monitor

@@ -25,7 +25,7 @@ constexpr auto quiet_intervals = 5;
 constexpr auto acknowledge_attempts = 5;
 
 // Of the notices that a node makes by itself. The oldest are dropped.
-constexpr auto own_posts_max = 2 * parts::troubles::count_max;
+constexpr auto own_posts_max = 2 * parts::alerts::count_max;
 
 std::string id_of(const notice& x) {
   return "alert " + std::to_string(x.about.id) + (x.has_ended ? " ended" : " raised");
@@ -173,7 +173,7 @@ void alerts_actor_state::look_at_node() {
     const auto out = own_->look(known_, now(), environment_.context->clock->wall_time());
     for (const auto& x : out.notices)
       tell_own(x);
-    if (out.has_new_trouble && master_)
+    if (out.has_new_failure && master_)
       environment_.prompt(self_, *master_);
   }
   gauges_->show(own_->with(known_.stored, known_.has_master), known_.troubles);
@@ -322,7 +322,7 @@ void alerts_actor_state::take(const findings& found, const stored_state& before)
     write_side_rows({{alerts_row, std::move(bytes)}}, before.version, check_deadline),
     [this, notices = std::move(next.alerts.notices)](const auto& x) {
       checking_ = false;
-      if (!trouble_of_write(x) && is_master_) // Else the next check repeats it.
+      if (!failure_of_write(x) && is_master_) // Else the next check repeats it.
         report(notices);
     });
 }
@@ -367,10 +367,10 @@ void alerts_actor_state::report(std::vector<notice> all) {
 
 caf::result<alert_list> alerts_actor_state::on(const list_alerts& x) {
   look_at_node();
-  if (x.patience == duration{0} || (!known_.has_master && own_->tells_of_outage()))
+  if (x.timeout == duration{0} || (!known_.has_master && own_->tells_of_outage()))
     return alert_list{own_->with(known_.stored, false)};
   auto promise = self_->make_response_promise<alert_list>();
-  read(x.patience, [this, promise](const expected<stored_state>& found) mutable {
+  read(x.timeout, [this, promise](const expected<stored_state>& found) mutable {
     auto result = alert_list{own_->with(known_.stored, static_cast<bool>(found))};
     if (!found && !own_->tells_of_outage())
       result.alerts.insert(
@@ -381,7 +381,7 @@ caf::result<alert_list> alerts_actor_state::on(const list_alerts& x) {
   return promise;
 }
 
-trouble_list alerts_actor_state::on(list_troubles) {
+failure_list alerts_actor_state::on(list_troubles) {
   look_at_node();
   return {own_->troubles()};
 }
@@ -414,11 +414,11 @@ void alerts_actor_state::acknowledge(
       write_side_rows(
         {{alerts_row, encode(found->state)}}, found->version, acknowledge_deadline),
       [=, this, changed = *which](const expected<router::data_reply>& reply) mutable {
-        const auto trouble = trouble_of_write(reply);
-        if (trouble == ec::wrong_state && attempts > 1)
+        const auto failure = failure_of_write(reply);
+        if (failure == ec::wrong_state && attempts > 1)
           acknowledge(x, attempts - 1, to);
-        else if (trouble)
-          to.deliver(trouble);
+        else if (failure)
+          to.deliver(failure);
         else
           to.deliver(changed);
       });

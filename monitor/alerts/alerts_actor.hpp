@@ -7,12 +7,12 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/question.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
+#include "actors/parts/rpc.hpp"
 #include "cluster/membership/messages.hpp"
-#include "monitor/alerts/alert_book.hpp"
 #include "monitor/alerts/alert_gauges.hpp"
 #include "monitor/alerts/alert_repeater.hpp"
+#include "monitor/alerts/alert_tracker.hpp"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/cluster_news.hpp"
 #include "monitor/alerts/own_alerts.hpp"
@@ -40,14 +40,14 @@
 namespace troupe::monitor {
 
 struct list_alerts {
-  duration patience{}; ///< For reading the catalog. 0: it is not read.
+  duration timeout{}; ///< For reading the catalog. 0: it is not read.
 };
 struct alert_list {
   std::vector<alert> alerts; ///< Critical ones first, then the oldest.
 };
 
 struct list_troubles {};
-struct trouble_list {
+struct failure_list {
   std::vector<finding> troubles; ///< As `own_alerts::troubles`.
 };
 
@@ -62,7 +62,7 @@ struct acknowledge_alert {
 /// Posts an alert that only says that it is a test.
 struct test_webhook {
   std::string author;
-  duration patience{};
+  duration timeout{};
 };
 
 enum class post_kind : std::uint8_t {
@@ -75,7 +75,7 @@ enum class post_kind : std::uint8_t {
 struct webhook_answer {
   post_kind kind{};
   notice to;     ///< The first one of the post.
-  error trouble; ///< None: it has accepted the post.
+  error failure; ///< None: it has accepted the post.
 };
 
 using alerts_actor = caf::typed_actor<
@@ -84,7 +84,7 @@ using alerts_actor = caf::typed_actor<
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // If the catalog cannot be read, the list says so.
   caf::replies_to<list_alerts>::with<alert_list>,
-  caf::replies_to<list_troubles>::with<trouble_list>, caf::reacts_to<check_soon>,
+  caf::replies_to<list_troubles>::with<failure_list>, caf::reacts_to<check_soon>,
   // Fails with ec::not_found, and as writes to the catalog do.
   caf::replies_to<acknowledge_alert>::with<alert>,
   // Fails with the reason why the webhook has not accepted it.
@@ -109,7 +109,7 @@ struct alerts_environment {
     find_epoch;
   /// Sends `check_soon` to the actor of that node.
   std::function<void(pointer self, const node_id& master)> prompt;
-  std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<parts::alerts> troubles;
   node_id self;
   std::string node;    ///< Its name.
   std::string cluster; ///< Its name.
@@ -133,7 +133,7 @@ public:
   std::uint64_t on(const registry::push& x);
   caf::result<alert_list> on(const list_alerts&);
   caf::result<alert> on(const acknowledge_alert& x);
-  trouble_list on(list_troubles);
+  failure_list on(list_troubles);
   void on(check_soon) { check_again_at_ = {}; }
   caf::result<caf::ok_atom> on(const test_webhook& x);
   void on(const webhook_answer& x);
@@ -174,18 +174,18 @@ private:
   }
   void post_next();
   void repeat_standing();
-  [[nodiscard]] std::unique_ptr<webhook_post> post(
+  [[nodiscard]] std::unique_ptr<router::webhook_post> post(
     post_kind kind, const std::vector<notice>& all, const std::string& key,
     duration deadline);
   [[nodiscard]] std::string body_of(const std::vector<notice>& all) const;
-  void end_test(const error& trouble);
+  void end_test(const error& failure);
   [[nodiscard]] std::string key_of(const notice& x) const;
 
   [[nodiscard]] time_point now() const { return environment_.context->clock->now(); }
 
   pointer self_;
   alerts_environment environment_;
-  std::optional<alert_book> book_;
+  std::optional<alert_tracker> book_;
   known_cluster seen_;                                                 // By this node.
   std::map<std::string, std::set<registry::owner_id>> failed_servers_; // Who says so.
   bool is_master_ = false;                                             // Of the catalog.
@@ -203,11 +203,11 @@ private:
   std::deque<own_post> own_posts_;
   std::map<std::uint64_t, unsigned> repeats_; // How often an own alert has ended.
 
-  std::unique_ptr<webhook_post> posting_;
+  std::unique_ptr<router::webhook_post> posting_;
   duration pause_{}; // After a post that has failed.
   time_point post_again_at_{};
   std::optional<alert_repeater> repeater_;
-  std::unique_ptr<webhook_post> testing_;
+  std::unique_ptr<router::webhook_post> testing_;
   caf::typed_response_promise<caf::ok_atom> tester_;
 
   // Only while this node is the master:
@@ -228,7 +228,7 @@ alerts_actor::behavior_type make_alerts(
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_alerts)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_troubles)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::trouble_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::failure_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::check_soon)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::acknowledge_alert)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert)

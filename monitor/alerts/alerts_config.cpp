@@ -123,8 +123,8 @@ duration alerts_config::raise_after(alert_condition x) const {
       return slaves_after;
     case alert_condition::certificate_expires:
     case alert_condition::job_failed:
-    case alert_condition::trouble:
-    case alert_condition::critical_trouble:
+    case alert_condition::failure:
+    case alert_condition::critical_failure:
       return {};
   }
   return {};
@@ -160,7 +160,7 @@ error alerts_config::validate() const {
     return wrong;
   if (webhook.empty())
     return {};
-  const auto url = webhook_url::parse_secret(webhook);
+  const auto url = router::webhook_url::parse_secret(webhook);
   return url ? error{} : invalid_setting("alerts.webhook", sentence_of(url.error()));
 }
 

@@ -10,8 +10,8 @@
 #include "monitor/alerts/alerts_actor.hpp"
 #include "monitor/alerts/parts.hpp"
 #include "monitor/stats/admin.pb.h"
-#include "router/data/board.hpp"
 #include "router/data/data_router_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/front/routes/down_servers.hpp"
 #include "router/redis/port/port_config.hpp"
 #include "router/sql/protocol/admin.pb.h"
@@ -79,8 +79,8 @@ void ask_for_check(
 }
 
 expected<actors::child_handle> start_alerts(parts::environment& in) {
-  const auto& board = *in.board;
-  const auto identity = board.get<cluster::local_identity>();
+  const auto& locator = *in.locator;
+  const auto identity = locator.get<cluster::local_identity>();
   const auto actor = in.engine->spawn(
     make_alerts,
     alerts_environment{
@@ -98,23 +98,23 @@ expected<actors::child_handle> start_alerts(parts::environment& in) {
       [names = in.names](alerts_pointer self, const node_id& master) {
         ask_for_check(self, *names, master);
       },
-      parts::troubles_of(*in.board), identity.self.id, identity.self.name.value(),
-      identity.cluster_name, board.get<router::data_client_actor>(),
-      board.get<journal_actor>(), in.config_of<alerts_config>(),
+      parts::alerts_of(*in.locator), identity.self.id, identity.self.name.value(),
+      identity.cluster_name, locator.get<router::data_client_actor>(),
+      locator.get<journal_actor>(), in.config_of<alerts_config>(),
       in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr,
-      board.get<webhook_target>()});
-  in.board->put(std::make_shared<replica_progress>()); // Only the admin actor uses it.
-  in.board->put(actor);
+      locator.get<webhook_target>()});
+  in.locator->put(std::make_shared<replica_progress>()); // Only the admin actor uses it.
+  in.locator->put(actor);
   caf::anon_send(
-    board.get<cluster::membership_actor>(),
+    locator.get<cluster::membership_actor>(),
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(actor)});
   caf::anon_send(
-    board.get<router::data_router_actor>(),
+    locator.get<router::data_router_actor>(),
     router::subscribe_data{caf::actor_cast<router::data_listener>(actor)});
   caf::anon_send(
-    board.get<registry::registry_actor>(),
+    locator.get<registry::registry_actor>(),
     registry::subscribe_entries{
-      {registry::entry_kind::config, std::string{router::down_servers_name}},
+      {registry::entry_kind::config, std::string{router::front::down_servers_name}},
       caf::actor_cast<registry::registry_listener>(actor)});
   return actors::child_handle{actor};
 }
@@ -125,7 +125,7 @@ void prepare_webhook(parts::environment& in) {
     return;
   auto target = load_webhook_target(in.config_of<alerts_config>());
   if (target)
-    in.board->put(std::move(*target));
+    in.locator->put(std::move(*target));
   else // The file has changed since `check_webhook_files`.
     in.context.log.error(
       "no alert is posted until the node starts again", "why", target.error());
@@ -179,7 +179,7 @@ void add_databases(const sql::v1::StatusQuery::Reply& x, NodeFactsQuery::Reply& 
 }
 
 void list_failing_jobs(
-  const parts::asked& in, const FailingJobsQuery&,
+  const parts::rpc_context& in, const FailingJobsQuery&,
   const parts::answer<FailingJobsQuery>& to) {
   using parts::v1::JobFailuresQuery;
   in.ask(JobFailuresQuery{}, [to](const expected<JobFailuresQuery::Reply>& x) {
@@ -215,25 +215,26 @@ void add_unreachable_peers(
 
 using node_gathering = std::shared_ptr<parts::gathering<NodeFactsQuery::Reply>>;
 
-void ask_own_actors(const parts::asked& in, const node_gathering& all) {
-  const auto& board = *in.node->board;
-  const auto actor = board.get<alerts_actor>();
+void ask_own_actors(const parts::rpc_context& in, const node_gathering& all) {
+  const auto& locator = *in.node->locator;
+  const auto actor = locator.get<alerts_actor>();
   if (!actor) // The node has not joined yet.
     return;
   const auto omitted = [all](const error&) { all->one_less(); };
   all->missing += 2;
   in.self->request(actor, in.deadline, list_troubles{})
     .then(
-      [all](const trouble_list& x) {
+      [all](const failure_list& x) {
         for (const auto& each : x.troubles)
           to_wire(each, *all->state.add_troubles());
         all->one_less();
       },
       omitted);
   in.self
-    ->request(board.get<cluster::links_actor>(), in.deadline, cluster::atom::list_links_v)
+    ->request(
+      locator.get<cluster::links_actor>(), in.deadline, cluster::atom::list_links_v)
     .then(
-      [all, data = board.get<const router::data_board*>()](
+      [all, data = locator.get<const router::snapshot_cell*>()](
         const std::vector<cluster::link_summary>& x) {
         add_unreachable_peers(*data->read(), x, all->state);
         all->one_less();
@@ -264,7 +265,7 @@ void add_measured(const actors::actor_context& context, NodeFactsQuery::Reply& o
 }
 
 void check_node(
-  const parts::asked& in, const NodeFactsQuery&,
+  const parts::rpc_context& in, const NodeFactsQuery&,
   const parts::answer<NodeFactsQuery>& to) {
   auto reply = NodeFactsQuery::Reply{};
   if (in.node->loops != nullptr) // Simulated nodes have neither disk nor certificates.
@@ -294,12 +295,12 @@ void check_node(
 
 // -- what all nodes know
 
-node_facts facts_of(const std::string& name, const NodeFactsQuery::Reply& x) {
-  auto result = node_facts{name, {}, {}, {}, {}};
+node_info info_of(const std::string& name, const NodeFactsQuery::Reply& x) {
+  auto result = node_info{name, {}, {}, {}, {}};
   for (const auto& each : x.traffic())
     result.traffic.push_back({each.service(), each.calls(), each.failures()});
   if (x.has_disk_bytes())
-    result.disk = disk_facts{x.disk_bytes(), x.disk_free_bytes()};
+    result.disk = disk_info{x.disk_bytes(), x.disk_free_bytes()};
   for (const auto& each : x.certificates())
     result.certificates.push_back({each.file(), std::chrono::seconds{each.seconds()}});
   result.failing_jobs.count = x.failing_jobs().count();
@@ -333,66 +334,67 @@ std::vector<std::string> dead_of(const cluster::v1::MembersQuery::Reply& x) {
 }
 
 struct check_progress {
-  cluster_facts facts;
-  error trouble;
+  cluster_info info;
+  error failure;
 };
 
 void check_cluster(
-  const parts::asked& in, const CheckCluster&, const parts::answer<CheckCluster>& to) {
+  const parts::rpc_context& in, const CheckCluster&,
+  const parts::answer<CheckCluster>& to) {
   const auto all = parts::gathering<check_progress>::make(
     3, [to, config = in.node->config_of<alerts_config>()](const check_progress& x) {
-      if (x.trouble) // Without the whole picture, alerts would seem to have ended.
-        return to.fail(x.trouble);
+      if (x.failure) // Without the whole picture, alerts would seem to have ended.
+        return to.fail(x.failure);
       auto reply = CheckCluster::Reply{};
-      for (const auto& each : find_conditions(x.facts, config))
+      for (const auto& each : find_conditions(x.info, config))
         to_wire(each, *reply.add_findings());
       to(std::move(reply));
     });
-  all->state.facts.read_lag_max
-    = in.node->config_of<router::resp_port_config>().read_lag_max;
+  all->state.info.read_lag_max
+    = in.node->config_of<router::redis::resp_port_config>().read_lag_max;
   const auto take = [all](auto add) {
     return [all, add](const auto& x) {
       if (x)
-        add(all->state.facts, *x);
+        add(all->state.info, *x);
       else
-        all->state.trouble = x.error();
+        all->state.failure = x.error();
       all->one_less();
     };
   };
-  const auto progress = in.node->board->get<std::shared_ptr<replica_progress>>();
-  in.ask(
-    storage::v1::ShardsQuery{}, take([progress](cluster_facts& facts, const auto& x) {
-      for (const auto& row : x.shards()) {
-        facts.shards.push_back(monitor::facts_of(row));
-        facts.shards.back().has_master = may_have_master(row);
-      }
-      if (progress)
-        progress->mark(facts.shards);
-    }));
-  in.ask(cluster::v1::MembersQuery{}, take([](cluster_facts& facts, const auto& x) {
-           facts.dead_nodes = dead_of(x);
+  const auto progress = in.node->locator->get<std::shared_ptr<replica_progress>>();
+  in.ask(storage::v1::ShardsQuery{}, take([progress](cluster_info& info, const auto& x) {
+           for (const auto& row : x.shards()) {
+             info.shards.push_back(monitor::info_of(row));
+             info.shards.back().has_master = may_have_master(row);
+           }
+           if (progress)
+             progress->mark(info.shards);
+         }));
+  in.ask(cluster::v1::MembersQuery{}, take([](cluster_info& info, const auto& x) {
+           info.dead_nodes = dead_of(x);
          }));
   cluster::ask_all<NodeFactsQuery>(
     in, {}, peer_deadline,
     [all](const std::string& node, const expected<NodeFactsQuery::Reply>& x) {
       if (x)
-        all->state.facts.nodes.push_back(facts_of(node, *x));
+        all->state.info.nodes.push_back(info_of(node, *x));
     },
     [all](const error& why) {
       if (why)
-        all->state.trouble = why;
+        all->state.failure = why;
       all->one_less();
     });
 }
 
 void prompt(
-  const parts::asked& in, const PromptCheck& x, const parts::answer<PromptCheck>& to) {
+  const parts::rpc_context& in, const PromptCheck& x,
+  const parts::answer<PromptCheck>& to) {
   if (auto master = node_id{};
       !x.master().empty() && cluster::uuid_from_wire(x.master(), master))
     return cluster::ask_peer<PromptCheck>(
       in, master, {}, peer_deadline,
       [to](const expected<PromptCheck::Reply>&) { to({}); });
-  if (const auto actor = in.node->board->get<alerts_actor>())
+  if (const auto actor = in.node->locator->get<alerts_actor>())
     caf::anon_send(actor, check_soon{});
   to({});
 }
@@ -408,8 +410,8 @@ parts::part alerts_part() {
     .config = {schema_of<alerts_config>()},
     .prepare = prepare_webhook,
     .children = alerts_children,
-    .questions
-    = {parts::seeing(parts::answering(check_cluster)), parts::seeing(parts::answering(check_node)), parts::seeing(parts::answering(list_failing_jobs)), parts::seeing(parts::answering(prompt))},
+    .rpcs
+    = {parts::for_viewers(parts::answering(check_cluster)), parts::for_viewers(parts::answering(check_node)), parts::for_viewers(parts::answering(list_failing_jobs)), parts::for_viewers(parts::answering(prompt))},
     .check_files = check_webhook_files,
   };
   add_alerts_command(result);

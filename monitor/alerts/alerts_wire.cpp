@@ -119,28 +119,28 @@ expected<watch_state> decode_watch_state(std::string_view bytes) {
   return result;
 }
 
-shard_facts facts_of(const storage::v1::ShardRow& x) {
-  auto result = shard_facts{x.shard(), x.has_master(), {}};
+shard_info info_of(const storage::v1::ShardRow& x) {
+  auto result = shard_info{x.shard(), x.has_master(), {}};
   for (const auto& replica : x.replicas()) {
     const auto is_there = replica.state() == "alive" || replica.state() == "suspect";
     const auto is_used = replica.role() != "quarantined" && replica.role() != "unknown";
-    auto& facts = result.replicas.emplace_back();
-    facts = {storage::plain_node_name(replica), !is_there || !is_used, replica.lag()};
-    facts.is_master = replica.role() == "master";
+    auto& info = result.replicas.emplace_back();
+    info = {storage::plain_node_name(replica), !is_there || !is_used, replica.lag()};
+    info.is_master = replica.role() == "master";
     if (replica.has_age_ms())
-      facts.age = std::chrono::milliseconds{replica.age_ms()};
-    facts.is_voter = replica.voter();
+      info.age = std::chrono::milliseconds{replica.age_ms()};
+    info.is_voter = replica.voter();
     if (storage::is_on_replaced_node(replica))
-      facts.loss = replica_loss::disk_lost;
+      info.loss = replica_loss::disk_lost;
     else if (replica.role() == "quarantined")
-      facts.loss = replica_loss::damaged;
+      info.loss = replica_loss::damaged;
     else if (!is_there)
-      facts.loss = replica_loss::node_down;
+      info.loss = replica_loss::node_down;
     else if (replica.state() == "suspect" || replica.role() == "unknown")
-      facts.loss = replica_loss::node_silent;
+      info.loss = replica_loss::node_silent;
     // The master's figure can be too high: a replica may have lost what it had acknowledged.
-    facts.committed = replica.has_commit() ? std::min(replica.commit(), replica.durable())
-                                           : replica.durable();
+    info.committed = replica.has_commit() ? std::min(replica.commit(), replica.durable())
+                                          : replica.durable();
   }
   return result;
 }

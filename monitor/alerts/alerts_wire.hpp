@@ -5,7 +5,7 @@
 #include "actors/base/error.hpp"
 #include "monitor/alerts/alert.hpp"
 #include "monitor/alerts/cluster_news.hpp"
-#include "monitor/alerts/shard_facts.hpp"
+#include "monitor/alerts/shard_info.hpp"
 
 #include <string>
 #include <string_view>
@@ -36,7 +36,7 @@ struct watch_state {
 void to_wire(const finding& x, alerts::v1::Finding& out);
 [[nodiscard]] finding from_wire(const alerts::v1::Finding& in);
 
-[[nodiscard]] shard_facts facts_of(const storage::v1::ShardRow& x);
+[[nodiscard]] shard_info info_of(const storage::v1::ShardRow& x);
 
 /// For people and programs.
 [[nodiscard]] alerts::v1::AlertRow row_of(const alert& x);

@@ -23,16 +23,15 @@ const auto not_joined = fail(
   "this node has not joined its cluster yet; try again when its status is ready");
 
 void list(
-  const parts::asked& in, const AlertsQuery& query,
+  const parts::rpc_context& in, const AlertsQuery& query,
   const parts::answer<AlertsQuery>& to) {
-  const auto actor = in.node->board->get<alerts_actor>();
+  const auto actor = in.node->locator->get<alerts_actor>();
   if (!actor)
     return to.fail(not_joined);
-  auto patience = duration{in.deadline * 3 / 4};
+  auto timeout = duration{in.deadline * 3 / 4};
   if (query.has_patience_ms())
-    patience
-      = std::min<duration>(patience, std::chrono::milliseconds{query.patience_ms()});
-  in.self->request(actor, in.deadline, list_alerts{patience})
+    timeout = std::min<duration>(timeout, std::chrono::milliseconds{query.patience_ms()});
+  in.self->request(actor, in.deadline, list_alerts{timeout})
     .then(
       [to](const alert_list& x) {
         auto reply = AlertsQuery::Reply{};
@@ -44,9 +43,9 @@ void list(
 }
 
 void acknowledge(
-  const parts::asked& in, const AcknowledgeAlert& x,
+  const parts::rpc_context& in, const AcknowledgeAlert& x,
   const parts::answer<AcknowledgeAlert>& to) {
-  const auto actor = in.node->board->get<alerts_actor>();
+  const auto actor = in.node->locator->get<alerts_actor>();
   if (!actor)
     return to.fail(not_joined);
   const auto id = read_number(x.id(), std::numeric_limits<std::uint64_t>::max());
@@ -68,15 +67,16 @@ void acknowledge(
 }
 
 void post_test(
-  const parts::asked& in, const TestWebhook& x, const parts::answer<TestWebhook>& to) {
-  const auto self = in.node->board->get<cluster::stored_identity>().name.value();
+  const parts::rpc_context& in, const TestWebhook& x,
+  const parts::answer<TestWebhook>& to) {
+  const auto self = in.node->locator->get<cluster::stored_identity>().name.value();
   const auto author = !in.who.empty() ? in.who : x.author();
   if (!x.node().empty() && x.node() != self) {
     auto order = TestWebhook{};
     order.set_author(author);
     return cluster::ask_member(in, x.node(), order, to);
   }
-  const auto actor = in.node->board->get<alerts_actor>();
+  const auto actor = in.node->locator->get<alerts_actor>();
   if (!actor)
     return to.fail(not_joined);
   auto reply = TestWebhook::Reply{};
@@ -110,7 +110,7 @@ parts::text_table table_of(const std::vector<AlertRow>& rows) {
 }
 
 void run_webhook_test(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   auto question = TestWebhook{};
   question.set_node(x.arguments.size() > 1 ? x.arguments[1] : std::string{});
@@ -125,7 +125,7 @@ void run_webhook_test(
 }
 
 error run_alerts(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   if (x.arguments.empty()) {
     in.ask(AlertsQuery{}, [to](const expected<AlertsQuery::Reply>& y) {
@@ -160,9 +160,9 @@ error run_alerts(
 } // namespace
 
 void add_alerts_command(parts::part& to) {
-  to.questions.push_back(parts::seeing(parts::answering(list)));
-  to.questions.push_back(parts::answering(acknowledge));
-  to.questions.push_back(parts::answering(post_test));
+  to.rpcs.push_back(parts::for_viewers(parts::answering(list)));
+  to.rpcs.push_back(parts::answering(acknowledge));
+  to.rpcs.push_back(parts::answering(post_test));
   to.commands.push_back(
     {.name = "alerts",
      .parameters = {{"ACTION"}, {"ID"}},

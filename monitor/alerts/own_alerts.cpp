@@ -15,10 +15,10 @@ namespace {
 // A master needs a tick to begin its check and this node one to read the result. The rest is
 // for a master that is busy or new.
 constexpr auto intervals_for_master = 3;
-constexpr auto patience_with_master = duration{std::chrono::seconds{5}};
+constexpr auto timeout_with_master = duration{std::chrono::seconds{5}};
 
 /// The same on all nodes that report the trouble in this epoch.
-std::uint64_t id_of_trouble(const finding& x, std::uint64_t epoch) {
+std::uint64_t id_of_failure(const finding& x, std::uint64_t epoch) {
   const auto text = fmt::format("{} {} {}", epoch, severity_of(x.condition), x.subject);
   return 2 * own_alerts::first_id + crc32c(as_bytes(text));
 }
@@ -41,7 +41,7 @@ own_alerts::output own_alerts::look(const input& in, time_point now, wall_point 
       = troubles_.try_emplace({x.condition, x.subject}, watch{x, now, wall});
     found->second.what = x;
     found->second.well_since.reset();
-    out.has_new_trouble = out.has_new_trouble || is_new;
+    out.has_new_failure = out.has_new_failure || is_new;
   }
   for (auto i = troubles_.begin(); i != troubles_.end();)
     i = look_at(i->second, in, now, wall, out) ? std::next(i) : troubles_.erase(i);
@@ -88,13 +88,13 @@ bool own_alerts::look_at(
   const auto was_stored = std::exchange(x.is_stored, stored != nullptr);
   if (was_stored && !x.is_stored) { // A master has ended it, and may raise it again.
     x.since = now;
-    out.has_new_trouble = true;
+    out.has_new_failure = true;
   }
-  const auto patience
-    = patience_with_master + intervals_for_master * duration{config_.interval};
+  const auto timeout
+    = timeout_with_master + intervals_for_master * duration{config_.interval};
   const auto lacks_master = !in.has_master && tells_of_outage();
-  if (!x.raised && !x.is_stored && (lacks_master || now - x.since >= patience)) {
-    x.raised = alert{id_of_trouble(x.what, in.epoch), x.what, x.since_wall};
+  if (!x.raised && !x.is_stored && (lacks_master || now - x.since >= timeout)) {
+    x.raised = alert{id_of_failure(x.what, in.epoch), x.what, x.since_wall};
     out.notices.push_back({*x.raised, false, wall});
   }
   if (!x.well_since)

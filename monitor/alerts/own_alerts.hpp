@@ -36,7 +36,7 @@ public:
 
   struct output {
     std::vector<notice> notices;  ///< Log and post them.
-    bool has_new_trouble = false; ///< Ask the master for a check.
+    bool has_new_failure = false; ///< Ask the master for a check.
   };
 
   own_alerts(alerts_config config, std::string node)

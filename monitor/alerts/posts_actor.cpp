@@ -38,14 +38,14 @@ std::string alerts_actor_state::body_of(const std::vector<notice>& all) const {
                                        : json_of(all.front(), environment_.cluster);
 }
 
-std::unique_ptr<webhook_post> alerts_actor_state::post(
+std::unique_ptr<router::webhook_post> alerts_actor_state::post(
   post_kind kind, const std::vector<notice>& all, const std::string& key,
   duration deadline) {
   const auto& to = environment_.webhook;
-  const auto request = webhook_request{
+  const auto request = router::webhook_request{
     .json = body_of(all), .id = key, .headers = to.headers, .trust = to.trust};
   // The callback does not run within the actor, so it sends a message.
-  return std::make_unique<webhook_post>(
+  return std::make_unique<router::webhook_post>(
     *environment_.sockets, *to.url, request, deadline,
     [this, kind, first = all.front()](const error& why) {
       caf::anon_send(
@@ -87,16 +87,16 @@ void alerts_actor_state::repeat_standing() {
 
 void alerts_actor_state::on(const webhook_answer& x) {
   if (x.kind == post_kind::test)
-    return end_test(x.trouble);
+    return end_test(x.failure);
   posting_.reset();
   const auto age = environment_.context->clock->wall_time() - x.to.at;
-  const auto gives_up = x.kind == post_kind::own && x.trouble
+  const auto gives_up = x.kind == post_kind::own && x.failure
                         && age >= duration{environment_.config.webhook_repeat};
   if (gives_up)
     environment_.context->log.error(
       "an alert could not be posted; check alerts.webhook", "alert", x.to.about.id,
       "text", x.to.about.what.text);
-  if (!x.trouble || gives_up) {
+  if (!x.failure || gives_up) {
     pause_ = {};
     if (x.kind == post_kind::repeat)
       repeater_->accepted(now());
@@ -110,7 +110,7 @@ void alerts_actor_state::on(const webhook_answer& x) {
   post_again_at_ = now() + pause_;
   environment_.context->log.warn(
     "the webhook has not accepted an alert; it is posted again", "alert", x.to.about.id,
-    "why", x.trouble);
+    "why", x.failure);
 }
 
 caf::result<caf::ok_atom> alerts_actor_state::on(const test_webhook& x) {
@@ -129,13 +129,13 @@ caf::result<caf::ok_atom> alerts_actor_state::on(const test_webhook& x) {
   testing_ = post(
     post_kind::test, {notice{alert{0, what, wall}, false, wall}},
     single_key(environment_.node + "-test", wall),
-    std::min<duration>(x.patience, environment_.config.webhook_deadline));
+    std::min<duration>(x.timeout, environment_.config.webhook_deadline));
   return tester_;
 }
 
-void alerts_actor_state::end_test(const error& trouble) {
+void alerts_actor_state::end_test(const error& failure) {
   testing_.reset();
-  if (!trouble) {
+  if (!failure) {
     tester_.deliver(caf::ok_atom_v);
     return;
   }
@@ -145,7 +145,7 @@ void alerts_actor_state::end_test(const error& trouble) {
     fmt::format(
       "the webhook at {} has not accepted the test from {} (alerts.format is {}): {}",
       to_string(environment_.webhook.url->server), environment_.node,
-      to_string(environment_.config.format), sentence_of(trouble))));
+      to_string(environment_.config.format), sentence_of(failure))));
 }
 
 } // namespace troupe::monitor

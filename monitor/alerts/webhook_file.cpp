@@ -31,16 +31,16 @@ std::string_view bare_header_text(std::string_view text) {
 }
 
 expected<std::string> read_small_file(const std::string& path, std::uintmax_t bytes_max) {
-  auto trouble = std::error_code{};
+  auto failure = std::error_code{};
   const auto bytes
-    = std::filesystem::file_size(path, trouble); // Fails for pipes and devices.
-  if (trouble)
+    = std::filesystem::file_size(path, failure); // Fails for pipes and devices.
+  if (failure)
     return fail(
-      ec::invalid_config, fmt::format("cannot read {}: {}", path, trouble.message()));
+      ec::invalid_config, fmt::format("cannot read {}: {}", path, failure.message()));
   if (bytes > bytes_max)
     return fail(
       ec::invalid_config, fmt::format("{} has more than {} bytes", path, bytes_max));
-  return apps::read_regular_file("the file", path);
+  return actors::read_regular_file("the file", path);
 }
 
 error wrong_file(const char* setting, const error& why) {
@@ -48,9 +48,9 @@ error wrong_file(const char* setting, const error& why) {
     ec::invalid_config, fmt::format("{}: {}", setting, sentence_of(why)), setting);
 }
 
-expected<webhook_headers> load_webhook_headers(const std::string& path) {
+expected<router::webhook_headers> load_webhook_headers(const std::string& path) {
   if (path.empty())
-    return webhook_headers{};
+    return router::webhook_headers{};
   const auto text = read_small_file(path, headers_bytes_max);
   if (!text)
     return text.error();
@@ -59,12 +59,12 @@ expected<webhook_headers> load_webhook_headers(const std::string& path) {
 
 } // namespace
 
-expected<webhook_headers>
+expected<router::webhook_headers>
 parse_webhook_headers(std::string_view text, const std::string& path) {
   const auto checked = checked_text(text, {.path = path});
   if (!checked)
     return checked.error();
-  auto result = webhook_headers{};
+  auto result = router::webhook_headers{};
   auto number = 0;
   for (const auto& whole : split(*checked, '\n')) {
     const auto wrong = [&path, at = ++number](std::string_view why) {
@@ -83,7 +83,7 @@ parse_webhook_headers(std::string_view text, const std::string& path) {
     result.emplace_back(name, value);
     for (const auto* own :
          {"Connection", "Content-Length", "Idempotency-Key", "Transfer-Encoding"})
-      if (has_header(result, own))
+      if (router::has_header(result, own))
         return wrong(fmt::format("remove {}, which depends on the request", own));
   }
   return result;
@@ -93,7 +93,7 @@ expected<webhook_target> load_webhook_target(const alerts_config& config) {
   auto result = webhook_target{};
   if (config.webhook.empty())
     return result;
-  auto url = webhook_url::parse_secret(config.webhook);
+  auto url = router::webhook_url::parse_secret(config.webhook);
   if (!url)
     return wrong_file("alerts.webhook", url.error());
   if (config.format == alert_format::alertmanager && url->target == "/")
@@ -101,7 +101,7 @@ expected<webhook_target> load_webhook_target(const alerts_config& config) {
   auto headers = load_webhook_headers(config.headers_file);
   if (!headers)
     return wrong_file("alerts.headers_file", headers.error());
-  if (!url->authorization.empty() && has_header(*headers, "Authorization"))
+  if (!url->authorization.empty() && router::has_header(*headers, "Authorization"))
     return wrong_file(
       "alerts.headers_file",
       fail(
@@ -113,7 +113,7 @@ expected<webhook_target> load_webhook_target(const alerts_config& config) {
       return wrong_file("alerts.ca_file", why);
   }
   if (url->is_secure) {
-    auto trust = load_webhook_trust(config.ca_file);
+    auto trust = router::load_webhook_trust(config.ca_file);
     if (!trust)
       return wrong_file("alerts.ca_file", trust.error());
     result.trust = std::move(*trust);

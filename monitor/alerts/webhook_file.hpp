@@ -14,14 +14,14 @@ namespace troupe::monitor {
 
 /// All that a post needs, except its body.
 struct webhook_target {
-  std::optional<webhook_url> url{}; ///< None: nothing is posted.
-  webhook_headers headers{};
-  std::shared_ptr<webhook_trust> trust{};
+  std::optional<router::webhook_url> url{}; ///< None: nothing is posted.
+  router::webhook_headers headers{};
+  std::shared_ptr<router::webhook_trust> trust{};
 };
 
 /// Reads lines of the form `Name: value`. Fails with ec::invalid_config, naming `path` and the
 /// line, but nothing of its content.
-[[nodiscard]] expected<webhook_headers>
+[[nodiscard]] expected<router::webhook_headers>
 parse_webhook_headers(std::string_view text, const std::string& path);
 
 /// Waits for the disk. Fails with ec::invalid_config.

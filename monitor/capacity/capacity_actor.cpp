@@ -31,7 +31,8 @@ constexpr auto failures_max = 8;
 constexpr auto forget_after = duration{1min};
 
 registry::entry_key key_of(const std::string& service) {
-  return {registry::entry_kind::config, std::string{raised_weights_name}, service};
+  return {
+    registry::entry_kind::config, std::string{router::raised_weights_name}, service};
 }
 
 std::string summary_of(const std::string& service, const capacity_estimate& x) {
@@ -59,11 +60,11 @@ caf::result<caf::ok_atom> capacity_state::on(const probe_capacity& x) {
   auto promise = self_->make_response_promise<caf::ok_atom>();
   environment_.find_service(
     self_, x.service, registry_deadline,
-    [this, x, promise](expected<service_facts> known) mutable {
-      auto trouble = known ? prepare(x, std::move(*known)) : known.error();
-      if (trouble) {
+    [this, x, promise](expected<service_info> known) mutable {
+      auto failure = known ? prepare(x, std::move(*known)) : known.error();
+      if (failure) {
         running_.reset();
-        promise.deliver(std::move(trouble));
+        promise.deliver(std::move(failure));
         return;
       }
       promise.deliver(caf::ok_atom_v);
@@ -73,7 +74,7 @@ caf::result<caf::ok_atom> capacity_state::on(const probe_capacity& x) {
 }
 
 /// Chooses the provider. Returns why there can be no probe.
-error capacity_state::prepare(const probe_capacity& x, service_facts known) {
+error capacity_state::prepare(const probe_capacity& x, service_info known) {
   if (known.instances.empty())
     return fail(
       ec::not_found,
@@ -88,8 +89,8 @@ error capacity_state::prepare(const probe_capacity& x, service_facts known) {
   auto config = capacity_probe_config{};
   config.threshold = x.threshold;
   running_->core.emplace(config, service);
-  if (auto trouble = running_->core->obstacle())
-    return trouble;
+  if (auto failure = running_->core->obstacle())
+    return failure;
   auto status = probe_status{};
   status.service = x.service;
   status.node = running_->provider.node;
@@ -177,9 +178,9 @@ void capacity_state::take(const instance_load& load) {
 void capacity_state::announce(std::uint32_t weight) {
   running_->weight = weight;
   running_->announced_at = now();
-  const auto text = to_string(raised_weight{
+  const auto text = to_string(router::raised_weight{
     running_->service, running_->provider.node, weight,
-    environment_.context->clock->wall_time() + raised_max});
+    environment_.context->clock->wall_time() + router::raised_max});
   const auto bytes = as_bytes(text);
   self_
     ->request(
@@ -214,7 +215,7 @@ caf::result<probe_status> capacity_state::on(const await_probe& x) {
   if (!statuses_.contains(x.service))
     return fail(ec::not_found, "this node has not probed " + x.service);
   auto promise = self_->make_response_promise<probe_status>();
-  waiting_.push_back({x.service, now() + x.patience, promise});
+  waiting_.push_back({x.service, now() + x.timeout, promise});
   answer_people();
   return promise;
 }

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "monitor/capacity/probe.hpp"
 #include "monitor/journal/journal_actor.hpp"
 #include "registry/registry_actor.hpp"
@@ -49,10 +49,10 @@ struct probe_status {
   std::optional<capacity_estimate> found; ///< Without both, it is running.
 };
 
-/// Asks for the result of a probe. Answered when it has ended, or after `patience`.
+/// Asks for the result of a probe. Answered when it has ended, or after `timeout`.
 struct await_probe {
   std::string service;
-  duration patience{};
+  duration timeout{};
 };
 
 struct list_probes {};
@@ -86,7 +86,7 @@ struct service_instance {
   std::uint32_t weight = 0;
 };
 
-struct service_facts {
+struct service_info {
   std::vector<service_instance> instances; ///< That take calls.
   std::vector<std::string> consumers;      ///< The ids of their nodes.
 };
@@ -106,7 +106,7 @@ struct capacity_environment {
   // Both ask other nodes. `done` runs in `self`.
   std::function<void(
     pointer self, const std::string& service, duration deadline,
-    parts::receiver<service_facts> done)>
+    parts::receiver<service_info> done)>
     find_service;
   std::function<void(
     pointer self, const std::string& service, const service_instance& of,
@@ -155,7 +155,7 @@ private:
   };
 
   void answer_people();
-  error prepare(const probe_capacity& x, service_facts known);
+  error prepare(const probe_capacity& x, service_info known);
   void measure();
   void take(const instance_load& load);
   void missed(const error& why);

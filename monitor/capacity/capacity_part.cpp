@@ -34,13 +34,13 @@ using capacity_pointer = capacity_environment::pointer;
 
 void find_service(
   capacity_pointer self, const actors::directory& names, const std::string& service,
-  duration deadline, const parts::receiver<service_facts>& done) {
+  duration deadline, const parts::receiver<service_info>& done) {
   using query = registry::v1::ServicesQuery;
   parts::ask_admin(
     self, names, query{}, deadline, [service, done](const expected<query::Reply>& x) {
       if (!x)
         return done(x.error());
-      auto result = service_facts{};
+      auto result = service_info{};
       for (const auto& row : x->providers())
         if (row.service() == service && row.state() == "ready" && row.weight() > 0)
           result.instances.push_back({row.node(), row.id(), row.weight()});
@@ -71,7 +71,7 @@ capacity_environment environment_of(const parts::environment& in) {
   result.context = &in.context;
   result.find_service = [names = in.names](
                           capacity_pointer self, const std::string& service,
-                          duration deadline, const parts::receiver<service_facts>& done) {
+                          duration deadline, const parts::receiver<service_info>& done) {
     find_service(self, *names, service, deadline, done);
   };
   result.find_load
@@ -87,16 +87,16 @@ capacity_environment environment_of(const parts::environment& in) {
           query.add_consumer_ids(id);
         find_load(self, *names, query, deadline, done);
       };
-  result.registry = in.board->get<registry::registry_actor>();
-  result.router = in.board->get<const router::service_client_environment*>()->router;
-  result.journal = in.board->get<journal_actor>();
+  result.registry = in.locator->get<registry::registry_actor>();
+  result.router = in.locator->get<const router::service_client_environment*>()->router;
+  result.journal = in.locator->get<journal_actor>();
   return result;
 }
 
 std::vector<actors::child_spec> capacity_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(make_capacity, environment_of(in));
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"capacity", start}};
@@ -120,8 +120,9 @@ executed_calls(const metrics_registry& metrics, const std::string& service) {
 }
 
 void own_load(
-  const parts::asked& in, const OwnLoadQuery& x, const parts::answer<OwnLoadQuery>& to) {
-  const auto actor = in.node->board->get<capacity_actor>();
+  const parts::rpc_context& in, const OwnLoadQuery& x,
+  const parts::answer<OwnLoadQuery>& to) {
+  const auto actor = in.node->locator->get<capacity_actor>();
   const auto executed = executed_calls(*in.node->context.metrics, x.service());
   in.self->request(actor, in.deadline, response_time_query{x.service(), x.provider()})
     .then(
@@ -142,7 +143,7 @@ struct load_sum {
 };
 
 void load(
-  const parts::asked& in, const LoadQuery& x, const parts::answer<LoadQuery>& to) {
+  const parts::rpc_context& in, const LoadQuery& x, const parts::answer<LoadQuery>& to) {
   auto ids = std::set<std::string>{x.consumer_ids().begin(), x.consumer_ids().end()};
   ids.insert(x.provider_id());
   const auto all
@@ -185,9 +186,9 @@ const auto no_cluster_yet = fail(
   "this node has not joined its cluster yet; try again when its status is ready");
 
 void probe(
-  const parts::asked& in, const ProbeCapacity& x,
+  const parts::rpc_context& in, const ProbeCapacity& x,
   const parts::answer<ProbeCapacity>& to) {
-  const auto actor = in.node->board->get<capacity_actor>();
+  const auto actor = in.node->locator->get<capacity_actor>();
   if (!actor)
     return to.fail(no_cluster_yet);
   auto request
@@ -226,8 +227,9 @@ CapacityRow row_of(const probe_status& x) {
 }
 
 void show(
-  const parts::asked& in, const CapacityQuery&, const parts::answer<CapacityQuery>& to) {
-  const auto actor = in.node->board->get<capacity_actor>();
+  const parts::rpc_context& in, const CapacityQuery&,
+  const parts::answer<CapacityQuery>& to) {
+  const auto actor = in.node->locator->get<capacity_actor>();
   if (!actor)
     return to.fail(no_cluster_yet);
   in.self->request(actor, in.deadline, list_probes{})
@@ -277,7 +279,7 @@ parts::text_table capacity_table(const std::vector<CapacityRow>& rows) {
 }
 
 error run_capacity(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   if (x.arguments.empty()) {
     in.ask(CapacityQuery{}, [to](const expected<CapacityQuery::Reply>& y) {
@@ -308,7 +310,7 @@ error run_capacity(
       return to(begun.error());
     in.self
       ->request(
-        in.node->board->get<capacity_actor>(), in.deadline,
+        in.node->locator->get<capacity_actor>(), in.deadline,
         await_probe{service, std::min(in.deadline * 3 / 4, answer_max)})
       .then(
         [to](const probe_status& ended) {
@@ -332,9 +334,9 @@ parts::part capacity_part() {
     .needs = {"journal", "router"},
     .restarts_with = {"journal"},
     .children = capacity_children,
-    .questions
-    = {parts::answering(probe), parts::seeing(parts::answering(show)),
-       parts::seeing(parts::answering(load)), parts::seeing(parts::answering(own_load))},
+    .rpcs
+    = {parts::answering(probe), parts::for_viewers(parts::answering(show)),
+       parts::for_viewers(parts::answering(load)), parts::for_viewers(parts::answering(own_load))},
     .commands
     = {{.name = "capacity",
         .parameters = {{"ACTION"}, {"SERVICE", "service"}},

@@ -12,7 +12,7 @@ namespace {
 constexpr auto catch_up_goal_life = duration{std::chrono::seconds{12}};
 
 // A node that is alive and silent for longer is of no use as a master.
-constexpr auto silent_replica_patience = duration{std::chrono::minutes{1}};
+constexpr auto silent_replica_timeout = duration{std::chrono::minutes{1}};
 
 constexpr auto catalog_number = std::uint32_t{0};
 
@@ -52,7 +52,7 @@ bool catch_up::is_excused(const seen_shard& x, time_point now) {
   }
   since = since.value_or(now);
   return now - *since >= std::max(
-           election_max_, x.has_silent_replica ? silent_replica_patience : duration{0});
+           election_max_, x.has_silent_replica ? silent_replica_timeout : duration{0});
 }
 
 bool catch_up::has_reached_master(const seen_shard& x, time_point now) {

@@ -51,8 +51,8 @@ public:
       self_, *in_->names, ShardsQuery{}, catch_up_look_deadline,
       [this, is_last](const expected<ShardsQuery::Reply>& x) {
         if (x)
-          last_
-            = core_.saw(seen_shards(*x, in_->board->get<parts::own_name>().text), now());
+          last_ = core_.saw(
+            seen_shards(*x, in_->locator->get<parts::own_name>().text), now());
         else
           last_ = x.error();
         if (is_last || !x || core_.is_done())
@@ -95,7 +95,7 @@ make_catch_up(catch_up_actor::pointer self, const parts::environment* in) {
 actors::child_spec catch_up_child(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) {
     const auto actor = engine.spawn(make_catch_up, &std::as_const(in));
-    in.board->put(actor);
+    in.locator->put(actor);
     return expected<actors::child_handle>{actors::child_handle{actor}};
   };
   return {.name = "catch-up", .start = start};

@@ -27,7 +27,7 @@ using catch_up_actor = caf::typed_actor<
   // Private: look a second time.
   caf::reacts_to<caf::tick_atom>>;
 
-/// The child that starts the actor, and puts it on the board.
+/// The child that starts the actor, and puts it in the locator.
 [[nodiscard]] actors::child_spec catch_up_child(parts::environment& in);
 
 } // namespace troupe::monitor

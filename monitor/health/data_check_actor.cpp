@@ -31,7 +31,7 @@ struct data_check_state {
 
 data_check_actor::behavior_type make_data_check(
   data_check_actor::pointer self, const actors::actor_context* context,
-  const masters_question& ask) {
+  const masters_query& ask) {
   actors::install_defaults(self, context);
   const auto state = std::make_shared<data_check_state>();
   return {[=](const check_data& x) {

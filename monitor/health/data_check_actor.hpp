@@ -25,14 +25,14 @@ struct check_data {
 using data_check_actor = caf::typed_actor<caf::reacts_to<check_data>>;
 
 /// Asks the masters, and answers within `deadline`. `x.done` runs in `self`.
-using masters_question = std::function<void(
+using masters_query = std::function<void(
   data_check_actor::pointer self, duration deadline, const check_data& x)>;
 
 /// Spawn function.
 /// @pre `context` outlives the actor.
 data_check_actor::behavior_type make_data_check(
   data_check_actor::pointer self, const actors::actor_context* context,
-  const masters_question& ask);
+  const masters_query& ask);
 
 } // namespace troupe::monitor
 

@@ -26,8 +26,8 @@ constexpr auto idle_measure_interval = duration{std::chrono::minutes{1}};
 /// Asking the replicas wakes several threads. So it looks at their metrics first.
 class replica_meter {
 public:
-  replica_meter(std::string data_folder, parts::board& board)
-      : data_folder_{std::move(data_folder)}, board_{&board} {}
+  replica_meter(std::string data_folder, parts::locator& locator)
+      : data_folder_{std::move(data_folder)}, locator_{&locator} {}
 
   [[nodiscard]] bool is_due(const metrics_snapshot& metrics, time_point now) {
     auto signs = std::vector<double>{};
@@ -51,12 +51,12 @@ public:
     due_at_ = lags ? now : now + idle_measure_interval;
     out.replicas(x.replicas);
     out.shard_bytes(sizes);
-    board_->put(storage::shard_sizes{std::move(sizes)});
+    locator_->put(storage::shard_sizes{std::move(sizes)});
   }
 
 private:
   std::string data_folder_;
-  parts::board* board_;
+  parts::locator* locator_;
   std::vector<double> signs_;
   time_point due_at_{};
 };
@@ -78,7 +78,7 @@ make_gauges(gauges_actor::pointer self, const gauges_environment& environment) {
   auto* clock = environment.context->clock;
   clock->after(self, measure_interval / 5, caf::tick_atom_v);
   const auto meter
-    = std::make_shared<replica_meter>(environment.data_folder, *environment.board);
+    = std::make_shared<replica_meter>(environment.data_folder, *environment.locator);
   const auto measure = [=](caf::tick_atom) {
     clock->after(self, measure_interval, caf::tick_atom_v);
     measure_certificates(environment.certificates, *gauges);

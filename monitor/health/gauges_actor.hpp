@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 #include "cluster/membership/messages.hpp"
 #include "router/data/messages.hpp"
 #include "storage/shards/messages.hpp"
@@ -24,7 +24,7 @@ struct gauges_environment {
   storage::shards_actor shards;
   std::string data_folder;
   std::vector<std::string> certificates;
-  parts::board* board = nullptr; ///< Gets the `storage::shard_sizes`.
+  parts::locator* locator = nullptr; ///< Gets the `storage::shard_sizes`.
 };
 
 /// Spawn function.

@@ -10,8 +10,8 @@
 #include "monitor/health/parts.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/backups/entries.hpp"
-#include "router/data/board.hpp"
 #include "router/data/data_router_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/http/client_tls_config.hpp"
 #include "storage/shards/admin.pb.h"
@@ -30,27 +30,27 @@ namespace {
 constexpr auto master_deadline = duration{std::chrono::seconds{1}};
 
 expected<actors::child_handle> start_gauges(parts::environment& in) {
-  const auto& board = *in.board;
+  const auto& locator = *in.locator;
   auto certificates = in.config_of<router::client_tls_config>().certificates;
-  for (const auto& x : in.config_of<router::front_config>().certificates)
+  for (const auto& x : in.config_of<router::front::config>().certificates)
     certificates.push_back(x);
   const auto actor = in.spawn_blocking(
     make_gauges,
     gauges_environment{
-      &in.context, board.get<storage::shards_actor>(),
-      board.get<parts::data_path>().folder, std::move(certificates), in.board});
+      &in.context, locator.get<storage::shards_actor>(),
+      locator.get<parts::data_path>().folder, std::move(certificates), in.locator});
   caf::anon_send(
-    board.get<cluster::membership_actor>(),
+    locator.get<cluster::membership_actor>(),
     cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(actor)});
   caf::anon_send(
-    board.get<router::data_router_actor>(),
+    locator.get<router::data_router_actor>(),
     router::subscribe_data{caf::actor_cast<router::data_listener>(actor)});
   return actors::child_handle{actor};
 }
 
 expected<actors::child_handle> start_data_check(parts::environment& in) {
   using health::v1::DataHealthQuery;
-  const auto ask = masters_question{
+  const auto ask = masters_query{
     [names
      = in.names](data_check_actor::pointer self, duration deadline, const check_data& x) {
       parts::ask_admin(
@@ -64,7 +64,7 @@ expected<actors::child_handle> start_data_check(parts::environment& in) {
         });
     }};
   const auto actor = in.engine->spawn(make_data_check, &in.context, ask);
-  in.board->put(actor);
+  in.locator->put(actor);
   return actors::child_handle{actor};
 }
 
@@ -74,7 +74,7 @@ std::vector<actors::child_spec> health_children(parts::environment& in) {
   in.context.metrics
     ->make_gauge(
       "troupe_build_info", "Always 1. The label has the version of the program.",
-      {{"version", in.board->get<parts::program>().version}})
+      {{"version", in.locator->get<parts::program>().version}})
     .set(1);
   return {
     {"gauges", [&in](auto&) { return start_gauges(in); }},
@@ -83,10 +83,10 @@ std::vector<actors::child_spec> health_children(parts::environment& in) {
 }
 
 void check_masters(
-  const parts::asked& in, const parts::answer<health::v1::DataHealthQuery>& to) {
+  const parts::rpc_context& in, const parts::answer<health::v1::DataHealthQuery>& to) {
   using storage::v1::OwnShardsQuery;
   using shard_numbers = std::set<std::uint32_t>;
-  const auto* data = in.node->board->get<const router::data_board*>();
+  const auto* data = in.node->locator->get<const router::snapshot_cell*>();
   const auto map = data != nullptr ? data->read()->map : nullptr;
   if (!map || map->ranges().empty())
     return to.fail(fail(ec::wrong_state, "this node knows no shards yet"));
@@ -118,11 +118,11 @@ void check_masters(
 
 /// The masters of closed shards answer, but serve no client.
 void check_restore_and_masters(
-  const parts::asked& in, const health::v1::DataHealthQuery&,
+  const parts::rpc_context& in, const health::v1::DataHealthQuery&,
   const parts::answer<health::v1::DataHealthQuery>& to) {
   in.self
     ->request(
-      in.node->board->get<registry::registry_actor>(), master_deadline,
+      in.node->locator->get<registry::registry_actor>(), master_deadline,
       registry::lookup{registry::entry_kind::config, router::restore_entry_key})
     .then(
       [in, to](const std::vector<registry::view_entry>& entries) {
@@ -143,7 +143,7 @@ parts::part health_part() {
     .stage = parts::part_stage::member,
     .needs = {"data", "registry", "shards"},
     .children = health_children,
-    .questions = {parts::seeing(parts::answering(check_restore_and_masters))},
+    .rpcs = {parts::for_viewers(parts::answering(check_restore_and_masters))},
   };
 }
 

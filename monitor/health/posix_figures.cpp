@@ -20,9 +20,9 @@ namespace fs = std::filesystem;
 /// Ends early if the folder cannot be read: its files come and go.
 template <class Visit>
 void for_each_entry(const fs::path& folder, Visit visit) {
-  auto trouble = std::error_code{};
-  for (auto i = fs::directory_iterator{folder, trouble};
-       !trouble && i != fs::directory_iterator{}; i.increment(trouble))
+  auto failure = std::error_code{};
+  for (auto i = fs::directory_iterator{folder, failure};
+       !failure && i != fs::directory_iterator{}; i.increment(failure))
     visit(*i);
 }
 
@@ -96,9 +96,9 @@ std::uint64_t database_bytes(const std::string& replica_folder) {
   for_each_entry(replica_folder, [&](const fs::directory_entry& folder) {
     if (folder.path().filename().string().starts_with("db-"))
       for_each_entry(folder.path(), [&](const fs::directory_entry& file) {
-        auto trouble = std::error_code{};
-        const auto bytes = file.file_size(trouble);
-        result += trouble ? 0 : bytes;
+        auto failure = std::error_code{};
+        const auto bytes = file.file_size(failure);
+        result += failure ? 0 : bytes;
       });
   });
   return result;

@@ -15,12 +15,12 @@ namespace troupe::monitor {
 
 std::optional<std::chrono::seconds>
 certificate_left(const std::string& path, std::int64_t now_seconds) {
-  auto trouble = std::error_code{};
-  const auto is_folder = std::filesystem::is_directory(path, trouble);
-  const auto texts = router::read_pem_files({is_folder ? path + "/fullchain.pem" : path});
+  auto failure = std::error_code{};
+  const auto is_folder = std::filesystem::is_directory(path, failure);
+  const auto texts = actors::read_pem_files({is_folder ? path + "/fullchain.pem" : path});
   if (!texts || texts->empty())
     return std::nullopt;
-  const auto text = router::tidy_pem(texts->front().text);
+  const auto text = actors::tidy_pem(texts->front().text);
   const auto file = std::unique_ptr<BIO, int (*)(BIO*)>{
     BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), BIO_free};
   if (!file)

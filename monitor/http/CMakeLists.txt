@@ -11,7 +11,7 @@ troupe_library(NAME monitor_http LEVEL 1
     health_io.cpp
     port_io.cpp
     port_path_io.cpp
-    watch_book.cpp
+    watch_registry.cpp
   COLD
     console_io.cpp
     login_io.cpp

@@ -50,7 +50,7 @@ private:
 
 } // namespace
 
-void send_order(const api_actor& to, api_order x) {
+void send_order(const api_actor& to, api_command x) {
   // An actor that ends destroys its messages and what waits for replies.
   const auto awaited = std::make_shared<awaited_answer>(std::move(x.done));
   x.done = [awaited](api_answer y) { awaited->give(std::move(y)); };
@@ -73,7 +73,7 @@ void api_state::ask(
       [done](const error& why) { done(actors::ours(why)); });
 }
 
-void api_state::on(api_order x) {
+void api_state::on(api_command x) {
   if (!commands_.empty())
     return run(x);
   ask(
@@ -88,7 +88,7 @@ void api_state::on(api_order x) {
     });
 }
 
-void api_state::run(const api_order& x) {
+void api_state::run(const api_command& x) {
   if (x.what.words.empty())
     return x.done({200, list_of(commands_, config_.node, x.who)});
   const auto found = find_command(commands_, x.what);
@@ -139,7 +139,7 @@ api_actor::behavior_type make_api(
   actors::install_defaults(self, context);
   auto* state = &self->state;
   state->start(names, config);
-  return {[state](api_order& x) { state->on(std::move(x)); }};
+  return {[state](api_command& x) { state->on(std::move(x)); }};
 }
 
 } // namespace troupe::monitor

@@ -17,16 +17,16 @@
 
 namespace troupe::monitor {
 
-struct api_order {
+struct api_command {
   api_request what;
   actors::peer_proof who;               ///< Whose key the client has, and its address.
   std::function<void(api_answer)> done; ///< Called once. Must not block.
 };
 
-using api_actor = caf::typed_actor<caf::reacts_to<api_order>>;
+using api_actor = caf::typed_actor<caf::reacts_to<api_command>>;
 
 /// Sends an order. If the actor ends before it has answered, `done` gets an error.
-void send_order(const api_actor& to, api_order x);
+void send_order(const api_actor& to, api_command x);
 
 struct api_config {
   std::string node;    ///< The name of this node.
@@ -41,10 +41,10 @@ public:
   explicit api_state(pointer self) : self_{self} {}
 
   void start(const actors::directory* names, api_config config);
-  void on(api_order x);
+  void on(api_command x);
 
 private:
-  void run(const api_order& x);
+  void run(const api_command& x);
   void
   ask(parts::admin_request x, duration wait, const parts::receiver<std::string>& done);
 
@@ -62,4 +62,4 @@ api_actor::behavior_type make_api(
 
 } // namespace troupe::monitor
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::api_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::api_command)

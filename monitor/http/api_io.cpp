@@ -61,13 +61,13 @@ void answer_api(
     return answer(
       answer_of(fail(ec::invalid_argument, "use GET, or POST to change something"), 405));
   auto request = read_request(std::move(x), who);
-  const auto api = in.board->get<api_actor>();
+  const auto api = in.locator->get<api_actor>();
   if (!request)
     answer(answer_of(request.error()));
   else if (!api)
     answer(answer_of(fail(ec::stopping, "this node is not ready; try again soon")));
   else
-    send_order(api, api_order{std::move(*request), who, answer});
+    send_order(api, api_command{std::move(*request), who, answer});
 }
 
 } // namespace troupe::monitor

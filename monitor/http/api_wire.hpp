@@ -3,7 +3,7 @@
 
 #include "actors/access/peer_proof.hpp"
 #include "actors/parts/command_form_wire.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "monitor/http/api_answer.hpp"
 #include "monitor/http/api_request.hpp"
 

@@ -82,7 +82,7 @@ event_streams::event_streams(const parts::environment& in)
       timer_{in.loops->of_node().sockets()} {}
 
 std::unique_ptr<router::http_exchange> event_streams::open(const port_request& x) {
-  const auto rights = parts::rights_of(x.who.name, in_.board);
+  const auto rights = parts::rights_of(x.who.name, in_.locator);
   const auto what = watches_in(x, rights ? x.who.name : "");
   if (!what)
     return refuse(x, what.error());
@@ -108,7 +108,7 @@ std::unique_ptr<router::http_exchange> event_streams::begin(
       fail(
         ec::busy, "the clients of this node watch http.watches_max commands already; use "
                   "another node, or watch fewer"));
-  const auto gate = in_.board->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in_.locator->get<std::shared_ptr<cluster::client_gate>>();
   clients_[self] = {
     &x.client,
     secret{gate ? std::string{key_in(x.head)} : ""},
@@ -157,7 +157,7 @@ void event_streams::run(const watch& what) {
         else
           loop.post(tell);
       };
-  const auto api = in_.board->get<api_actor>();
+  const auto api = in_.locator->get<api_actor>();
   if (!api)
     return done(answer_of(fail(ec::stopping, "this node is not ready")));
   const auto who = actors::peer_proof{
@@ -215,9 +215,9 @@ void event_streams::wake() {
 }
 
 bool event_streams::may_stay(client& x) const {
-  if (parts::rights_of(x.name, in_.board) != x.rights)
+  if (parts::rights_of(x.name, in_.locator) != x.rights)
     return false; // It comes back with the new ones.
-  const auto gate = in_.board->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in_.locator->get<std::shared_ptr<cluster::client_gate>>();
   if (!gate || gate->version() == x.checked)
     return true;
   x.checked = gate->version();

@@ -7,7 +7,7 @@
 #include "actors/access/rights.hpp"
 #include "actors/base/secret.hpp"
 #include "monitor/http/port_path_io.hpp"
-#include "monitor/http/watch_book.hpp"
+#include "monitor/http/watch_registry.hpp"
 
 #include <cstdint>
 #include <map>
@@ -30,7 +30,7 @@ public:
   void close();
 
 private:
-  using listener = watch_book::listener;
+  using listener = watch_registry::listener;
   class stream;
 
   struct client {
@@ -56,7 +56,7 @@ private:
   [[nodiscard]] bool may_stay(client& x) const;
 
   const parts::environment& in_;
-  watch_book book_;
+  watch_registry book_;
   std::map<listener, client> clients_;
   listener last_ = 0;
   bool closed_ = false;

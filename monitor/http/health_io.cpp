@@ -20,7 +20,7 @@ using failing_shards = expected<std::vector<std::uint32_t>>;
 
 parts::health present_health(const parts::environment& in) {
   return actors::has_hanging_loop() ? parts::health{"hanging", false}
-                                    : in.board->get<parts::health>();
+                                    : in.locator->get<parts::health>();
 }
 
 /// `check` and `list` are the names of fields.
@@ -42,7 +42,7 @@ router::http_response checked_health_of(
 template <class Actor, class Request>
 void ask_checker(
   const parts::environment& in, const std::function<void(const failing_shards&)>& done) {
-  const auto checker = in.board->get<Actor>();
+  const auto checker = in.locator->get<Actor>();
   if (present_health(in).ready && checker)
     caf::anon_send(checker, Request{done});
   else

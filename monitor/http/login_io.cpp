@@ -49,7 +49,7 @@ std::unique_ptr<router::http_exchange>
 log_in(const parts::environment& in, const port_request& x) {
   if (const auto why = check_form(x))
     return answer(x, answer_of(why));
-  const auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
   if (!gate)
     return answer(
       x, answer_of(fail(ec::not_found, "the nodes use no key, so there is no login")));

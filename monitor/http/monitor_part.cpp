@@ -21,16 +21,16 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     const auto api = engine.spawn(
       make_api, &in.context, in.names,
       api_config{
-        in.board->get<cluster::stored_identity>().name.value(),
+        in.locator->get<cluster::stored_identity>().name.value(),
         in.config_of<http_port_config>().command_deadline});
-    in.board->put(api);
+    in.locator->put(api);
     return actors::child_handle{api};
   };
   const auto start_history
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto history
       = engine.spawn(make_metrics_history, &in.context, metrics_history_config{});
-    in.board->put(history);
+    in.locator->put(history);
     return actors::child_handle{history};
   };
   return {{"history", start_history}, {"api", start_api}};
@@ -98,7 +98,7 @@ v1::StatsQuery::Reply reply_of(const metrics_window& window) {
 }
 
 void stats(
-  const parts::asked& in, const v1::StatsQuery& x,
+  const parts::rpc_context& in, const v1::StatsQuery& x,
   const parts::answer<v1::StatsQuery>& to) {
   if (x.minutes() == 0) {
     to(reply_of(in.node->context.metrics->snapshot()));
@@ -106,7 +106,7 @@ void stats(
   }
   in.self
     ->request(
-      in.node->board->get<metrics_history_actor>(), in.deadline,
+      in.node->locator->get<metrics_history_actor>(), in.deadline,
       window_query{x.minutes()})
     .then([to](const metrics_window& window) { to(reply_of(window)); }, to.failed());
 }
@@ -207,7 +207,7 @@ parts::part monitor_part() {
     .config = {schema_of<http_port_config>()},
     .children = children,
     .open_port = open_http_port,
-    .questions = {parts::seeing(parts::answering(stats))},
+    .rpcs = {parts::for_viewers(parts::answering(stats))},
     .commands
     = {{.name = "stats",
         .parameters = {{"PREFIX", "metric"}},

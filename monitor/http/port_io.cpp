@@ -72,8 +72,8 @@ public:
     if (found == paths_.end()) // OPTIONS *
       return refuse(404, fail(ec::not_found, "there is nothing here"));
     if (found->path == "/")
-      if (const auto dialect = router::rpc_dialect_of(head))
-        return router::rpc_exchange::begin(
+      if (const auto dialect = router::grpc::rpc_dialect_of(head))
+        return router::grpc::rpc_exchange::begin(
           head, *dialect, rpc_caller_of(head, client), client, grpc_);
     if (found->path != health_path)
       if (const auto why = check_origin(head))
@@ -96,7 +96,7 @@ private:
   [[nodiscard]] admission admit(
     const router::request_head& head, const router::http_client& client,
     port_access access) const {
-    const auto gate = in_.board->get<gate_ptr>();
+    const auto gate = in_.locator->get<gate_ptr>();
     const auto needs_rules
       = access != port_access::everybody && (gate || access != port_access::viewers);
     if (needs_rules && awaits_rules_())
@@ -122,19 +122,20 @@ private:
     return {.who = std::move(*proof)};
   }
 
-  [[nodiscard]] router::rpc_caller rpc_caller_of(
+  [[nodiscard]] router::grpc::rpc_caller rpc_caller_of(
     const router::request_head& head, const router::http_client& client) const {
     // Browsers name the origin of each POST. Other clients may call the port by any name.
     if (const auto why = head.find("origin").empty() ? error{} : check_origin(head))
-      return {.refusal = router::grpc_status_of(why)};
+      return {.refusal = router::grpc::grpc_status_of(why)};
     const auto x = admit(head, client, port_access::apps);
-    auto result = router::rpc_caller{.refusal = router::grpc_status_of(x.why)};
+    auto result
+      = router::grpc::rpc_caller{.refusal = router::grpc::grpc_status_of(x.why)};
     if (x.status == 401)
-      result.refusal.code = router::grpc_code::unauthenticated;
+      result.refusal.code = router::grpc::grpc_code::unauthenticated;
     if (x.who.role == key_role::none)
       return result;
-    result.who = {x.who.role, x.who.name, parts::rights_of(x.who, in_.board)};
-    const auto gate = in_.board->get<gate_ptr>();
+    result.who = {x.who.role, x.who.name, parts::rights_of(x.who, in_.locator)};
+    const auto gate = in_.locator->get<gate_ptr>();
     result.may_stay
       = [this, gate, &client, who = x.who, key = secret{std::string{key_in(head)}},
          checked = gate->version()](const std::string& service) mutable {
@@ -145,7 +146,7 @@ private:
             return false;
           return service.empty()
                  || actors::permits(
-                   parts::rights_of(who, in_.board), actors::right::call, service);
+                   parts::rights_of(who, in_.locator), actors::right::call, service);
         };
     return result;
   }
@@ -172,8 +173,8 @@ private:
 
   const parts::environment& in_;
   std::vector<port_path> paths_;
-  router::grpc_entrance grpc_;
-  parts::awaited_rules awaits_rules_ = in_.board->get<parts::awaited_rules>();
+  router::grpc::entrance grpc_;
+  parts::awaited_rules awaits_rules_ = in_.locator->get<parts::awaited_rules>();
 };
 
 class http_port_of_node final : public parts::port {
@@ -204,12 +205,12 @@ public:
 .http2 = router::http2_limits{config.http2_connections_max, config.http2_streams_max, config.http2_resets_max, config.http2_idle_max}},
       {&loop_, in.context.clock, in.context.log,
        actors::open_account(
-         in.board->get<actors::port_budget*>(), actors::port_kind::http)},
+         in.locator->get<actors::port_budget*>(), actors::port_kind::http)},
       service_, {.certificates = std::move(*certificates)});
     if (!opened)
       return opened.error();
     port_ = std::move(*opened);
-    in.board->put(router::node_http_port{port_->where()});
+    in.locator->put(router::node_http_port{port_->where()});
     return {};
   }
 

@@ -82,8 +82,8 @@ void call_service(
   const parts::environment& in, const actors::peer_proof& who, http_request x,
   const http_responder& respond) {
   router::call_by_path(
-    in.board->get<router::external_calls_actor>(), std::move(x),
-    {who.role, who.name, parts::rights_of(who, in.board)},
+    in.locator->get<router::external_calls_actor>(), std::move(x),
+    {who.role, who.name, parts::rights_of(who, in.locator)},
     to_text(in.config_of<http_port_config>().body_max) + " (http.body_max)", respond);
 }
 
@@ -91,15 +91,15 @@ void serve_session(
   const parts::environment& in, const actors::peer_proof& who, http_request x,
   const http_responder& respond) {
   router::answer_session(
-    in.board->get<router::web_session_actor>(), std::move(x),
-    parts::rights_of(who, in.board), respond);
+    in.locator->get<router::web_session_actor>(), std::move(x),
+    parts::rights_of(who, in.locator), respond);
 }
 
 void serve_lease(
   const parts::environment& in, const actors::peer_proof& who, http_request x,
   const http_responder& respond) {
-  router::answer_lease(
-    *in.board, std::move(x), {who.role, who.name, parts::rights_of(who, in.board)},
+  router::grpc::answer_lease(
+    *in.locator, std::move(x), {who.role, who.name, parts::rights_of(who, in.locator)},
     respond);
 }
 
@@ -112,7 +112,7 @@ std::vector<port_path> port_paths(const parts::environment& in, event_streams& e
     {"/metrics", viewers, showing(in, show_metrics)},
     {router::service_path, apps, serving(in, call_service)},
     {router::sessions_path, apps, serving(in, serve_session)},
-    {router::lease_path, apps, serving(in, serve_lease)},
+    {router::grpc::lease_path, apps, serving(in, serve_lease)},
     {"/api/events", all_keys, [&](const port_request& x) { return events.open(x); }},
     {"/api", all_keys, serving(in, answer_api)},
     {"/api/", all_keys, serving(in, answer_api)},

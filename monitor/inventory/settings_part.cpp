@@ -98,7 +98,7 @@ comparison_of(const SettingsQuery& query, const gathered_settings& x) {
 }
 
 void gather_settings(
-  const parts::asked& in, const cluster::v1::MembersQuery::Reply& members,
+  const parts::rpc_context& in, const cluster::v1::MembersQuery::Reply& members,
   const std::shared_ptr<parts::gathering<gathered_settings>>& all) {
   for (const auto& x : members.members()) {
     auto id = uuid{};
@@ -126,9 +126,9 @@ void gather_settings(
 
 /// Also works on a node that has not joined its cluster, which is often due to a setting.
 void compare_with_members(
-  const parts::asked& in, SettingsQuery query, const OwnSettingsQuery::Reply& own,
+  const parts::rpc_context& in, SettingsQuery query, const OwnSettingsQuery::Reply& own,
   const parts::answer<SettingsQuery>& to) {
-  const auto self = in.node->board->get<cluster::stored_identity>().name.value();
+  const auto self = in.node->locator->get<cluster::stored_identity>().name.value();
   if (query.node().empty())
     query.set_node(self);
   const auto all = parts::gathering<gathered_settings>::make(
@@ -199,20 +199,20 @@ parts::shown view_settings(const SettingsQuery::Reply& x, const parts::invocatio
 
 parts::part settings_part(settings_lister list) {
   const auto tell = [list](
-                      const parts::asked& in, const OwnSettingsQuery&,
+                      const parts::rpc_context& in, const OwnSettingsQuery&,
                       const parts::answer<OwnSettingsQuery>& to) {
     to(settings_to_wire(list(*in.node->config)));
   };
   const auto compare = [list](
-                         const parts::asked& in, const SettingsQuery& x,
+                         const parts::rpc_context& in, const SettingsQuery& x,
                          const parts::answer<SettingsQuery>& to) {
     compare_with_members(in, x, settings_to_wire(list(*in.node->config)), to);
   };
   return {
     .name = "settings",
-    .questions
+    .rpcs
     = {parts::among_nodes(parts::answering<OwnSettingsQuery>(tell)),
-       parts::seeing(parts::answering<SettingsQuery>(compare))},
+       parts::for_viewers(parts::answering<SettingsQuery>(compare))},
     .commands
     = {{.name = "settings",
         .parameters = {{"NODE", "member"}},

@@ -49,7 +49,7 @@ write_side_rows(std::vector<side_row> rows, std::uint64_t version, duration time
   return result;
 }
 
-error trouble_of_write(const expected<router::data_reply>& x) {
+error failure_of_write(const expected<router::data_reply>& x) {
   if (!x)
     return x.error();
   return x->reply == written

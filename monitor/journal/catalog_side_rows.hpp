@@ -39,6 +39,6 @@ side_rows_of(const expected<router::data_reply>& x);
 write_side_rows(std::vector<side_row> rows, std::uint64_t version, duration time_left);
 
 /// Fails with ec::wrong_state if somebody else has changed the first row.
-[[nodiscard]] error trouble_of_write(const expected<router::data_reply>& x);
+[[nodiscard]] error failure_of_write(const expected<router::data_reply>& x);
 
 } // namespace troupe::monitor

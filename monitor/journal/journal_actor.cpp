@@ -85,7 +85,7 @@ void journal_state::write(
     rows.push_back({key_of_page(x.number), encode(x)});
   router::ask_data(
     self_, environment_.data, write_side_rows(std::move(rows), version, rows_deadline),
-    [this](const expected<router::data_reply>& x) { ended(trouble_of_write(x)); });
+    [this](const expected<router::data_reply>& x) { ended(failure_of_write(x)); });
 }
 
 void journal_state::ended(const error& why) {
@@ -225,7 +225,7 @@ journal_actor::behavior_type make_journal(
   };
 }
 
-void record(const parts::board& of, journal_event x) {
+void record(const parts::locator& of, journal_event x) {
   if (const auto journal = of.get<journal_actor>())
     caf::anon_send(journal, std::move(x));
 }

@@ -7,7 +7,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 #include "monitor/journal/catalog_side_rows.hpp"
 #include "monitor/journal/event.hpp"
 #include "monitor/journal/journal_config.hpp"
@@ -100,7 +100,7 @@ journal_actor::behavior_type make_journal(
   journal_actor::stateful_pointer<journal_state> self, journal_environment environment);
 
 /// Adds an event to the journal, if this node has one. Does not wait for it.
-void record(const parts::board& of, journal_event x);
+void record(const parts::locator& of, journal_event x);
 
 } // namespace troupe::monitor
 

@@ -33,16 +33,16 @@ constexpr auto shown_count = std::uint32_t{200}; // Without --minutes.
 
 std::vector<actors::child_spec> journal_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.board->get<cluster::stored_identity>();
+    const auto self = in.locator->get<cluster::stored_identity>();
     const auto actor = engine.spawn(
       make_journal,
       journal_environment{
-        &in.context, in.board->get<router::data_client_actor>(),
+        &in.context, in.locator->get<router::data_client_actor>(),
         in.config_of<journal_config>(),
         to_string(self.id) + "/" + std::to_string(self.incarnation.value())
           + (in.restart_count > 0 ? "." + std::to_string(in.restart_count) : "") + "/"});
-    in.board->put(actor);
-    in.board->put(parts::journal_writer{[actor](parts::journal_note x) {
+    in.locator->put(actor);
+    in.locator->put(parts::journal_writer{[actor](parts::journal_note x) {
       const auto kind = std::ranges::find(
         all_event_kinds(), x.kind, [](event_kind y) { return to_string(y); });
       TROUPE_ASSERT(kind != all_event_kinds().end());
@@ -76,8 +76,9 @@ expected<std::optional<event_kind>> read_kind(const std::string& text) {
 }
 
 void events(
-  const parts::asked& in, const EventsQuery& x, const parts::answer<EventsQuery>& to) {
-  const auto actor = in.node->board->get<journal_actor>();
+  const parts::rpc_context& in, const EventsQuery& x,
+  const parts::answer<EventsQuery>& to) {
+  const auto actor = in.node->locator->get<journal_actor>();
   if (!actor)
     return to.fail(fail(
       ec::wrong_state, "this node has not joined its cluster yet; try again when its "
@@ -178,7 +179,7 @@ parts::part journal_part() {
     .needs = {"data"},
     .config = {schema_of<journal_config>()},
     .children = journal_children,
-    .questions = {parts::seeing(parts::answering(events))},
+    .rpcs = {parts::for_viewers(parts::answering(events))},
     .commands
     = {{.name = "journal", .flags = {{age_flag, "N"}, {kind_flag, "KIND"}, {node_flag, "NODE"}}, .about = "show what happened in the cluster, and who did what", .details = details, .run = parts::showing(ask_events, view_events)}},
   };

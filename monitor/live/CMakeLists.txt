@@ -6,7 +6,7 @@ troupe_library(NAME monitor_live LEVEL 1
     seconds.cpp
   COLD
     live_actor.cpp
-    live_book.cpp
+    live_history.cpp
     live_part.cpp
     request_meter.cpp
   DEPS troupe::actors_parts troupe::cluster_membership)

@@ -1,11 +1,11 @@
-/// The actor around `live_book`. There is one per node.
+/// The actor around `live_history`. There is one per node.
 ///
 /// While there are requests, it reads their metrics at the end of each second of the wall clock.
 /// After a second without any, it sets no timer, and the next request wakes it.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "monitor/live/live_book.hpp"
+#include "monitor/live/live_history.hpp"
 #include "monitor/live/request_meter.hpp"
 
 #include <functional>
@@ -50,7 +50,7 @@ struct live_environment {
 
   /// Sends a copy to the keeper. Calls `done` in the actor, with the name of the keeper.
   std::function<void(
-    live_actor::pointer self, const live_book::copy&,
+    live_actor::pointer self, const live_history::copy&,
     std::function<void(const expected<std::string>&)> done)>
     pass;
 };
@@ -68,7 +68,7 @@ public:
   void start(live_environment environment);
   void wake();
   void tick();
-  [[nodiscard]] live_book& book() { return *book_; }
+  [[nodiscard]] live_history& book() { return *book_; }
 
 private:
   void set_alarm();
@@ -77,7 +77,7 @@ private:
   pointer self_;
   live_environment environment_;
   std::optional<request_meter> meter_;
-  std::optional<live_book> book_;
+  std::optional<live_history> book_;
   std::optional<time_point> counting_since_; // Set while the timer is.
 };
 

@@ -37,7 +37,7 @@ std::vector<actors::child_spec> live_children(parts::environment& in) {
   if (in.loops == nullptr)
     return {};
   const auto pass = [names = in.names](
-                      live_actor::pointer self, const live_book::copy& x,
+                      live_actor::pointer self, const live_history::copy& x,
                       const std::function<void(const expected<std::string>&)>& done) {
     auto order = v1::PassSeconds{};
     *order.mutable_what() = to_wire(x.what);
@@ -50,12 +50,12 @@ std::vector<actors::child_spec> live_children(parts::environment& in) {
   };
   const auto start
     = [&in, pass](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.board->get<cluster::stored_identity>();
+    const auto self = in.locator->get<cluster::stored_identity>();
     const auto actor = engine.spawn(
       make_live,
       live_environment{
         &in.context, to_string(self.id) + "/" + to_string(self.incarnation), pass});
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"live", start}};
@@ -69,9 +69,9 @@ error records_no_seconds() {
 // -- questions of nodes
 
 void tell_known_seconds(
-  const parts::asked& in, const v1::KnownSecondsQuery& x,
+  const parts::rpc_context& in, const v1::KnownSecondsQuery& x,
   const parts::answer<v1::KnownSecondsQuery>& to) {
-  const auto actor = in.node->board->get<live_actor>();
+  const auto actor = in.node->locator->get<live_actor>();
   if (!actor)
     return to.fail(records_no_seconds());
   in.self->request(actor, in.deadline, seconds_query{x.first()})
@@ -86,9 +86,9 @@ void tell_known_seconds(
 }
 
 void keep_seconds(
-  const parts::asked& in, const v1::KeepSeconds& x,
+  const parts::rpc_context& in, const v1::KeepSeconds& x,
   const parts::answer<v1::KeepSeconds>& to) {
-  const auto actor = in.node->board->get<live_actor>();
+  const auto actor = in.node->locator->get<live_actor>();
   if (!actor)
     return to.fail(records_no_seconds());
   auto what = from_wire(x.what());
@@ -113,14 +113,14 @@ keeper_candidates(const std::vector<cluster::member>& members, const node_id& se
 }
 
 void pass_seconds(
-  const parts::asked& in, const v1::PassSeconds& x,
+  const parts::rpc_context& in, const v1::PassSeconds& x,
   const parts::answer<v1::PassSeconds>& to) {
-  const auto membership = in.node->board->get<cluster::membership_actor>();
+  const auto membership = in.node->locator->get<cluster::membership_actor>();
   if (!membership)
     return to.fail(records_no_seconds());
   const auto send = [in, x, to](const std::vector<cluster::member>& members) {
     const auto all
-      = keeper_candidates(members, in.node->board->get<cluster::stored_identity>().id);
+      = keeper_candidates(members, in.node->locator->get<cluster::stored_identity>().id);
     if (all.empty())
       return to({});
     const auto& keeper = all[x.skip() % all.size()];
@@ -178,7 +178,7 @@ struct live_gathering {
 };
 
 void sum_up_seconds(
-  const parts::asked& in, const v1::LiveQuery& x,
+  const parts::rpc_context& in, const v1::LiveQuery& x,
   const parts::answer<v1::LiveQuery>& to) {
   if (x.seconds() == 0 || x.seconds() > live_seconds_max)
     return to.fail(no_seconds_count(std::to_string(x.seconds())));
@@ -249,8 +249,8 @@ parts::part live_part() {
     .stage = parts::part_stage::member,
     .needs = {"membership"},
     .children = live_children,
-    .questions
-    = {parts::seeing(parts::answering(sum_up_seconds)),
+    .rpcs
+    = {parts::for_viewers(parts::answering(sum_up_seconds)),
        parts::among_nodes(parts::answering(tell_known_seconds)),
        parts::among_nodes(parts::answering(pass_seconds)),
        parts::among_nodes(parts::answering(keep_seconds))},

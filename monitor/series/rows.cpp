@@ -19,9 +19,9 @@ constexpr auto group_bytes = std::size_t{128};
 
 } // namespace
 
-slot series_slot(const node_id& node) { return router::key_slot(to_string(node)); }
+slot series_slot(const node_id& node) { return storage::key_slot(to_string(node)); }
 
-slot directory_slot() { return router::key_slot("metrics"); }
+slot directory_slot() { return storage::key_slot("metrics"); }
 
 std::string series_key(
   series_step step, const node_id& node, incarnation at, std::uint32_t number,

@@ -10,9 +10,9 @@
 namespace troupe::monitor {
 
 void read_rows(
-  const parts::asked& in, series_question what,
+  const parts::rpc_context& in, series_question what,
   const std::function<void(const expected<series_answer>&)>& done) {
-  const auto reader = in.node->board->get<series_reader_actor>();
+  const auto reader = in.node->locator->get<series_reader_actor>();
   if (!reader) {
     done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;

@@ -27,10 +27,10 @@ struct series_tools {
   explicit series_tools(const parts::environment& in)
       : environment{
         &in.context,
-        in.board->get<troupe::disk*>(),
-        in.board->get<cluster::stored_identity>(),
-        in.board->get<router::data_client_actor>(),
-        in.board->get<storage::shards_actor>(),
+        in.locator->get<troupe::disk*>(),
+        in.locator->get<cluster::stored_identity>(),
+        in.locator->get<router::data_client_actor>(),
+        in.locator->get<storage::shards_actor>(),
         in.config_of<series_config>(),
         in.loops != nullptr ? read_process_usage : nullptr} {}
 
@@ -50,14 +50,14 @@ std::vector<actors::child_spec> series_children(parts::environment& in) {
       tools = in.make<series_tools>(in);
     const auto writer
       = in.spawn_blocking(make_series, &tools->environment, in.random.fork());
-    in.board->put(writer);
+    in.locator->put(writer);
     return actors::child_handle{writer};
   };
   const auto start_reader
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto reader = engine.spawn(
-      make_series_reader, &in.context, in.board->get<router::data_client_actor>());
-    in.board->put(reader);
+      make_series_reader, &in.context, in.locator->get<router::data_client_actor>());
+    in.locator->put(reader);
     return actors::child_handle{reader};
   };
   return {{"series", start_writer}, {"series-reader", start_reader}};
@@ -175,7 +175,7 @@ chart_reply(const series_answer& x, const chart& what, const series_window& wind
 }
 
 void series(
-  const parts::asked& in, const v1::SeriesQuery& x,
+  const parts::rpc_context& in, const v1::SeriesQuery& x,
   const parts::answer<v1::SeriesQuery>& to) {
   const auto what = chart_of(x);
   if (!what) {
@@ -296,7 +296,7 @@ std::vector<parts::command> series_commands() {
 }
 
 void series_names(
-  const parts::asked&, std::string_view,
+  const parts::rpc_context&, std::string_view,
   const parts::receiver<std::vector<std::string>>& done) {
   auto result = std::vector<std::string>{};
   for (const auto& x : series_definitions())
@@ -313,7 +313,7 @@ parts::part series_part() {
     .needs = {"data"},
     .config = {schema_of<series_config>()},
     .children = series_children,
-    .questions = {parts::seeing(parts::answering(series))},
+    .rpcs = {parts::for_viewers(parts::answering(series))},
     .commands = series_commands(),
     .names = {{"series", series_names}},
   };

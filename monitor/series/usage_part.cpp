@@ -37,7 +37,7 @@ v1::UsageRow usage_row(const series_row& x, bool provider, double seconds) {
 }
 
 void usage(
-  const parts::asked& in, const v1::UsageQuery& x,
+  const parts::rpc_context& in, const v1::UsageQuery& x,
   const parts::answer<v1::UsageQuery>& to) {
   const auto provider = is_provider(x.side());
   const auto window = window_of(
@@ -127,7 +127,7 @@ parts::part usage_part() {
   return {
     .name = "usage",
     .needs = {"series"},
-    .questions = {parts::seeing(parts::answering(usage))},
+    .rpcs = {parts::for_viewers(parts::answering(usage))},
     .commands
     = {{.name = "usage",
         .parameters = {{"SERVICE", "service"}},

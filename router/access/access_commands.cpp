@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -32,8 +32,8 @@ expected<std::string> change_rights(const std::string& text, const parts::invoca
 }
 
 /// Without keys, nobody has a name.
-error check_that_keys_are_used(const parts::asked& in) {
-  return in.node->board->get<cluster::tls_keys*>() != nullptr
+error check_that_keys_are_used(const parts::rpc_context& in) {
+  return in.node->locator->get<cluster::tls_keys*>() != nullptr
            ? error{}
            : fail(
              ec::wrong_state,
@@ -41,7 +41,7 @@ error check_that_keys_are_used(const parts::asked& in) {
 }
 
 error run_rights(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   const auto& action = x.arguments.front();
   const auto count = x.arguments.size();
@@ -63,7 +63,7 @@ error run_rights(
 }
 
 error run_issuers(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   if (x.arguments.front() == "set")
     if (auto why = check_that_keys_are_used(in))
@@ -104,7 +104,7 @@ parts::command rights_command() {
 parts::command issuers_command() {
   return {
     .name = "issuers",
-    .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
+    .parameters = {{"ACTION", "", true}, {"FILE", actors::file_parameter}},
     .flags = {document_version_flag(), document_force_flag()},
     .about = "show or change whose tokens (JWT) the ports for Redis and HTTP accept",
     .details
@@ -120,4 +120,4 @@ parts::command issuers_command() {
     .run = run_issuers};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -5,7 +5,7 @@
 #include "actors/parts/command.hpp"
 #include "router/documents/document_commands.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 inline constexpr auto rights_document = catalog_document{
   actors::rights_list::document, "rights of single people and programs",
@@ -16,4 +16,4 @@ inline constexpr auto issuers_document = catalog_document{
 [[nodiscard]] parts::command rights_command();
 [[nodiscard]] parts::command issuers_command();
 
-} // namespace troupe::apps
+} // namespace troupe::router

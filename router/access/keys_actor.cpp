@@ -8,7 +8,7 @@
 
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -24,7 +24,7 @@ error use_text(
       return std::move(rights.error());
     to.rights->replace(std::move(*rights));
   } else if (name == issuers_document.name) {
-    auto issuers = parse_issuer_file(text, std::string{name});
+    auto issuers = cluster::parse_issuer_file(text, std::string{name});
     if (!issuers)
       return std::move(issuers.error());
     to.gate->issuers_are(std::move(*issuers));
@@ -35,7 +35,7 @@ error use_text(
 }
 
 error replace_cluster_key(
-  const key_file_path& files, const std::string& text, cluster::tls_keys& keys,
+  const cluster::key_file_path& files, const std::string& text, cluster::tls_keys& keys,
   const logger& log) {
   auto ring = cluster::key_ring::parse(text);
   if (!ring)
@@ -47,10 +47,11 @@ error replace_cluster_key(
     return fail(
       ec::wrong_state,
       "this key file is out of date; use the one that 'troupe key rotate' wrote last");
-  if (auto why = keep_keys(files.data_dir, *keys.keys(), *ring))
+  if (auto why = cluster::keep_keys(files.data_dir, *keys.keys(), *ring))
     return why;
   // With a current file, the node can return after it has lost its data directory.
-  if (auto why = files.path.empty() ? error{} : replace_key_file(files.path, text))
+  if (
+    auto why = files.path.empty() ? error{} : cluster::replace_key_file(files.path, text))
     log.info(
       "the key file stays as it is; the data directory has the new keys", "why", why);
   keys.replace(std::move(*ring));
@@ -127,4 +128,4 @@ keys_actor::behavior_type make_keys(
     }};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -17,7 +17,7 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Of the entry in the catalog, and of the file in the node's data directory.
 inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};
@@ -27,7 +27,7 @@ inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};
 
 /// What this node checks clients with.
 struct client_checks {
-  std::shared_ptr<actors::rights_book> rights;
+  std::shared_ptr<actors::rights_store> rights;
   std::shared_ptr<cluster::client_gate> gate;
 };
 
@@ -44,7 +44,7 @@ using keys_actor = caf::typed_actor<
 
 struct keys_files {
   disk* data = nullptr; ///< Of the node's data directory.
-  key_file_path keys;
+  cluster::key_file_path keys;
 };
 
 /// Spawn function. The actor blocks on the disk.
@@ -55,4 +55,4 @@ keys_actor::behavior_type make_keys(
   keys_actor::pointer self, const actors::actor_context* context, const keys_files& files,
   cluster::tls_keys* keys, const client_checks& checks, bool is_founder);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -28,38 +28,39 @@ using namespace std::chrono_literals;
 constexpr auto key_deadline = duration{5s};
 
 void prepare_keys(parts::environment& in) {
-  const auto* keys = in.board->get<cluster::tls_keys*>();
+  const auto* keys = in.locator->get<cluster::tls_keys*>();
   if (keys == nullptr)
     return;
   const auto checks = client_checks{
-    std::make_shared<actors::rights_book>(),
+    std::make_shared<actors::rights_store>(),
     std::make_shared<cluster::client_gate>(
       *keys, in.context, in.config_of<cluster::token_config>())};
-  if (const auto why = load_checks(*in.board->get<disk*>(), checks))
+  if (const auto why = load_checks(*in.locator->get<disk*>(), checks))
     in.context.log.error(
       "the stored rights cannot be used; keys of people and programs permit nothing until "
       "this node has reached the catalog",
       "why", why);
-  in.board->put(checks.rights);
-  in.board->put(checks.gate);
+  in.locator->put(checks.rights);
+  in.locator->put(checks.gate);
 }
 
 std::vector<actors::child_spec> keys_children(parts::environment& in) {
-  auto* keys = in.board->get<cluster::tls_keys*>();
+  auto* keys = in.locator->get<cluster::tls_keys*>();
   if (keys == nullptr)
     return {};
   const auto start = [&in, keys](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto founders = in.board->get<cluster::charter>().founders;
+    const auto founders = in.locator->get<cluster::charter>().founders;
     const auto is_founder
-      = std::ranges::count(founders, in.board->get<cluster::stored_identity>().id) > 0;
+      = std::ranges::count(founders, in.locator->get<cluster::stored_identity>().id) > 0;
     const auto actor = in.spawn_blocking(
       make_keys, &in.context,
-      keys_files{in.board->get<disk*>(), in.board->get<key_file_path>()}, keys,
+      keys_files{in.locator->get<disk*>(), in.locator->get<cluster::key_file_path>()},
+      keys,
       client_checks{
-        in.board->get<std::shared_ptr<actors::rights_book>>(),
-        in.board->get<std::shared_ptr<cluster::client_gate>>()},
+        in.locator->get<std::shared_ptr<actors::rights_store>>(),
+        in.locator->get<std::shared_ptr<cluster::client_gate>>()},
       is_founder);
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"keys", start}};
@@ -69,21 +70,22 @@ std::vector<actors::child_spec> keys_children(parts::environment& in) {
 std::vector<parts::document> access_documents() {
   const auto to_keys = &parts::sent_to<keys_actor>;
   const auto parse_issuers
-    = [](const std::string& text) { return parse_issuer_file(text, "line"); };
+    = [](const std::string& text) { return cluster::parse_issuer_file(text, "line"); };
   return {
     {.name = revoked_keys, .journal_kind = "keys", .apply = to_keys},
     {.name = issuers_document.name,
      .journal_kind = "keys",
      .check = parts::parsed_by(parse_issuers),
      .apply = to_keys,
-     .warnings = router::issuer_warnings},
+     .warnings = issuer_warnings},
     {.name = rights_document.name,
      .journal_kind = "keys",
      .check = parts::parsed_by(&actors::rights_list::parse),
      .apply = to_keys}};
 }
 
-void record_keys(const parts::asked& in, const std::string& node, std::string text) {
+void record_keys(
+  const parts::rpc_context& in, const std::string& node, std::string text) {
   parts::note(
     in, {.kind = "keys",
          .text = std::move(text),
@@ -95,17 +97,17 @@ void record_keys(const parts::asked& in, const std::string& node, std::string te
 const auto no_key = fail(ec::wrong_state, "the nodes use no key");
 
 void replace(
-  const parts::asked& in, const v1::ReplaceClusterKey& x,
-  const parts::answer<v1::ReplaceClusterKey>& to) {
-  if (in.node->board->get<cluster::tls_keys*>() == nullptr)
+  const parts::rpc_context& in, const apps::v1::ReplaceClusterKey& x,
+  const parts::answer<apps::v1::ReplaceClusterKey>& to) {
+  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
     return to.fail(no_key);
-  const auto keys = in.node->board->get<keys_actor>();
+  const auto keys = in.node->locator->get<keys_actor>();
   if (!keys)
     return to.fail(fail(ec::wrong_state, "it has not joined its cluster yet"));
   in.self->request(keys, in.deadline, caf::put_atom_v, x.key_file())
     .then(
       [in, to](caf::ok_atom) {
-        const auto name = in.node->board->get<cluster::stored_identity>().name.value();
+        const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
         record_keys(in, name, name + " uses other cluster keys now");
         to({});
       },
@@ -113,12 +115,12 @@ void replace(
 }
 
 void list_users(
-  const parts::asked& in, const v1::KeyUsersQuery&,
-  const parts::answer<v1::KeyUsersQuery>& to) {
-  const auto* keys = in.node->board->get<cluster::tls_keys*>();
+  const parts::rpc_context& in, const apps::v1::KeyUsersQuery&,
+  const parts::answer<apps::v1::KeyUsersQuery>& to) {
+  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(no_key);
-  auto reply = v1::KeyUsersQuery::Reply{};
+  auto reply = apps::v1::KeyUsersQuery::Reply{};
   for (const auto& [x, used_at] : keys->uses()) {
     if (keys->refusal_of(x))
       continue;
@@ -150,10 +152,10 @@ without(const std::string& text, const std::string& name, const cluster::key_rin
 
 /// Adds a name to the text in the catalog, unless somebody else changes it meanwhile.
 void revoke(
-  const parts::asked& in, const v1::RevokeKeys& x,
-  const parts::answer<v1::RevokeKeys>& to) {
-  const auto* keys = in.node->board->get<cluster::tls_keys*>();
-  const auto client = in.node->board->get<router::data_client_actor>();
+  const parts::rpc_context& in, const apps::v1::RevokeKeys& x,
+  const parts::answer<apps::v1::RevokeKeys>& to) {
+  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
+  const auto client = in.node->locator->get<data_client_actor>();
   if (keys == nullptr)
     return to.fail(no_key);
   if (!client)
@@ -164,8 +166,8 @@ void revoke(
   const auto ring = keys->keys();
   const auto line = x.name() + " " + std::to_string(keys->now_seconds()) + " "
                     + ring->cluster_keys().front() + "\n";
-  const auto write = [=](const router::data_reply& read) {
-    const auto found = router::catalog_reply_of(read);
+  const auto write = [=](const data_reply& read) {
+    const auto found = catalog_reply_of(read);
     if (!found)
       return to.fail(found.error());
     auto put
@@ -178,10 +180,10 @@ void revoke(
     in.self
       ->request(
         client, 2 * key_deadline,
-        router::write_catalog(revoked_keys, std::move(put), key_deadline))
+        write_catalog(revoked_keys, std::move(put), key_deadline))
       .then(
-        [in, to, keys, text, name = x.name()](const router::data_reply& written) {
-          if (const auto done = router::catalog_reply_of(written); !done)
+        [in, to, keys, text, name = x.name()](const data_reply& written) {
+          if (const auto done = catalog_reply_of(written); !done)
             return to.fail(done.error());
           record_keys(in, {}, "all keys of " + name + " that exist now are refused");
           keys->revoked().read(text); // The others learn of it in a moment.
@@ -192,17 +194,18 @@ void revoke(
   in.self
     ->request(
       client, 2 * key_deadline,
-      router::read_catalog(storage::catalog_get{std::string{revoked_keys}}, key_deadline))
+      read_catalog(storage::catalog_get{std::string{revoked_keys}}, key_deadline))
     .then(write, to.failed());
 }
 
 error run_revoke(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
-  auto question = v1::RevokeKeys{};
+  auto question = apps::v1::RevokeKeys{};
   question.set_name(x.arguments[0]);
   in.ask(
-    question, [done, name = x.arguments[0]](const expected<v1::RevokeKeys::Reply>& y) {
+    question,
+    [done, name = x.arguments[0]](const expected<apps::v1::RevokeKeys::Reply>& y) {
       if (y)
         done(parts::shown{
           parts::json_text(name),
@@ -223,9 +226,9 @@ parts::part keys_part() {
     .config = {schema_of<cluster::token_config>()},
     .prepare = prepare_keys,
     .children = keys_children,
-    .questions
+    .rpcs
     = {parts::answering(revoke), parts::among_nodes(parts::answering(replace)),
-       parts::seeing(parts::answering(list_users))},
+       parts::for_viewers(parts::answering(list_users))},
     .commands
     = {{.name = "revoke",
         .parameters = {{"NAME", "", true}},
@@ -240,4 +243,4 @@ parts::part keys_part() {
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

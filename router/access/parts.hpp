@@ -3,10 +3,10 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Revoked keys, rights, and issuers of tokens. Checks nobody if the nodes use no keys.
-/// Requires a `key_file_path` on the board.
+/// Requires a `key_file_path` in the locator.
 [[nodiscard]] parts::part keys_part();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -8,15 +8,15 @@ troupe_library(NAME router_backups LEVEL 1
     backups_part.cpp
     coordinator.cpp
     coordinator_actor.cpp
-    cut_questions.cpp
+    cut_rpcs.cpp
     entries_wire.cpp
     entry_restore.cpp
     reasons.cpp
-    restore_questions.cpp
+    restore_rpcs.cpp
     run_wire.cpp
     same_settings.cpp
     schedule_commands.cpp
-    schedule_questions.cpp
+    schedule_rpcs.cpp
     store_work.cpp
     upload_queue.cpp
     uploader_actor.cpp

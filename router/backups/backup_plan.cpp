@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 constexpr auto clock_tolerance = duration{1min};
 
 /// A coordinator needs less to begin a run, also after an election.
-constexpr auto start_patience = duration{1min};
+constexpr auto start_timeout = duration{1min};
 
 std::string_view without_blanks(std::string_view x) {
   constexpr auto blanks = " \t\r\n";
@@ -92,9 +92,9 @@ std::optional<wall_point> backup_plan::old_from(const schedule_state& x) const {
   return *due + std::clamp<duration>(period, 10min, 6h);
 }
 
-std::vector<parts::trouble> backup_plan::troubles(
+std::vector<parts::alert> backup_plan::troubles(
   const schedule_state& x, const std::string& master, wall_point now) const {
-  auto result = std::vector<parts::trouble>{};
+  auto result = std::vector<parts::alert>{};
   if (const auto old = old_from(x); old && now >= *old)
     result.push_back({"backup_old", "cluster", text_of_old(x)});
   if (x.failure)
@@ -119,7 +119,7 @@ std::vector<parts::trouble> backup_plan::troubles(
          x.damaged.size(), parts::printable(x.damaged.back()))});
   // A master without the settings cannot say so itself.
   const auto due = next_run(x, now);
-  if (!master.empty() && !x.running && due && now >= *due + start_patience)
+  if (!master.empty() && !x.running && due && now >= *due + start_timeout)
     result.push_back(
       {"backup_settings", master,
        fmt::format(

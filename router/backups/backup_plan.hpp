@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/backups/schedule_state.hpp"
 #include "router/jobs/schedule.hpp"
 
@@ -40,7 +40,7 @@ struct backup_plan {
   [[nodiscard]] std::optional<wall_point> old_from(const schedule_state& x) const;
 
   /// `master` is the name of the node that should coordinate; empty if there is none.
-  [[nodiscard]] std::vector<parts::trouble>
+  [[nodiscard]] std::vector<parts::alert>
   troubles(const schedule_state& x, const std::string& master, wall_point now) const;
 };
 

@@ -18,7 +18,7 @@ constexpr auto subscribe_deadline = std::chrono::seconds{10};
 constexpr auto unfinished_condition = "restore_unfinished";
 constexpr auto unfinished_subject = "cluster";
 
-void show_drill(const registry::push& x, parts::troubles& to) {
+void show_drill(const registry::push& x, parts::alerts& to) {
   constexpr auto condition = "restore_drill";
   if (x.changes->empty() || x.changes->back().removed)
     return to.end(condition, unfinished_subject);
@@ -38,7 +38,7 @@ gauge& backup_failures_gauge(metrics_registry& metrics) {
 
 void backups_state::start(
   const actors::actor_context* context, const registry::registry_actor& entries,
-  std::shared_ptr<parts::troubles> troubles) {
+  std::shared_ptr<parts::alerts> troubles) {
   context_ = context;
   troubles_ = std::move(troubles);
   show_last_backup();
@@ -121,7 +121,7 @@ void backups_state::tick(std::uint64_t change_count) {
 backups_actor::behavior_type make_backups(
   backups_actor::stateful_pointer<backups_state> self,
   const actors::actor_context* context, const registry::registry_actor& entries,
-  std::shared_ptr<parts::troubles> troubles) {
+  std::shared_ptr<parts::alerts> troubles) {
   actors::install_defaults(self, context);
   auto* state = &self->state;
   state->start(context, entries, std::move(troubles));

@@ -1,8 +1,8 @@
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/backups/backups_actor.hpp"
 #include "router/backups/coordinator_actor.hpp"
 #include "router/backups/parts.hpp"
-#include "router/backups/questions.hpp"
+#include "router/backups/rpcs.hpp"
 #include "router/backups/store_work.hpp"
 #include "router/backups/uploader_actor.hpp"
 #include "router/backups/worker_actor.hpp"
@@ -20,21 +20,21 @@ std::vector<actors::child_spec> schedule_children(parts::environment& in) {
   using started = expected<actors::child_handle>;
   const auto start_worker = [&in](caf::actor_system&) -> started {
     const auto worker = in.spawn_blocking(make_backup_worker, &in.context);
-    in.board->put(backup_worker{worker});
+    in.locator->put(backup_worker{worker});
     return actors::child_handle{worker};
   };
   const auto start_uploader = [&in](caf::actor_system& engine) -> started {
     const auto uploader = engine.spawn(make_backup_uploader, &in);
-    in.board->put(uploader);
+    in.locator->put(uploader);
     return actors::child_handle{uploader};
   };
   const auto start_coordinator = [&in](caf::actor_system& engine) -> started {
     auto plan = plan_of(in.config_of<backup_config>());
     if (!plan)
       return plan.error();
-    in.board->put(*plan);
+    in.locator->put(*plan);
     const auto coordinator = engine.spawn(make_backup_coordinator, &in, in.random.fork());
-    in.board->put(coordinator);
+    in.locator->put(coordinator);
     return actors::child_handle{coordinator};
   };
   return {
@@ -46,15 +46,15 @@ std::vector<actors::child_spec> schedule_children(parts::environment& in) {
 std::vector<actors::child_spec> backups_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     return actors::child_handle{engine.spawn(
-      make_backups, &in.context, in.board->get<registry::registry_actor>(),
-      parts::troubles_of(*in.board))};
+      make_backups, &in.context, in.locator->get<registry::registry_actor>(),
+      parts::alerts_of(*in.locator))};
   };
   const auto start_client
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto client = engine.spawn(
-      make_data_client, in.board->get<const data_client_environment*>(),
+      make_data_client, in.locator->get<const data_client_environment*>(),
       in.random.fork());
-    in.board->put(restore_client{client});
+    in.locator->put(restore_client{client});
     return actors::child_handle{client};
   };
   auto result = std::vector<actors::child_spec>{
@@ -64,10 +64,10 @@ std::vector<actors::child_spec> backups_children(parts::environment& in) {
   return result;
 }
 
-std::vector<parts::question> backups_questions() {
-  auto result = cut_questions();
-  std::ranges::move(restore_questions(), std::back_inserter(result));
-  std::ranges::move(schedule_questions(), std::back_inserter(result));
+std::vector<parts::rpc> backups_rpcs() {
+  auto result = cut_rpcs();
+  std::ranges::move(restore_rpcs(), std::back_inserter(result));
+  std::ranges::move(schedule_rpcs(), std::back_inserter(result));
   return result;
 }
 
@@ -84,7 +84,7 @@ parts::part backups_part() {
     .needs = {"registry", "shards", "data"},
     .config = {schema_of<backup_config>()},
     .children = backups_children,
-    .questions = backups_questions(),
+    .rpcs = backups_rpcs(),
     .commands = schedule_commands(),
     .check_files = check_files_of_backups};
 }

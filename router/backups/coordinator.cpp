@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 constexpr auto reading_pause = duration{1s};
 
 /// For so long, failed cuts are repeated. It covers an election.
-constexpr auto cut_patience = duration{1min};
+constexpr auto cut_timeout = duration{1min};
 
 /// Of one run. A copy is lost with its node.
 constexpr auto cuts_max = 5U;
@@ -192,7 +192,7 @@ backup_coordinator::output backup_coordinator::was_cut(
     return {};
   if (!x) {
     run_.cuts_fail_since = run_.cuts_fail_since.value_or(at.now);
-    if (may_pass(x.error()) && at.now < *run_.cuts_fail_since + cut_patience) {
+    if (may_pass(x.error()) && at.now < *run_.cuts_fail_since + cut_timeout) {
       // A failed cut has paused requests, so the next one must not follow at once.
       pause_until_ = at.now + random_.between(duration{200ms}, duration{500ms});
       enter(stage::before_cutting, std::nullopt);

@@ -7,8 +7,8 @@
 #include "cluster/link/messages.hpp"
 #include "router/backups/backups_actor.hpp"
 #include "router/backups/entries.hpp"
-#include "router/backups/questions.hpp"
 #include "router/backups/reasons.hpp"
+#include "router/backups/rpcs.hpp"
 #include "router/backups/run_wire.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
@@ -34,7 +34,7 @@ constexpr auto order_deadline = duration{5s};
 constexpr auto look_interval = duration{1min};
 
 /// A master that is newer may be about to begin the run that is due.
-constexpr auto master_patience = duration{1min};
+constexpr auto master_timeout = duration{1min};
 
 constexpr auto starters_max = std::size_t{100};
 
@@ -56,12 +56,12 @@ void backup_coordinator_state::start(
   const parts::environment* node, random_source random) {
   node_ = node;
   random_ = random;
-  const auto& board = *node->board;
-  const auto identity = board.get<cluster::stored_identity>();
+  const auto& locator = *node->locator;
+  const auto identity = locator.get<cluster::stored_identity>();
   own_id_ = identity.id;
-  plan_ = board.get<backup_plan>();
+  plan_ = locator.get<backup_plan>();
   for (const auto& x :
-       parts::troubles_of(*node->board)->list()) // Of an earlier coordinator.
+       parts::alerts_of(*node->locator)->list()) // Of an earlier coordinator.
     if (x.condition.starts_with("backup_"))
       raised_.push_back(x);
   core_.emplace(plan_, identity.name.value(), random_.fork());
@@ -69,11 +69,12 @@ void backup_coordinator_state::start(
   shown_.since_ms = shown_.served_ms = storage::to_wall_ms(at().wall);
   watcher_
     = std::make_shared<master_watcher>(caf::actor_cast<backup_coordinator_actor>(self_));
-  board.get<data_board*>()->watch(watcher_);
+  locator.get<snapshot_cell*>()->watch(watcher_);
   auto wanted = registry::subscribe_entries{
     {registry::entry_kind::config, schedule_entry_key},
     caf::actor_cast<registry::registry_listener>(self_)};
-  self_->request(board.get<registry::registry_actor>(), entry_deadline, std::move(wanted))
+  self_
+    ->request(locator.get<registry::registry_actor>(), entry_deadline, std::move(wanted))
     .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
   follow_master();
 }
@@ -143,7 +144,7 @@ void backup_coordinator_state::perform(const core::output& out) {
       node_->context.log.warn("a backup has failed", "what", x.text);
     else
       node_->context.log.info("backups have changed", "what", x.text);
-    parts::note(*node_->board, {"backup", x.text, x.author});
+    parts::note(*node_->locator, {"backup", x.text, x.author});
   }
   show_troubles();
   const auto present = at();
@@ -154,16 +155,16 @@ void backup_coordinator_state::perform(const core::output& out) {
 }
 
 void backup_coordinator_state::show_troubles() {
-  const auto is_idle = master_ && at().now >= changed_at_ + master_patience;
+  const auto is_idle = master_ && at().now >= changed_at_ + master_timeout;
   auto found = plan_.troubles(
     shown_, is_idle && master_ != own_id_ ? name_of(*master_) : std::string{}, at().wall);
   backup_failures_gauge(*node_->context.metrics)
     .set(shown_.failure ? shown_.failure->count : 0);
-  const auto troubles = parts::troubles_of(*node_->board);
+  const auto troubles = parts::alerts_of(*node_->locator);
   for (const auto& x : found)
     troubles->raise(x);
   for (const auto& x : raised_)
-    if (std::ranges::none_of(found, [&](const parts::trouble& y) {
+    if (std::ranges::none_of(found, [&](const parts::alert& y) {
           return y.condition == x.condition && y.subject == x.subject;
         }))
       troubles->end(x.condition, x.subject);
@@ -174,7 +175,7 @@ void backup_coordinator_state::show_troubles() {
 
 void backup_coordinator_state::read(const parts::receiver<versioned_schedule>& done) {
   ask_data(
-    self_, node_->board->get<restore_client>().actor,
+    self_, node_->locator->get<restore_client>().actor,
     read_catalog(storage::catalog_get{schedule_entry_key}, entry_deadline),
     [done](const expected<data_reply>& x) {
       const auto reply = catalog_reply_of(x);
@@ -213,7 +214,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::write_entr
   request.mode
     = storage::ack_mode::quorum; // A successor must see it, whatever `storage.ack` is.
   ask_data(
-    self_, node_->board->get<restore_client>().actor, std::move(request),
+    self_, node_->locator->get<restore_client>().actor, std::move(request),
     [this, done, compare](const expected<data_reply>& y) {
       if (const auto reply = catalog_reply_of(y); !reply)
         done(reply.error());
@@ -242,7 +243,7 @@ void backup_coordinator_state::ask(
   if (peer != own_id_)
     self_
       ->request(
-        node_->board->get<cluster::links_actor>(), x.deadline,
+        node_->locator->get<cluster::links_actor>(), x.deadline,
         cluster::refer{peer, parts::admin_name})
       .then(send, failed);
   else if (const auto admin = node_->names->find(parts::admin_name))
@@ -302,9 +303,9 @@ void backup_coordinator_state::order(std::uint64_t ticket, const core::node_orde
 // -- steps that use the store
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::begin_run& x) {
-  const auto id = to_string(node_->board->get<cluster::charter>().cluster);
+  const auto id = to_string(node_->locator->get<cluster::charter>().cluster);
   const auto unique = static_cast<std::uint32_t>(random_());
-  node_->board->get<backup_worker>().run<storage::backup_run>(
+  node_->locator->get<backup_worker>().run<storage::backup_run>(
     self_,
     [store = work(), id, x, wall = at().wall, unique] {
       return store.begin(id, x, wall, unique);
@@ -315,7 +316,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::begin_run&
 }
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::verify_run& x) {
-  node_->board->get<backup_worker>().run<storage::series_damage>(
+  node_->locator->get<backup_worker>().run<storage::series_damage>(
     self_, [store = work(), x] { return store.verify(x); },
     [this, ticket](expected<storage::series_damage> y) {
       perform(core_->was_verified(ticket, std::move(y), at()));
@@ -324,10 +325,10 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::verify_run
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::commit_run& x) {
   const auto list = storage::backup_list{
-    .cluster_name = node_->board->get<cluster::local_identity>().cluster_name,
-    .version = node_->board->get<parts::program>().version,
+    .cluster_name = node_->locator->get<cluster::local_identity>().cluster_name,
+    .version = node_->locator->get<parts::program>().version,
     .cluster_key = cluster_key_id(*node_)};
-  node_->board->get<backup_worker>().run<kept_backup>(
+  node_->locator->get<backup_worker>().run<kept_backup>(
     self_, [store = work(), x, list] { return store.commit(x, list); },
     [this, ticket](expected<kept_backup> y) {
       perform(core_->was_committed(ticket, std::move(y), at()));
@@ -335,7 +336,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::commit_run
 }
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::prune_store& x) {
-  node_->board->get<backup_worker>().run<pruned_store>(
+  node_->locator->get<backup_worker>().run<pruned_store>(
     self_, [store = work(), x] { return store.prune(x); },
     [this, ticket](expected<pruned_store> y) {
       perform(core_->was_pruned(ticket, std::move(y), at()));
@@ -349,7 +350,7 @@ store_work backup_coordinator_state::work() const {
 }
 
 data_snapshot_ptr backup_coordinator_state::snapshot() const {
-  return node_->board->get<const data_board*>()->read();
+  return node_->locator->get<const snapshot_cell*>()->read();
 }
 
 std::string backup_coordinator_state::name_of(const node_id& node) const {

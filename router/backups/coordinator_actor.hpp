@@ -8,7 +8,7 @@
 #include "router/backups/coordinator.hpp"
 #include "router/backups/store_work.hpp"
 #include "router/backups/worker_actor.hpp"
-#include "router/data/board.hpp"
+#include "router/data/snapshot_cell.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -84,7 +84,7 @@ private:
   schedule_state shown_; // As the registry has told it.
   std::optional<node_id> master_;
   time_point changed_at_; // Of `shown_` or `master_`.
-  std::vector<parts::trouble> raised_;
+  std::vector<parts::alert> raised_;
   std::vector<caf::typed_response_promise<caf::ok_atom>> starters_;
   std::shared_ptr<data_watcher> watcher_;
   work_canceller work_;
@@ -92,7 +92,7 @@ private:
 };
 
 /// Spawn function.
-/// @pre `node` outlives the actor, and its board has a `backup_worker` and a `backup_plan`.
+/// @pre `node` outlives the actor, and its locator has a `backup_worker` and a `backup_plan`.
 backup_coordinator_actor::behavior_type make_backup_coordinator(
   backup_coordinator_actor::stateful_pointer<backup_coordinator_state> self,
   const parts::environment* node, random_source random);

@@ -1,4 +1,4 @@
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/entries.hpp"
 

@@ -1,6 +1,6 @@
 #include "router/backups/run_wire.hpp"
 
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "router/backups/backups.pb.h"
 #include "storage/checkpoint/copy_wire.hpp"
 

@@ -3,7 +3,7 @@
 #include "actors/parts/readable.hpp"
 #include "router/backups/backup_plan.hpp"
 #include "router/backups/backups.pb.h"
-#include "router/backups/questions.hpp"
+#include "router/backups/rpcs.hpp"
 
 #include <string>
 #include <utility>
@@ -103,7 +103,7 @@ parts::shown view_started_backup(const Reply& x, const parts::invocation&) {
 
 /// Without the flag, it also works with a coordinator of an earlier version.
 error run_backup_now(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto run
     = call.has_flag("--full")

@@ -105,7 +105,7 @@ private:
 
   [[nodiscard]] error check_format() {
     auto result = error{};
-    if (what_->format < collections_format)
+    if (what_->format < redis::collections_format)
       scan(*what_->backup, space::keys, [&](std::string_view, const row& value) {
         if (!result)
           result = check_restorable(space::keys, value, what_->format);
@@ -115,19 +115,19 @@ private:
 
   [[nodiscard]] bool backup_has_database() const {
     auto result = false;
-    if (database_in(what_->in) != 0)
+    if (redis::database_in(what_->in) != 0)
       what_->backup->scan(
-        {what_->in, space::keys}, database_row_prefix,
+        {what_->in, space::keys}, redis::database_row_prefix,
         [&](std::string_view key, const row&) {
-          result = key.starts_with(database_row_prefix);
+          result = key.starts_with(redis::database_row_prefix);
           return false;
         });
     return result;
   }
 
   [[nodiscard]] bool becomes_family(space in, const row& x) const {
-    return in == space::keys && x.type == small_hash_row
-           && what_->format < small_hashes_format;
+    return in == space::keys && x.type == redis::small_hash_row
+           && what_->format < redis::small_hashes_format;
   }
 
   /// The families of the backup follow the last one of the slot, without gaps. Then come those
@@ -135,7 +135,7 @@ private:
   void number_families() {
     if (const auto last = last_family_of(*what_->present))
       last_family_ = read_big_endian(last->bytes);
-    if (!last_family_of(*what_->backup) && what_->format >= small_hashes_format)
+    if (!last_family_of(*what_->backup) && what_->format >= redis::small_hashes_format)
       return;
     scan(*what_->backup, space::keys, [&](std::string_view, const row& value) {
       if (const auto id = storage::family_of(value); !id.empty())
@@ -204,7 +204,7 @@ private:
   /// Whether the row belongs to a database, entity or job that the backup has.
   [[nodiscard]] bool is_replaced(space in, std::string_view key) const {
     if (in == space::keys)
-      return has_database_ && key.starts_with(database_row_prefix);
+      return has_database_ && key.starts_with(redis::database_row_prefix);
     if (in == space::outbox && key.starts_with(failed_mark))
       key.remove_prefix(1);
     if (const auto entity = entity_of_row(key); !entity.empty())
@@ -274,7 +274,7 @@ private:
   void copy_as_family(std::string_view key, const row& small) {
     const auto id = family_id(last_family_ + restored_.size() + ++converted_);
     ++row_count_;
-    for (auto& x : as_family(key, small, id, what_->hash_seed))
+    for (auto& x : redis::as_family(key, small, id, what_->hash_seed))
       add(std::move(x), true);
   }
 
@@ -324,8 +324,8 @@ private:
 
 error check_restorable(space in, const row& x, std::uint32_t format) {
   if (
-    in != space::keys || format >= collections_format
-    || !needs_collections_format(x.type))
+    in != space::keys || format >= redis::collections_format
+    || !redis::needs_collections_format(x.type))
     return {};
   return fail(
     ec::version_mismatch,

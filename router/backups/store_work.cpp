@@ -31,12 +31,12 @@ std::string without_last_slashes(std::string x) {
 
 error check_backup_folder(const std::string& to) {
   const auto path = std::filesystem::path{without_last_slashes(to)};
-  auto trouble = std::error_code{};
-  if (std::filesystem::is_directory(path, trouble))
+  auto failure = std::error_code{};
+  if (std::filesystem::is_directory(path, failure))
     return {};
-  if (std::filesystem::exists(path, trouble))
+  if (std::filesystem::exists(path, failure))
     return invalid_setting("backup.to", fmt::format("is '{}', which is no folder", to));
-  if (std::filesystem::is_directory(path.parent_path(), trouble))
+  if (std::filesystem::is_directory(path.parent_path(), failure))
     return {};
   return invalid_setting(
     "backup.to",
@@ -152,7 +152,7 @@ store_work::upload(const upload_order& order, const std::string& path) const {
   const auto stored = storage::upload_copy(*opened, order.backup, shard, path);
   if (stored)
     return {true, {storage::to_text(*stored)}};
-  if (auto trouble = std::error_code{}; !std::filesystem::exists(path, trouble))
+  if (auto failure = std::error_code{}; !std::filesystem::exists(path, failure))
     return {true, {}, "its replica has moved, or its copy has expired", true};
   auto why = reason_of(stored.error());
   if (stored.error() == ec::not_found) // The mark that the coordinator has written.

@@ -20,7 +20,7 @@ struct backup_run_began {
 
 struct own_backup_settings {
   std::map<std::string, std::string> settings{};
-  std::string trouble{}; ///< Why the files that they name cannot be read.
+  std::string failure{}; ///< Why the files that they name cannot be read.
 };
 
 } // namespace troupe::router
@@ -67,7 +67,7 @@ private:
 };
 
 /// Spawn function.
-/// @pre `node` outlives the actor, and its board has a `backup_worker`.
+/// @pre `node` outlives the actor, and its locator has a `backup_worker`.
 backup_uploader_actor::behavior_type make_backup_uploader(
   backup_uploader_actor::stateful_pointer<backup_uploader_state> self,
   const parts::environment* node);

@@ -36,18 +36,18 @@ std::shared_ptr<const app_balancer> balancer_at(std::size_t place) {
 /// Balancers are plain functions. So each place has a function of its own.
 template <std::size_t Place>
 std::optional<std::size_t> pick_at(const target_set& from, pick_request& x) {
-  auto facts = std::vector<target_facts>{};
+  auto info = std::vector<target_info>{};
   auto indexes = std::vector<std::size_t>{};
   for (auto i = std::size_t{0}; i < from.size(); ++i)
     if (const auto& target = from[i]; x.draws(target)) {
       indexes.push_back(i);
-      facts.push_back(
+      info.push_back(
         {target.name, target.weight, target.load->active(),
          target.load->response_time(x.now), target.load->failure_ratio(x.now)});
     }
-  if (facts.empty())
+  if (info.empty())
     return std::nullopt;
-  const auto picked = (*balancer_at(Place))(facts, x.key);
+  const auto picked = (*balancer_at(Place))(info, x.key);
   return picked < indexes.size() ? indexes[picked] : pick_random(from, x);
 }
 

@@ -15,7 +15,7 @@
 namespace troupe::router {
 
 /// A target that can get the request.
-struct target_facts {
+struct target_info {
   std::string name;
   std::uint32_t weight = 0;
   std::uint32_t active = 0; ///< Requests in progress, of all callers on this node.
@@ -27,7 +27,7 @@ struct target_facts {
 /// random. Called from several threads at once.
 /// @param key The hash of the request's key; a random number if it has none.
 using app_balancer
-  = std::function<std::size_t(const std::vector<target_facts>& from, std::uint64_t key)>;
+  = std::function<std::size_t(const std::vector<target_info>& from, std::uint64_t key)>;
 
 /// Lets settings use `pick` by this name. Replaces an app's balancer with the same name.
 /// Thread-safe, but nodes that run already may still use the former one.

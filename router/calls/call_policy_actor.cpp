@@ -15,7 +15,7 @@
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -58,7 +58,7 @@ void call_policy_state::start(call_policy_environment environment) {
   }
   publish();
   auto wanted = registry::subscribe_entries{
-    {registry::entry_kind::config, std::string{monitor::raised_weights_name}},
+    {registry::entry_kind::config, std::string{raised_weights_name}},
     caf::actor_cast<registry::registry_listener>(self_)};
   self_->request(in_.registry, subscription_deadline, std::move(wanted))
     .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
@@ -97,8 +97,8 @@ void call_policy_state::read_catalog() {
       self_, in_.catalog,
       router::read_catalog(
         storage::catalog_get{std::string{document}}, policy_read_deadline),
-      [all, document](const expected<router::data_reply>& x) {
-        if (const auto reply = router::catalog_reply_of(x)) {
+      [all, document](const expected<data_reply>& x) {
+        if (const auto reply = catalog_reply_of(x)) {
           auto& entry = all->state[std::string{document}];
           entry.from = policy_texts::source::catalog;
           if (!reply->entries.empty()) {
@@ -125,7 +125,7 @@ void call_policy_state::catalog_read(const entries& found) {
 void call_policy_state::catalog_unread() {
   auto& clock = *in_.context->clock;
   if (!in_.texts->are_known() && clock.now() - started_ >= policy_read_deadline)
-    in_.troubles->raise({rules_unknown, in_.node, router::without_rules(in_.node), true});
+    in_.troubles->raise({rules_unknown, in_.node, without_rules(in_.node), true});
   clock.after(self_, policy_read_pause, caf::get_atom_v);
 }
 
@@ -141,17 +141,17 @@ void call_policy_state::take_raised(const registry::view_change& x) {
   const auto& clock = *in_.context->clock;
   if (x.removed)
     raised_.erase(x.entry.key.instance);
-  else if (const auto raised = monitor::read_raised_weight(as_text(x.entry.value)))
+  else if (const auto raised = read_raised_weight(as_text(x.entry.value)))
     raised_.set(*raised, clock.now(), clock.wall_time());
   publish();
 }
 
 void call_policy_state::publish() {
   const auto now = in_.context->clock->now();
-  auto policy = std::make_shared<router::call_policy>(policy_);
+  auto policy = std::make_shared<call_policy>(policy_);
   policy->is_known = in_.texts->are_known();
   policy->providers = raised_.applied_to(std::move(policy->providers), now);
-  self_->send(in_.router, router::policy_changed{std::move(policy)});
+  self_->send(in_.router, policy_changed{std::move(policy)});
   if (const auto end = raised_.next_end(now); end != time_point::max())
     timer_.plan(self_, *in_.context->clock, end);
 }
@@ -166,7 +166,7 @@ error call_policy_state::use(const std::string& document, const policy_texts::en
   if (document == rules_document.name)
     wrong = use_rules(split_author(x.text).text);
   else if (document == service_document.name)
-    wrong = take_value(router::settings_changes::parse(x.text), policy_.settings);
+    wrong = take_value(settings_changes::parse(x.text), policy_.settings);
   else if (document == provider_document.name)
     wrong = take_value(registry::provider_controls::parse(x.text), policy_.providers);
   if (!wrong)
@@ -205,4 +205,4 @@ call_policy_actor::behavior_type make_call_policy(
     [state](caf::get_atom) { state->read_catalog(); }};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

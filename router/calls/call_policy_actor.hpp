@@ -8,8 +8,8 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/document.hpp"
-#include "actors/parts/troubles.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/calls/policy_texts.hpp"
 #include "router/calls/raised_weight.hpp"
@@ -26,7 +26,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 using call_policy_actor = caf::typed_actor<
   // From the registry: the raised weights.
@@ -41,12 +41,12 @@ using call_policy_actor = caf::typed_actor<
 struct call_policy_environment {
   const actors::actor_context* context = nullptr; ///< Outlives the actor.
   registry::registry_actor registry;
-  router::service_router_actor router;
-  router::data_client_actor catalog;
+  service_router_actor router;
+  data_client_actor catalog;
   policy_file_actor file;
   /// Only this actor changes them. They outlive its restarts.
   std::shared_ptr<policy_texts> texts;
-  std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<parts::alerts> troubles;
   std::string node;
   /// The node has founded its cluster in this process, so no texts existed before it.
   bool has_founded = false;
@@ -81,8 +81,8 @@ private:
   call_policy_environment in_;
   time_point started_;
   bool is_reading_ = false;
-  router::call_policy policy_; // As people have set it.
-  monitor::raised_weights raised_;
+  call_policy policy_; // As people have set it.
+  raised_weights raised_;
   actors::wake_timer timer_; // For the end of a raised weight.
 };
 
@@ -91,4 +91,4 @@ call_policy_actor::behavior_type make_call_policy(
   call_policy_actor::stateful_pointer<call_policy_state> self,
   call_policy_environment environment);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -27,7 +27,7 @@ std::vector<parts::document> call_documents() {
     rules,
     {.name = service_document.name,
      .journal_kind = "service",
-     .check = parts::parsed_by(&router::settings_changes::parse),
+     .check = parts::parsed_by(&settings_changes::parse),
      .apply = to_policy,
      .shows_use = true},
     {.name = provider_document.name,
@@ -46,29 +46,29 @@ expected<policy_texts> load_policy(disk& files) {
 }
 
 void prepare_call_policy(parts::environment& in) {
-  auto stored = load_policy(*in.board->get<disk*>());
+  auto stored = load_policy(*in.locator->get<disk*>());
   if (!stored && stored.error() != ec::not_found)
     in.context.log.error(
       "the stored rules for calls cannot be used; this node refuses calls until it has "
       "reached the catalog",
       "why", stored.error());
-  in.board->put(
+  in.locator->put(
     std::make_shared<policy_texts>(stored ? std::move(*stored) : policy_texts{}));
 }
 
 call_policy_environment call_policy_environment_of(parts::environment& in) {
-  const auto self = in.board->get<cluster::stored_identity>();
-  const auto founders = in.board->get<cluster::charter>().founders;
+  const auto self = in.locator->get<cluster::stored_identity>();
+  const auto founders = in.locator->get<cluster::charter>().founders;
   // The others may have finished the founding, and set rules, since an earlier life of this node.
   const auto is_first_life = self.incarnation == incarnation{}.next();
   return {
     .context = &in.context,
-    .registry = in.board->get<registry::registry_actor>(),
-    .router = in.board->get<const router::service_client_environment*>()->router,
-    .catalog = in.board->get<router::data_client_actor>(),
-    .file = in.board->get<policy_file_actor>(),
-    .texts = in.board->get<std::shared_ptr<policy_texts>>(),
-    .troubles = parts::troubles_of(*in.board),
+    .registry = in.locator->get<registry::registry_actor>(),
+    .router = in.locator->get<const service_client_environment*>()->router,
+    .catalog = in.locator->get<data_client_actor>(),
+    .file = in.locator->get<policy_file_actor>(),
+    .texts = in.locator->get<std::shared_ptr<policy_texts>>(),
+    .troubles = parts::alerts_of(*in.locator),
     .node = self.name.value(),
     .has_founded = is_first_life && std::ranges::count(founders, self.id) > 0};
 }
@@ -76,22 +76,22 @@ call_policy_environment call_policy_environment_of(parts::environment& in) {
 std::vector<actors::child_spec> call_policy_children(parts::environment& in) {
   const auto start_file = [&in](caf::actor_system&) -> expected<actors::child_handle> {
     const auto actor
-      = in.spawn_blocking(make_policy_file, &in.context, in.board->get<disk*>());
-    in.board->put(actor);
+      = in.spawn_blocking(make_policy_file, &in.context, in.locator->get<disk*>());
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
     // To read the largest rules takes too long for the loop.
     const auto actor
       = in.spawn_blocking(make_call_policy, call_policy_environment_of(in));
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"call-policy-file", start_file}, {"call-policy", start}};
 }
 
 error run_rules(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   if (const auto done = run_document_action(rules_document, in, x, to))
     return *done;
@@ -111,7 +111,7 @@ parts::part call_policy_part() {
     .children = call_policy_children,
     .commands
     = {{.name = "rules",
-        .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
+        .parameters = {{"ACTION", "", true}, {"FILE", actors::file_parameter}},
         .flags = {document_version_flag(), document_parsed_flag(), document_force_flag()},
         .about = "show or change the rules for calls on all nodes",
         .details
@@ -133,4 +133,4 @@ parts::part call_policy_part() {
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Gives the service router what people have decided about calls.
 [[nodiscard]] parts::part call_policy_part();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -67,45 +67,45 @@ void call_table::routes_are(choice_table_ptr routes, time_point now, output& out
 // Passes to `use` what the choice depends on.
 template <class Use>
 auto call_table::choose_with(const pending& x, const Use& use) const {
-  auto facts = call_facts{.method = x.request.method, .tried = x.tried};
-  facts.attached = &x.request.attachments;
+  auto info = call_info{.method = x.request.method, .tried = x.tried};
+  info.attached = &x.request.attachments;
   auto near = std::string{};
   const auto is_readable = x.request.form == content_form::protobuf;
   const auto fields
     = is_readable && !routes_->routable().empty()
         ? request_fields{x.request.method, x.request.content, routes_->routable()}
         : request_fields{};
-  facts.fields = fields.all();
+  info.fields = fields.all();
   const auto& settings = settings_of(x.request.method);
   if (const auto text = fields.joined(settings.hash_field); !text.empty())
-    facts.key = hash_of(text);
+    info.key = hash_of(text);
   if (settings.consumer_nodes_max > 0) { // So that each node needs only one provider.
-    facts.key = hash_of(caller_.who().node);
-    facts.how = pick_rendezvous;
+    info.key = hash_of(caller_.who().node);
+    info.how = pick_rendezvous;
   }
   if (const auto field = routes_->entity_field(); field != 0 && is_readable) {
     const auto key = entity_key(x.request.content, field);
     if (find_entity_)
       near = find_entity_(key, routes_->providers().size());
-    facts.key = hash_of(key);
-    facts.near = near;
-    facts.how = pick_rendezvous;
+    info.key = hash_of(key);
+    info.near = near;
+    info.how = pick_rendezvous;
   } else if (x.request.id) {
     if (settings.consumer_nodes_max == 0) // The numbers spread the calls of one caller.
-      facts.key
+      info.key
         = hash_of(to_string(x.request.id->caller.value())) + x.request.id->number - 1;
-    facts.how = pick_rendezvous;
-    facts.pinned = true;
+    info.how = pick_rendezvous;
+    info.pinned = true;
   }
-  return use(facts);
+  return use(info);
 }
 
 std::string
 call_table::explain(const call_request& x, const call_side& who, time_point now) {
   auto call = pending{};
   call.request = x;
-  return choose_with(call, [&](const call_facts& facts) {
-    return router::explain(routes_, facts, who, now, random_);
+  return choose_with(call, [&](const call_info& info) {
+    return router::explain(routes_, info, who, now, random_);
   });
 }
 
@@ -155,9 +155,9 @@ void call_table::attempt(
       x.request.attachments[std::string{sender_attachment}]
         = to_string(self_.value()) + '@';
   }
-  auto chosen = choose_with(x, [&](call_facts& facts) {
-    facts.costs_retry = static_cast<bool>(before);
-    return choose(routes_, facts, caller_, now, random_);
+  auto chosen = choose_with(x, [&](call_info& info) {
+    info.costs_retry = static_cast<bool>(before);
+    return choose(routes_, info, caller_, now, random_);
   });
   const auto waits = mode == cluster_mode::failover || mode == cluster_mode::of_app
                      || asks_several(mode);
@@ -243,15 +243,15 @@ void call_table::send_to(
 
 std::vector<choice> call_table::choose_several(
   const pending& x, cluster_mode mode, choice first, time_point now) {
-  return choose_with(x, [&](call_facts& facts) {
+  return choose_with(x, [&](call_info& info) {
     if (mode != cluster_mode::forking)
-      return choose_all(routes_, facts, caller_, now);
+      return choose_all(routes_, info, caller_, now);
     auto tried = std::vector{first.request.target()};
     auto result = std::vector<choice>{};
     result.push_back(std::move(first));
     while (result.size() < settings_of(x.request.method).fork_count) {
-      facts.tried = tried;
-      auto next = choose(routes_, facts, caller_, now, random_);
+      info.tried = tried;
+      auto next = choose(routes_, info, caller_, now, random_);
       const auto& at = next.request.target();
       if (!at || std::ranges::find(tried, at) != tried.end())
         break; // There are no more.

@@ -30,7 +30,7 @@ using parts::tone;
 /// This node, as rules see it.
 call_side side_of(const parts::environment& in) {
   return {
-    in.board->get<cluster::stored_identity>().name.value(),
+    in.locator->get<cluster::stored_identity>().name.value(),
     in.config_of<cluster::link_config>().advertise.host, "",
     in.config_of<routing_config>().tag_map()};
 }
@@ -41,9 +41,9 @@ struct call_tools {
       : for_router{
         .context = &in.context,
         .directory = in.names,
-        .links = in.board->get<cluster::links_actor>(),
-        .registry = in.board->get<registry::registry_actor>(),
-        .self = in.board->get<cluster::stored_identity>().id,
+        .links = in.locator->get<cluster::links_actor>(),
+        .registry = in.locator->get<registry::registry_actor>(),
+        .self = in.locator->get<cluster::stored_identity>().id,
         .calls = in.config_of<call_config>().settings(),
         .balancing = in.config_of<balance_config>(),
         .health = in.config_of<health_config>(),
@@ -54,7 +54,7 @@ struct call_tools {
           .router = {},
           .calls = in.config_of<call_config>(),
           .here = side_of(in),
-          .data = in.board->get<const data_board*>(),
+          .data = in.locator->get<const snapshot_cell*>(),
           .names = in.names} {
   }
 
@@ -73,7 +73,7 @@ std::vector<actors::child_spec> calls_children(parts::environment& in) {
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     auto* tools = in.make<call_tools>(in);
     tools->for_clients.router = engine.spawn(make_service_router, &tools->for_router);
-    in.board->put(static_cast<const service_client_environment*>(&tools->for_clients));
+    in.locator->put(static_cast<const service_client_environment*>(&tools->for_clients));
     return actors::child_handle{tools->for_clients.router};
   };
   const auto start_external
@@ -81,8 +81,8 @@ std::vector<actors::child_spec> calls_children(parts::environment& in) {
     // Translating a large JSON text takes long, and the node must not wait for it.
     const auto calls = actors::spawn_at(
       actors::home_for_app(in.loops), engine, make_external_calls,
-      in.board->get<const service_client_environment*>(), "", in.random.fork());
-    in.board->put(calls);
+      in.locator->get<const service_client_environment*>(), "", in.random.fork());
+    in.locator->put(calls);
     return actors::child_handle{calls};
   };
   return {{"service-router", start_router}, {"external-calls", start_external}};
@@ -126,8 +126,8 @@ v1::DescribeQuery::Reply rows_of(const service_description& x) {
 }
 
 /// The actor that calls services for `in`. Null before the node has joined its cluster.
-external_calls_actor calls_of(const parts::asked& in) {
-  return in.node->board->get<external_calls_actor>();
+external_calls_actor calls_of(const parts::rpc_context& in) {
+  return in.node->locator->get<external_calls_actor>();
 }
 
 error not_joined() {
@@ -140,11 +140,11 @@ error not_joined() {
 /// Sends `x`, and passes the answer to `done`.
 template <class Query>
 void call_for(
-  const parts::asked& in, external_call x, const parts::answer<Query>& to,
+  const parts::rpc_context& in, external_call x, const parts::answer<Query>& to,
   std::function<void(const external_answer&)> done) {
   if (auto wrong = check_outside_attachments(x.attachments))
     return to.fail(wrong);
-  x.who = {{}, in.who, parts::rights_of(in.who, in.node->board)};
+  x.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
   if (const auto calls = calls_of(in))
     in.self->request(calls, in.deadline, std::move(x)).then(std::move(done), to.failed());
   else
@@ -166,7 +166,7 @@ service_hint(const std::string& service, const registry::v1::ServicesQuery::Repl
 /// Fails with `why`, followed by `note`. Suggests a name if `service` may be misspelled.
 template <class Query>
 void fail_with_hint(
-  const parts::asked& in, const std::string& service, const error& why,
+  const parts::rpc_context& in, const std::string& service, const error& why,
   const std::string& note, const parts::answer<Query>& to) {
   using registry::v1::ServicesQuery;
   const auto end = [=](const std::string& hint) {
@@ -180,7 +180,7 @@ void fail_with_hint(
 }
 
 void call(
-  const parts::asked& in, const v1::CallCommand& x,
+  const parts::rpc_context& in, const v1::CallCommand& x,
   const parts::answer<v1::CallCommand>& to) {
   auto what = external_call{
     .service = x.service(),
@@ -217,7 +217,7 @@ void call(
 }
 
 void invoke(
-  const parts::asked& in, const v1::InvokeCommand& x,
+  const parts::rpc_context& in, const v1::InvokeCommand& x,
   const parts::answer<v1::InvokeCommand>& to) {
   auto what = protobuf_call_of(x);
   if (!cluster::uuid_from_wire(x.ticket(), what.ticket)) {
@@ -236,7 +236,7 @@ void invoke(
 }
 
 void cancel(
-  const parts::asked& in, const v1::CancelCommand& x,
+  const parts::rpc_context& in, const v1::CancelCommand& x,
   const parts::answer<v1::CancelCommand>& to) {
   auto ticket = uuid{};
   if (const auto calls = calls_of(in);
@@ -246,7 +246,7 @@ void cancel(
 }
 
 void describe(
-  const parts::asked& in, const v1::DescribeQuery& x,
+  const parts::rpc_context& in, const v1::DescribeQuery& x,
   const parts::answer<v1::DescribeQuery>& to) {
   const auto calls = calls_of(in);
   if (!calls) {
@@ -349,12 +349,12 @@ parts::shown view_describe(const v1::DescribeQuery::Reply& x, const parts::invoc
   return {parts::to_json(x), std::move(text)};
 }
 
-std::vector<parts::question> call_questions() {
+std::vector<parts::rpc> call_rpcs() {
   return {
     parts::using_services(parts::answering(call)),
     parts::using_services(parts::answering(invoke)),
     parts::using_services(parts::answering(cancel)),
-    parts::seeing(parts::using_services(parts::answering(describe)))};
+    parts::for_viewers(parts::using_services(parts::answering(describe)))};
 }
 
 } // namespace
@@ -369,7 +369,7 @@ parts::part calls_part() {
        schema_of<retry_budget_config>(), schema_of<routing_config>()},
     .register_codecs = register_codecs,
     .children = calls_children,
-    .questions = call_questions(),
+    .rpcs = call_rpcs(),
     .commands
     = {{.name = "call",
         .parameters

@@ -15,8 +15,8 @@ namespace {
 using explained = parts::answer<v1::ExplainQuery>;
 
 void explain_here(
-  const parts::asked& in, const v1::ExplainQuery& x, const explained& to) {
-  const auto calls = in.node->board->get<external_calls_actor>();
+  const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
+  const auto calls = in.node->locator->get<external_calls_actor>();
   if (!calls) {
     to.fail(fail(
       ec::wrong_state, "this node has not joined its cluster yet; try again when its "
@@ -41,7 +41,8 @@ void explain_here(
       to.failed());
 }
 
-void explain(const parts::asked& in, const v1::ExplainQuery& x, const explained& to) {
+void explain(
+  const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
   if (x.from().empty()) {
     explain_here(in, x, to);
     return;
@@ -88,7 +89,7 @@ parts::part explain_part() {
     .name = "explain",
     .stage = parts::part_stage::member,
     .needs = {"router"},
-    .questions = {parts::seeing(parts::answering(explain))},
+    .rpcs = {parts::for_viewers(parts::answering(explain))},
     .commands
     = {{.name = "explain",
         .parameters

@@ -358,8 +358,8 @@ void external_calls::note_arrivals_by(const actors::node_clock* x) {
 void external_calls::enqueue(caf::mailbox_element_ptr what, caf::execution_unit* unit) {
   auto& content = what->content();
   if (const auto* by = arrival_clock_.load(); by != nullptr && content.size() == 1) {
-    if (content.match_element<external_order>(0))
-      content.get_mutable_as<external_order>(0).what.arrived = by->now();
+    if (content.match_element<external_request>(0))
+      content.get_mutable_as<external_request>(0).what.arrived = by->now();
     else if (content.match_element<external_call>(0))
       content.get_mutable_as<external_call>(0).arrived = by->now();
   }
@@ -381,7 +381,7 @@ external_calls_actor::behavior_type make_external_calls(
       });
       return promise;
     },
-    [state](external_order& x) { state->call(std::move(x.what), std::move(x.done)); },
+    [state](external_request& x) { state->call(std::move(x.what), std::move(x.done)); },
     [self, state](const describe_service& x) {
       auto promise = self->make_response_promise<description_ptr>();
       state->describe(

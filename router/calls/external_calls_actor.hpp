@@ -89,7 +89,7 @@ struct external_answer {
 };
 
 /// A call of something that is no actor.
-struct external_order {
+struct external_request {
   external_call what;
   std::function<void(const external_answer&)> done; ///< Called once. Must not block.
 };
@@ -124,7 +124,7 @@ struct explain_call {
 
 using external_calls_actor = caf::typed_actor<
   // Failures of the call are part of the answer.
-  caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_order>,
+  caf::replies_to<external_call>::with<external_answer>, caf::reacts_to<external_request>,
   // Only calls in Protobuf can be cancelled.
   caf::reacts_to<cancel_external_call>, caf::reacts_to<credit_external_stream>,
   // Fails as a call does.
@@ -213,7 +213,7 @@ external_calls_actor::behavior_type make_external_calls(
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_call)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_answer)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::external_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::cancel_external_call)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::credit_external_stream)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::describe_service)

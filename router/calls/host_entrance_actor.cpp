@@ -59,7 +59,7 @@ bool is_short(const arrival& x) { return x.cost_is_known && x.cost < batch_cost_
 
 void host_entrance::open(
   const actors::actor_context* context, std::string service,
-  std::shared_ptr<parts::troubles> troubles) {
+  std::shared_ptr<parts::alerts> troubles) {
   context_ = context;
   service_ = std::move(service);
   troubles_ = std::move(troubles);
@@ -177,11 +177,11 @@ void host_entrance::shed(const error& why) {
     return;
   last_reason_ = sentence_of(why);
   if (!troubled_ && troubles_ && phase_ != phase::closed)
-    raise_trouble();
+    raise_failure();
 }
 
 // The host runs the review, so the trouble of one that stays blocked does not end.
-void host_entrance::raise_trouble() {
+void host_entrance::raise_failure() {
   troubled_ = true;
   shed_count_ = 0;
   troubles_->raise(
@@ -192,13 +192,13 @@ void host_entrance::raise_trouble() {
        service_, last_reason_)});
   context_->clock->schedule(
     caf::strong_actor_ptr{host_}, overload_period,
-    caf::make_message(service_timer{[this] { review_trouble(); }}));
+    caf::make_message(service_timer{[this] { review_failure(); }}));
 }
 
-void host_entrance::review_trouble() {
+void host_entrance::review_failure() {
   const auto guard = std::scoped_lock{mutex_};
   if (shed_count_ >= overload_calls_min) {
-    raise_trouble();
+    raise_failure();
     return;
   }
   troubled_ = false;

@@ -9,7 +9,7 @@
 
 #include "actors/base/line_limit.hpp"
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/calls/admission.hpp"
 #include "router/calls/service.hpp"
 #include "router/rules/call_statistics.hpp"
@@ -41,7 +41,7 @@ public:
   /// @param troubles May be null.
   void open(
     const actors::actor_context* context, std::string service,
-    std::shared_ptr<parts::troubles> troubles);
+    std::shared_ptr<parts::alerts> troubles);
 
   /// From now on, decides about calls. Call it once, after `open`.
   void serve(const std::vector<method_definition>& methods, std::size_t calls_max);
@@ -83,14 +83,14 @@ private:
   [[nodiscard]] bool
   admit(invocation& x, const caf::strong_actor_ptr& from, phase reached, time_point now);
   void describe(std::size_t method, const invocation& x, const caf::strong_actor_ptr& to);
-  void raise_trouble();
-  void review_trouble();
+  void raise_failure();
+  void review_failure();
 
   caf::actor_control_block* host_;
   std::atomic<phase> phase_ = phase::closed; // Publishes the members below.
   const actors::actor_context* context_ = nullptr;
   std::string service_;
-  std::shared_ptr<parts::troubles> troubles_;
+  std::shared_ptr<parts::alerts> troubles_;
   std::vector<std::string> methods_;
   std::vector<std::shared_ptr<call_statistics>> statistics_;
   std::function<void(const invocation&, responder)> describe_;

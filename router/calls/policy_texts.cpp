@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -47,4 +47,4 @@ expected<policy_texts> policy_texts::decode(std::string_view bytes) {
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

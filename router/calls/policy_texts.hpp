@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 class policy_texts {
 public:
@@ -50,4 +50,4 @@ private:
   bool are_known_ = false;
 };
 
-} // namespace troupe::apps
+} // namespace troupe::router

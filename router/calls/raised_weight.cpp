@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-namespace troupe::monitor {
+namespace troupe::router {
 
 duration raised_weight::left(wall_point now) const {
   return std::clamp(duration{until - now}, duration{0}, raised_max);
@@ -50,4 +50,4 @@ time_point raised_weights::next_end(time_point now) const {
   return result;
 }
 
-} // namespace troupe::monitor
+} // namespace troupe::router

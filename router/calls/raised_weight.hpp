@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::monitor {
+namespace troupe::router {
 
 /// The name of the registry's entries with raised weights. The instance is the service.
 inline constexpr auto raised_weights_name = std::string_view{"provider.raised"};
@@ -63,4 +63,4 @@ private:
   std::map<std::string, timed> all_; // By service.
 };
 
-} // namespace troupe::monitor
+} // namespace troupe::router

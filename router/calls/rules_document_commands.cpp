@@ -20,11 +20,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
-using rule_list = std::vector<router::routing_rule>;
+using rule_list = std::vector<routing_rule>;
 using warned = std::function<void(std::vector<std::string>)>;
 
 error check_call_rules(const std::string& text) {
@@ -37,9 +37,8 @@ error check_call_rules(const std::string& text) {
   return stored ? error{} : stored.error();
 }
 
-std::vector<router::known_provider_names>
-names_in(const registry::v1::ServicesQuery::Reply& x) {
-  auto result = std::vector<router::known_provider_names>{};
+std::vector<known_provider_names> names_in(const registry::v1::ServicesQuery::Reply& x) {
+  auto result = std::vector<known_provider_names>{};
   for (const auto& row : x.providers()) {
     result.push_back(
       {row.service(), row.node(), {row.methods().begin(), row.methods().end()}, {}});
@@ -54,25 +53,26 @@ names_in(const registry::v1::ServicesQuery::Reply& x) {
 
 /// Adds a warning for each rule that nodes of an earlier version will leave out.
 void warn_of_earlier_nodes(
-  const parts::asked& in, const rule_list& rules, std::vector<std::string> so_far,
+  const parts::rpc_context& in, const rule_list& rules, std::vector<std::string> so_far,
   const warned& done) {
-  if (std::ranges::none_of(rules, router::needs_second_syntax))
+  if (std::ranges::none_of(rules, needs_second_syntax))
     return done(std::move(so_far));
   constexpr auto answer_within = duration{std::chrono::seconds{1}};
-  auto probe = v1::CheckDocument{};
+  auto probe = apps::v1::CheckDocument{};
   probe.set_name(std::string{rules_document.name});
   probe.set_text("[[rule]]\nname = 'probe'\ncondition = 'attached.a=b =>'\n");
   probe.set_without_warnings(true);
   const auto earlier = std::make_shared<std::set<std::string>>();
-  cluster::ask_all<v1::CheckDocument>(
+  cluster::ask_all<apps::v1::CheckDocument>(
     in, probe, answer_within,
-    [earlier](const std::string& node, const expected<v1::CheckDocument::Reply>& x) {
+    [earlier](
+      const std::string& node, const expected<apps::v1::CheckDocument::Reply>& x) {
       if (!x && x.error() == ec::invalid_argument)
         earlier->insert(node);
     },
     [earlier, rules, so_far = std::move(so_far), done](const error&) mutable {
       for (const auto& x : rules)
-        if (!earlier->empty() && x.enabled && router::needs_second_syntax(x))
+        if (!earlier->empty() && x.enabled && needs_second_syntax(x))
           so_far.push_back(fmt::format(
             "line:{}:{}: warning: rule '{}': calls from {} ignore it, until these nodes "
             "run this version of troupe",
@@ -81,7 +81,8 @@ void warn_of_earlier_nodes(
     });
 }
 
-void warn_of_rules(const parts::asked& in, const std::string& text, const warned& done) {
+void warn_of_rules(
+  const parts::rpc_context& in, const std::string& text, const warned& done) {
   using findings = std::pair<rule_list, std::vector<std::string>>;
   in.ask(
     registry::v1::ServicesQuery{},
@@ -91,7 +92,7 @@ void warn_of_rules(const parts::asked& in, const std::string& text, const warned
         if (auto parsed = parse_rule_file(rules_as_written(text), "line"))
           result.first = std::move(*parsed);
         if (found)
-          for (const auto& x : router::unknown_names(result.first, names_in(*found)))
+          for (const auto& x : unknown_names(result.first, names_in(*found)))
             result.second.push_back("line:" + x);
         return result;
       };
@@ -125,4 +126,4 @@ parts::document checked_rules_document() {
     .form = &rules_form};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -3,9 +3,9 @@
 
 #include "actors/parts/document.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Without `apply`.
 [[nodiscard]] parts::document checked_rules_document();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -387,8 +387,8 @@ void service_client::send(
 void service_client::store(
   called_service& service, invocation x, call_table::output& out) {
   const auto* names = environment_->names;
-  if (const auto courier = names != nullptr ? names->find(courier_name) : nullptr) {
-    courier->enqueue(
+  if (const auto dispatcher = names != nullptr ? names->find(dispatcher_name) : nullptr) {
+    dispatcher->enqueue(
       caf::actor_cast<caf::strong_actor_ptr>(owner_), caf::make_message_id(),
       caf::make_message(std::move(x)), nullptr);
     return;

@@ -15,7 +15,7 @@
 #include "router/calls/call_table.hpp"
 #include "router/calls/messages.hpp"
 #include "router/calls/service_router_actor.hpp"
-#include "router/data/board.hpp"
+#include "router/data/snapshot_cell.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -47,13 +47,13 @@ struct service_client_environment {
   const actors::actor_context* context = nullptr;
   service_router_actor router;
   call_config calls;
-  call_side here;                   ///< The node, as routing rules see it.
-  const data_board* data = nullptr; ///< Tells where entities are. Null: nothing does.
-  /// Has the actor that stores failed calls, as `courier_name`. Null: nothing stores them.
+  call_side here;                      ///< The node, as routing rules see it.
+  const snapshot_cell* data = nullptr; ///< Tells where entities are. Null: nothing does.
+  /// Has the actor that stores failed calls, as `dispatcher_name`. Null: nothing stores them.
   const actors::directory* names = nullptr;
 };
 
-inline constexpr auto courier_name = std::string_view{"courier"};
+inline constexpr auto dispatcher_name = std::string_view{"courier"};
 
 class service_client {
 public:

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -33,7 +33,7 @@ error unknown_action(const parts::invocation& x, const std::string& actions) {
 
 /// Runs show, history, diff and rollback.
 std::optional<error> run_document(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
   if (x.arguments.front() == "set")
     return std::nullopt;
@@ -61,17 +61,17 @@ error unknown(
 /// Fails if the command has a name that no service, method or field can have.
 error check_spelling(const parts::invocation& x) {
   const auto& target = x.arguments[1];
-  if (const auto found = router::service_mistake(target))
+  if (const auto found = service_mistake(target))
     return wrong_use(*found);
   if (target.find('*') != std::string::npos)
     return wrong_use(
       "'" + target + "' is a pattern; a setting is for one service or method");
   constexpr auto hash_field = std::string_view{"hash_field="};
   for (const auto& each : x.arguments) {
-    if (const auto found = router::punctuation_mistake(each))
+    if (const auto found = punctuation_mistake(each))
       return wrong_use(*found);
     if (each.starts_with(hash_field) && each != hash_field)
-      if (const auto found = router::field_mistake(each.substr(hash_field.size())))
+      if (const auto found = field_mistake(each.substr(hash_field.size())))
         return wrong_use(*found);
   }
   return {};
@@ -119,7 +119,7 @@ error check_hash_field(const known_services& x, const parts::invocation& typed) 
 
 expected<std::string>
 change_settings(const std::string& text, const parts::invocation& x, bool removes) {
-  auto settings = router::settings_changes::parse(text);
+  auto settings = settings_changes::parse(text);
   if (!settings)
     return settings.error();
   const auto& target = x.arguments[1];
@@ -135,7 +135,7 @@ change_settings(const std::string& text, const parts::invocation& x, bool remove
 }
 
 error run_service(
-  const parts::asked& in, const parts::invocation& x, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
   const auto& action = x.arguments.front();
   if (auto done = run_document(service_document, in, x, to))
     return std::move(*done);
@@ -241,7 +241,7 @@ expected<std::string> change_provider(
 }
 
 error run_provider(
-  const parts::asked& in, const parts::invocation& x, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
   const auto& action = x.arguments.front();
   if (auto done = run_document(provider_document, in, x, to))
     return std::move(*done);
@@ -316,4 +316,4 @@ parts::command provider_command() {
     .run = run_provider};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -4,7 +4,7 @@
 
 #include "actors/parts/command.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Changes how the calls of a service or method are made.
 [[nodiscard]] parts::command service_command();
@@ -12,4 +12,4 @@ namespace troupe::apps {
 /// Controls single providers.
 [[nodiscard]] parts::command provider_command();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -353,15 +353,15 @@ void service_host_state::refuse(const invocation& x, outcome how, const error& w
 void service_host_state::run(const invocation& x, taken_call& taken) {
   const auto& method = taken.method;
   const auto index = index_of(method);
-  auto trouble = obstacle(x, taken);
-  if (!trouble) {
-    trouble = overload(x, taken);
-    if (trouble)
-      entrance_->shed(trouble);
+  auto failure = obstacle(x, taken);
+  if (!failure) {
+    failure = overload(x, taken);
+    if (failure)
+      entrance_->shed(failure);
   }
-  if (trouble) {
-    entrance_->statistics_of(index)->refused(code_of(trouble));
-    refuse(x, outcome::not_executed, trouble);
+  if (failure) {
+    entrance_->statistics_of(index)->refused(code_of(failure));
+    refuse(x, outcome::not_executed, failure);
     return;
   }
   if (x.keyed)

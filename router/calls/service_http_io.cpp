@@ -47,9 +47,9 @@ void answer_with_call(
   if (!call.key.empty() && !sender.empty())
     call.key += "\n" + sender + call.content;
   caf::anon_send(
-    calls, external_order{std::move(call), [answer](const external_answer& result) {
-                            answer(response_to(result));
-                          }});
+    calls, external_request{std::move(call), [answer](const external_answer& result) {
+                              answer(response_to(result));
+                            }});
 }
 
 void call_by_path(

@@ -357,7 +357,7 @@ void service_router_state::publish(const std::string& called, watched_service& s
   for (const auto& [key, x] : service.providers)
     members.push_back({key, warm_up_of(x.entry, clock)});
   const auto loads = service.loads.members_are(members);
-  auto facts = route_facts{
+  auto info = route_info{
     .service = called,
     .rules = policy_->rules,
     .balancing = environment_->balancing,
@@ -370,22 +370,22 @@ void service_router_state::publish(const std::string& called, watched_service& s
   auto load = loads.begin();
   for (const auto& [key, x] : service.providers) {
     const auto& its_load = *load++;
-    facts.entity_field = std::max(facts.entity_field, x.entry.entity_field);
+    info.entity_field = std::max(info.entity_field, x.entry.entity_field);
     for (const auto& method : x.entry.methods)
       if (auto& counts = service.statistics[method]; !counts)
         counts = std::make_shared<call_statistics>(
           *environment_->context->metrics, call_party::caller, called, method);
     // Providers of two versions may declare different fields.
     for (const auto& field : x.entry.routable)
-      if (std::ranges::find(facts.routable, field) == facts.routable.end())
-        facts.routable.push_back(field);
-    if (!x.reference || x.cut_off || facts.lacks_rules)
+      if (std::ranges::find(info.routable, field) == info.routable.end())
+        info.routable.push_back(field);
+    if (!x.reference || x.cut_off || info.lacks_rules)
       continue;
     if (!x.entry.server_name.empty() && adopters.at(x.entry.server_name) != &key)
       continue;
     const auto control = policy_->providers.of(controlled_as(x.entry), called);
     const auto is_ready = control.mode == registry::admin_mode::ready;
-    facts.providers.push_back(
+    info.providers.push_back(
       {.name = name_of(x.entry),
        .who = {x.entry.node_name, x.entry.host, called, x.entry.tags},
        .weight = is_ready ? control.weight.value_or(x.entry.weight) : 0,
@@ -393,12 +393,12 @@ void service_router_state::publish(const std::string& called, watched_service& s
        .last_resort = x.entry.draining || x.unconfirmed,
        .load = its_load,
        .takes_metadata = x.entry.takes_metadata});
-    facts.providers.back().trims_replies = x.entry.trims_replies;
+    info.providers.back().trims_replies = x.entry.trims_replies;
     next->references.push_back(x.reference);
     service.used[key] = its_load;
   }
-  facts.statistics = service.statistics;
-  next->choices = std::make_shared<const choice_table>(std::move(facts));
+  info.statistics = service.statistics;
+  next->choices = std::make_shared<const choice_table>(std::move(info));
   service.published = std::move(next);
   for (const auto& [address, listener] : service.listeners)
     self_->send(listener, routes_changed{service.published});

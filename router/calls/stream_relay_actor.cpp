@@ -42,7 +42,7 @@ public:
       });
     caf::anon_send(
       x.through,
-      external_order{
+      external_request{
         std::move(x.what), [self, ticket](const external_answer& answer) {
           caf::anon_send(self, relayed_event{ticket, std::nullopt, answer.why});
         }});

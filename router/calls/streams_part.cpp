@@ -19,13 +19,14 @@ namespace {
 constexpr auto stream_deadline_max = duration{std::chrono::years{10}};
 
 /// Returns why no stream can be used with this ticket.
-error read_stream_ticket(const parts::asked& in, const std::string& bytes, uuid& result) {
+error read_stream_ticket(
+  const parts::rpc_context& in, const std::string& bytes, uuid& result) {
   if (!cluster::uuid_from_wire(bytes, result) || result.nil())
     return fail(ec::malformed, "the ticket of a stream has 16 random bytes");
-  parts::demand(*in.node->board, "streams");
+  parts::demand(*in.node->locator, "streams");
   if (
-    !in.node->board->get<stream_relay_actor>()
-    || !in.node->board->get<external_calls_actor>())
+    !in.node->locator->get<stream_relay_actor>()
+    || !in.node->locator->get<external_calls_actor>())
     return fail(
       ec::wrong_state,
       "this node has not joined its cluster yet; try again when its status is ready");
@@ -33,10 +34,10 @@ error read_stream_ticket(const parts::asked& in, const std::string& bytes, uuid&
 }
 
 void open_stream_for(
-  const parts::asked& in, const v1::OpenStreamCommand& x,
+  const parts::rpc_context& in, const v1::OpenStreamCommand& x,
   const parts::answer<v1::OpenStreamCommand>& to) {
   auto what = protobuf_call_of(x);
-  what.who = {{}, in.who, parts::rights_of(in.who, in.node->board)};
+  what.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
   if (what.deadline)
     what.deadline = std::min(*what.deadline, stream_deadline_max);
   auto wrong = read_stream_ticket(in, x.ticket(), what.ticket);
@@ -48,18 +49,18 @@ void open_stream_for(
     return to.fail(wrong);
   in.self
     ->request(
-      in.node->board->get<stream_relay_actor>(), in.deadline,
-      open_relayed{in.node->board->get<external_calls_actor>(), std::move(what)})
+      in.node->locator->get<stream_relay_actor>(), in.deadline,
+      open_relayed{in.node->locator->get<external_calls_actor>(), std::move(what)})
     .then([to](caf::ok_atom) { to({}); }, to.failed());
 }
 
 void read_stream_for(
-  const parts::asked& in, const v1::ReadStreamCommand& x,
+  const parts::rpc_context& in, const v1::ReadStreamCommand& x,
   const parts::answer<v1::ReadStreamCommand>& to) {
   auto wanted = read_relayed{{}, x.consumed(), x.only_credit()};
   if (const auto wrong = read_stream_ticket(in, x.ticket(), wanted.ticket))
     return to.fail(wrong);
-  in.self->request(in.node->board->get<stream_relay_actor>(), in.deadline, wanted)
+  in.self->request(in.node->locator->get<stream_relay_actor>(), in.deadline, wanted)
     .then(
       [to](relayed_messages& got) {
         auto reply = v1::ReadStreamCommand::Reply{};
@@ -72,10 +73,10 @@ void read_stream_for(
 }
 
 std::vector<actors::child_spec> stream_children(parts::environment& in) {
-  parts::start_on_demand(*in.board, "streams");
+  parts::start_on_demand(*in.locator, "streams");
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto relay = spawn_stream_relay(engine, &in.context);
-    in.board->put(relay);
+    in.locator->put(relay);
     return actors::child_handle{relay};
   };
   return {{"stream-relay", start}};
@@ -90,7 +91,7 @@ parts::part streams_part() {
     .needs = {"router"},
     .restarts_with = {"router"},
     .children = stream_children,
-    .questions
+    .rpcs
     = {parts::using_services(parts::answering(open_stream_for)), parts::using_services(parts::answering(read_stream_for))},
   };
 }

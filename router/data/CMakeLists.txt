@@ -1,6 +1,6 @@
 troupe_library(NAME router_data
   SOURCES
-    board.cpp
+    snapshot_cell.cpp
     call.cpp
     calls.cpp
     calls_config.cpp

@@ -14,8 +14,8 @@ template <class Self, class Request>
 void ask_data(
   Self* self, const data_client_actor& client, Request x, const rows_answered& done) {
   // The client keeps the deadline. This one only covers its death.
-  const auto patience = 2 * x.time_left;
-  self->request(client, patience, std::move(x))
+  const auto timeout = 2 * x.time_left;
+  self->request(client, timeout, std::move(x))
     .then(
       [done](data_reply& reply) { done(std::move(reply)); },
       [done](const error& why) { done(actors::ours(why)); });

@@ -23,7 +23,7 @@ constexpr auto attempt_bits = 16U;
 
 // Reads get this many times the patience of writes. A large reply may wait for room in
 // the link, and asking again would read and send it twice.
-constexpr auto read_patience = 3;
+constexpr auto read_timeout = 3;
 
 // A write that leaves again before its refusal is read would count as possibly executed.
 constexpr auto after_these_answers = time_point::min();
@@ -150,9 +150,8 @@ void data_calls::send(pending& x, const node_id& to, time_point now, output& out
   x.may_be_done = x.may_be_done || x.unresolved;
   x.unresolved = true;
   // Another replica can answer a read for slaves at once.
-  auto patience
-    = config_.resend_after * (x.is_write() || x.by_slaves ? 1 : read_patience);
-  set_due(x, std::min(x.deadline, now + patience));
+  auto timeout = config_.resend_after * (x.is_write() || x.by_slaves ? 1 : read_timeout);
+  set_due(x, std::min(x.deadline, now + timeout));
   x.request.id = x.number << attempt_bits | x.attempt;
   x.request.time_left = x.deadline - now;
   auto group = std::ranges::find_if(out.dispatches, [&](const dispatch& each) {

@@ -34,7 +34,7 @@ using data_client_parts = caf::typed_actor<
 struct data_client_environment {
   const actors::actor_context* context = nullptr;
   data_router_actor router;
-  session_book* sessions = nullptr;
+  session_table* sessions = nullptr;
   data_calls_config calls;
 };
 

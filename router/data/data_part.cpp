@@ -22,58 +22,58 @@ std::uint64_t first_session_at(wall_point now) {
 struct data_tools {
   explicit data_tools(const parts::environment& in)
       : sessions{
-        in.board->get<cluster::stored_identity>().id,
-        in.board->get<cluster::stored_identity>().incarnation,
+        in.locator->get<cluster::stored_identity>().id,
+        in.locator->get<cluster::stored_identity>().incarnation,
         first_session_at(in.context.clock->wall_time())} {}
 
   void release() {
-    board.clear();
+    locator.clear();
     for_router = {};
     for_clients = {};
   }
 
-  data_board board;
-  session_book sessions;
+  snapshot_cell locator;
+  session_table sessions;
   data_router_environment for_router;
   data_client_environment for_clients;
 };
 
 void prepare_data(parts::environment& in) {
   auto* tools = in.make<data_tools>(in);
-  in.board->put(tools);
-  in.board->put(&tools->sessions);
-  in.board->put(&tools->board);
-  in.board->put(static_cast<const data_board*>(&tools->board));
+  in.locator->put(tools);
+  in.locator->put(&tools->sessions);
+  in.locator->put(&tools->locator);
+  in.locator->put(static_cast<const snapshot_cell*>(&tools->locator));
 }
 
 expected<actors::child_handle> start_router(parts::environment& in) {
-  auto* tools = in.board->get<data_tools*>();
+  auto* tools = in.locator->get<data_tools*>();
   tools->for_router = {
     .context = &in.context,
-    .self = in.board->get<cluster::stored_identity>().id,
-    .links = in.board->get<cluster::links_actor>(),
-    .membership = in.board->get<cluster::membership_actor>(),
-    .registry = in.board->get<registry::registry_actor>(),
-    .shards = in.board->get<storage::shards_actor>(),
-    .board = &tools->board,
+    .self = in.locator->get<cluster::stored_identity>().id,
+    .links = in.locator->get<cluster::links_actor>(),
+    .membership = in.locator->get<cluster::membership_actor>(),
+    .registry = in.locator->get<registry::registry_actor>(),
+    .shards = in.locator->get<storage::shards_actor>(),
+    .locator = &tools->locator,
     .sessions = &tools->sessions,
     .config = {
       in.config_of<forwards_config>(),
       in.config_of<data_router_config>().closings_interval}};
   const auto router = in.engine->spawn(make_data_router, &tools->for_router);
-  in.board->put(router);
+  in.locator->put(router);
   return actors::child_handle{router};
 }
 
 expected<actors::child_handle> start_client(parts::environment& in) {
-  auto* tools = in.board->get<data_tools*>();
+  auto* tools = in.locator->get<data_tools*>();
   tools->for_clients = {
-    &in.context, in.board->get<data_router_actor>(), &tools->sessions,
+    &in.context, in.locator->get<data_router_actor>(), &tools->sessions,
     in.config_of<data_calls_config>()};
-  in.board->put(static_cast<const data_client_environment*>(&tools->for_clients));
+  in.locator->put(static_cast<const data_client_environment*>(&tools->for_clients));
   const auto client
     = in.engine->spawn(make_data_client, &tools->for_clients, in.random.fork());
-  in.board->put(client);
+  in.locator->put(client);
   return actors::child_handle{client};
 }
 

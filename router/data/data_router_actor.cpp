@@ -119,9 +119,9 @@ void data_router_state::listen(registry::entry_kind kind) {
 // -- the map
 
 std::uint64_t data_router_state::on(const registry::push& x) {
-  const auto trouble = x.wanted.kind == registry::entry_kind::config ? builder_.configs(x)
+  const auto failure = x.wanted.kind == registry::entry_kind::config ? builder_.configs(x)
                                                                      : builder_.roles(x);
-  for (const auto& why : trouble)
+  for (const auto& why : failure)
     environment_->context->log.error(
       "entry for the data map ignored", "why", render(why));
   publish();
@@ -158,10 +158,11 @@ void data_router_state::publish() {
   auto map = builder_.build();
   if (published_ && map == published_->map && local_ == published_->local)
     return;
-  auto version = published_ ? published_->version : environment_->board->read()->version;
+  auto version
+    = published_ ? published_->version : environment_->locator->read()->version;
   published_ = std::make_shared<data_snapshot>(
     data_snapshot{version + 1, environment_->self, std::move(map), local_, readers_});
-  environment_->board->publish(published_);
+  environment_->locator->publish(published_);
   for (const auto& [address, listener] : listeners_)
     self_->send(listener, data_changed{published_});
 }

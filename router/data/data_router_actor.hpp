@@ -1,7 +1,7 @@
 /// Knows where the shards are, and forwards requests to other nodes.
 ///
 /// Requests to replicas of this node do not pass through it. Ports and actors read the
-/// snapshot that it publishes (`data_board`, or `subscribe_data`), and send to the
+/// snapshot that it publishes (`snapshot_cell`, or `subscribe_data`), and send to the
 /// replica directly. For a replica on another node they send a `forward` to this actor,
 /// which passes the answers back to their sink. When the link to a node breaks, every
 /// sink with requests to that node is told `lost`. Requests that have surely not arrived
@@ -15,13 +15,13 @@
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/data/board.hpp"
 #include "router/data/forwards.hpp"
 #include "router/data/map_builder.hpp"
 #include "router/data/messages.hpp"
 #include "router/data/router_config.hpp"
 #include "router/data/session_closings.hpp"
 #include "router/data/sessions.hpp"
+#include "router/data/snapshot_cell.hpp"
 
 #include <map>
 #include <memory>
@@ -60,8 +60,8 @@ struct data_router_environment {
   cluster::membership_actor membership;
   registry::registry_actor registry;
   caf::typed_actor<caf::reacts_to<storage::subscribe_shards>> shards;
-  data_board* board = nullptr;
-  session_book* sessions = nullptr;
+  snapshot_cell* locator = nullptr;
+  session_table* sessions = nullptr;
   data_router_config config;
 };
 

@@ -28,10 +28,10 @@ constexpr auto shown_value_bytes = std::size_t{100};
 std::vector<actors::child_spec> lost_records_children(parts::environment& in) {
   const auto start = [&in](auto&) -> expected<actors::child_handle> {
     const auto actor = in.spawn_blocking(
-      make_lost_records, &in.context, in.board->get<disk*>(),
-      std::string{storage::shards_directory}, in.board->get<data_client_actor>(),
-      in.board->get<std::shared_ptr<storage::damage_alarm>>());
-    in.board->put(actor);
+      make_lost_records, &in.context, in.locator->get<disk*>(),
+      std::string{storage::shards_directory}, in.locator->get<data_client_actor>(),
+      in.locator->get<std::shared_ptr<storage::damage_alarm>>());
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"lost-records", start}};
@@ -109,9 +109,9 @@ void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& 
 
 template <class Query>
 void find_own_lost(
-  const parts::asked& in, const Query& x, bool with_rows,
+  const parts::rpc_context& in, const Query& x, bool with_rows,
   const parts::answer<Query>& to) {
-  const auto actor = in.node->board->get<lost_records_actor>();
+  const auto actor = in.node->locator->get<lost_records_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;
@@ -120,7 +120,7 @@ void find_own_lost(
   if (x.has_shard())
     wanted.shard = shard_id{x.shard()};
   wanted.read_max = with_rows ? rows_max : 0;
-  const auto node = in.node->board->get<cluster::stored_identity>().name.value();
+  const auto node = in.node->locator->get<cluster::stored_identity>().name.value();
   in.self->request(actor, in.deadline, wanted)
     .then(
       [to, node](const lost_found& found) {
@@ -133,13 +133,13 @@ void find_own_lost(
 }
 
 void list_own_lost(
-  const parts::asked& in, const wire::OwnLostQuery& x,
+  const parts::rpc_context& in, const wire::OwnLostQuery& x,
   const parts::answer<wire::OwnLostQuery>& to) {
   find_own_lost(in, x, x.with_rows(), to);
 }
 
 void list_own_lost_ranges(
-  const parts::asked& in, const wire::OwnLostRangesQuery& x,
+  const parts::rpc_context& in, const wire::OwnLostRangesQuery& x,
   const parts::answer<wire::OwnLostRangesQuery>& to) {
   find_own_lost(in, x, false, to);
 }
@@ -147,7 +147,7 @@ void list_own_lost_ranges(
 /// Sends `query` to all nodes, for the shard that `x` names.
 template <class Query, class OwnQuery>
 void collect_lost(
-  const parts::asked& in, const Query& x, OwnQuery query,
+  const parts::rpc_context& in, const Query& x, OwnQuery query,
   const parts::answer<Query>& to) {
   if (x.has_shard())
     query.set_shard(x.shard());
@@ -169,7 +169,7 @@ void collect_lost(
 }
 
 void list_all_lost(
-  const parts::asked& in, const wire::LostQuery& x,
+  const parts::rpc_context& in, const wire::LostQuery& x,
   const parts::answer<wire::LostQuery>& to) {
   auto query = wire::OwnLostQuery{};
   query.set_with_rows(x.with_rows());
@@ -177,15 +177,15 @@ void list_all_lost(
 }
 
 void list_all_lost_ranges(
-  const parts::asked& in, const wire::LostRangesQuery& x,
+  const parts::rpc_context& in, const wire::LostRangesQuery& x,
   const parts::answer<wire::LostRangesQuery>& to) {
   collect_lost(in, x, wire::OwnLostRangesQuery{}, to);
 }
 
 void replay_own(
-  const parts::asked& in, const wire::ReplayOwnLost& x,
+  const parts::rpc_context& in, const wire::ReplayOwnLost& x,
   const parts::answer<wire::ReplayOwnLost>& to) {
-  const auto actor = in.node->board->get<lost_records_actor>();
+  const auto actor = in.node->locator->get<lost_records_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;
@@ -202,7 +202,7 @@ void replay_own(
 }
 
 void replay_all(
-  const parts::asked& in, const wire::ReplayLost& x,
+  const parts::rpc_context& in, const wire::ReplayLost& x,
   const parts::answer<wire::ReplayLost>& to) {
   if (shard_id{x.shard()} == storage::catalog_shard) {
     to.fail(fail(
@@ -240,9 +240,9 @@ void replay_all(
 }
 
 void dismiss_own(
-  const parts::asked& in, const wire::DismissOwnLost& x,
+  const parts::rpc_context& in, const wire::DismissOwnLost& x,
   const parts::answer<wire::DismissOwnLost>& to) {
-  const auto actor = in.node->board->get<lost_records_actor>();
+  const auto actor = in.node->locator->get<lost_records_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;
@@ -261,7 +261,7 @@ void dismiss_own(
 }
 
 void dismiss_all(
-  const parts::asked& in, const wire::DismissLost& x,
+  const parts::rpc_context& in, const wire::DismissLost& x,
   const parts::answer<wire::DismissLost>& to) {
   auto query = wire::DismissOwnLost{};
   if (x.has_shard())
@@ -297,12 +297,12 @@ parts::part lost_records_part() {
     .stage = parts::part_stage::member,
     .needs = {"shards", "data"},
     .children = lost_records_children,
-    .questions = {
+    .rpcs = {
       parts::answering(list_own_lost), parts::answering(list_all_lost),
-      parts::seeing(parts::answering(list_own_lost_ranges)),
-      parts::seeing(parts::answering(list_all_lost_ranges)), parts::answering(replay_own),
-      parts::answering(replay_all), parts::answering(dismiss_own),
-      parts::answering(dismiss_all)}};
+      parts::for_viewers(parts::answering(list_own_lost_ranges)),
+      parts::for_viewers(parts::answering(list_all_lost_ranges)),
+      parts::answering(replay_own), parts::answering(replay_all),
+      parts::answering(dismiss_own), parts::answering(dismiss_all)}};
 }
 
 } // namespace troupe::router

@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -69,18 +69,19 @@ std::string names_of(const order_result& x) {
 
 /// The admin actor has checked the rights, and logged who asks.
 void permit_order(
-  const parts::asked&, const v1::PermitOrder&, const parts::answer<v1::PermitOrder>& to) {
+  const parts::rpc_context&, const apps::v1::PermitOrder&,
+  const parts::answer<apps::v1::PermitOrder>& to) {
   to({});
 }
 
 /// Carries out the change, unless it comes from a viewer, an app or an HTTP GET.
 void order_if_permitted(
-  const parts::asked& in, const order_change& change, const std::string& what,
+  const parts::rpc_context& in, const order_change& change, const std::string& what,
   const parts::receiver<order_result>& done) {
-  auto query = v1::PermitOrder{};
+  auto query = apps::v1::PermitOrder{};
   query.set_nodes(change.nodes);
   query.set_what(what);
-  in.ask(query, [=](const expected<v1::PermitOrder::Reply>& x) {
+  in.ask(query, [=](const expected<apps::v1::PermitOrder::Reply>& x) {
     if (x)
       order_nodes(in, change, done);
     else
@@ -90,7 +91,7 @@ void order_if_permitted(
 
 /// Carries out the change, notes it in the journal, and shows `state` of the nodes.
 void order(
-  const parts::asked& in, const parts::invocation& call, const order_change& change,
+  const parts::rpc_context& in, const parts::invocation& call, const order_change& change,
   const std::string& state, const receiver& to) {
   order_if_permitted(in, change, state, [=](const expected<order_result>& x) {
     if (!x)
@@ -104,7 +105,7 @@ void order(
 // -- commands
 
 error run_drain(
-  const parts::asked& in, const parts::invocation& call, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& call, const receiver& to) {
   const auto drains = !call.has_flag(undo_flag);
   auto change = order_change{};
   change.nodes = call.first_argument();
@@ -118,7 +119,7 @@ error run_drain(
 }
 
 error run_maint(
-  const parts::asked& in, const parts::invocation& call, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& call, const receiver& to) {
   const auto ends = call.has_flag(end_flag);
   auto length = duration{ends ? 0h : maintenance_default};
   if (call.has_flag(for_flag)) {
@@ -146,7 +147,7 @@ error run_maint(
 }
 
 error run_rebalance(
-  const parts::asked& in, const parts::invocation& call, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& call, const receiver& to) {
   const auto text_of = [](const PlanQuery::Reply& x) {
     return x.moving().empty() && x.next().empty() ? "the cluster is balanced"
                                                   : "to balance the cluster:";
@@ -181,7 +182,7 @@ parts::part operations_part() {
     .name = "operations",
     .stage = parts::part_stage::member,
     .needs = {"placement", "data"},
-    .questions = {parts::answering(permit_order)},
+    .rpcs = {parts::answering(permit_order)},
     .commands
     = {{.name = "drain",
         .parameters = {{"NODE", "member", true}},
@@ -216,4 +217,4 @@ parts::part operations_part() {
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Growing, shrinking and repairing the cluster: which nodes may hold replicas.
 [[nodiscard]] parts::part operations_part();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -44,26 +44,27 @@ error refusal_of_order(std::string hindrance) {
 
 template <class Request>
 void ask_for_orders(
-  const parts::asked& in, Request request,
+  const parts::rpc_context& in, Request request,
   std::function<void(expected<storage::catalog_reply>)> done) {
-  const auto client = in.node->board->get<router::data_client_actor>();
+  const auto client = in.node->locator->get<data_client_actor>();
   if (!client)
     return done(no_catalog_yet());
   router::ask_data(
     in.self, client, std::move(request),
-    [done = std::move(done)](const expected<router::data_reply>& x) {
-      done(router::catalog_reply_of(x));
+    [done = std::move(done)](const expected<data_reply>& x) {
+      done(catalog_reply_of(x));
     });
 }
 
 /// One change of the orders, from reading them to writing them.
 class node_ordering : public std::enable_shared_from_this<node_ordering> {
 public:
-  node_ordering(parts::asked in, order_change change, parts::receiver<order_result> done)
+  node_ordering(
+    parts::rpc_context in, order_change change, parts::receiver<order_result> done)
       : in_{std::move(in)}, change_{std::move(change)}, done_{std::move(done)} {}
 
   void begin() {
-    const auto membership = in_.node->board->get<cluster::membership_actor>();
+    const auto membership = in_.node->locator->get<cluster::membership_actor>();
     if (!membership)
       return done_(no_catalog_yet());
     in_.self->request(membership, in_.deadline, cluster::atom::members_v)
@@ -98,9 +99,7 @@ private:
 
   void read() {
     ask_for_orders(
-      in_,
-      router::read_catalog(
-        storage::catalog_get{storage::node_orders_key}, orders_deadline),
+      in_, read_catalog(storage::catalog_get{storage::node_orders_key}, orders_deadline),
       [self = shared_from_this()](const expected<storage::catalog_reply>& x) {
         if (x)
           self->change(*x);
@@ -151,7 +150,7 @@ private:
     if (change_.needs_room && !result_.hindrances.empty())
       return done_(refusal_of_order(result_.hindrances.front()));
     ask_for_orders(
-      in_, router::write_catalog(storage::node_orders_key, put, orders_deadline),
+      in_, write_catalog(storage::node_orders_key, put, orders_deadline),
       [self = shared_from_this()](const expected<storage::catalog_reply>& x) {
         if (x)
           self->done_(std::move(self->result_));
@@ -162,7 +161,7 @@ private:
       });
   }
 
-  parts::asked in_;
+  parts::rpc_context in_;
   order_change change_;
   parts::receiver<order_result> done_;
   std::vector<cluster::member> members_;
@@ -175,9 +174,9 @@ private:
 } // namespace
 
 void order_nodes(
-  const parts::asked& in, const order_change& x,
+  const parts::rpc_context& in, const order_change& x,
   const parts::receiver<order_result>& done) {
   std::make_shared<node_ordering>(in, x, done)->begin();
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -1,7 +1,7 @@
 /// Changes what the placement of the shards may do with nodes: the orders in the catalog.
 #pragma once
 
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "cluster/model/member.hpp"
 #include "storage/catalog/node_orders.hpp"
 #include "storage/shards/admin.pb.h"
@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 struct order_change {
   std::string nodes; ///< See `cluster::members_called`. Empty: no single nodes.
@@ -28,7 +28,7 @@ struct order_result {
 /// Finds out what the orders would lead to, and then writes them. Fails as `members_called`,
 /// with ec::wrong_state if there is no room, and as writes to the catalog do.
 void order_nodes(
-  const parts::asked& in, const order_change& x,
+  const parts::rpc_context& in, const order_change& x,
   const parts::receiver<order_result>& done);
 
-} // namespace troupe::apps
+} // namespace troupe::router

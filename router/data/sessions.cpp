@@ -22,31 +22,31 @@ void write_session::ended(std::uint64_t number) {
   }
 }
 
-storage::client_id session_book::open() {
+storage::client_id session_table::open() {
   auto lock = std::lock_guard{mutex_};
   open_.insert(next_);
   return {node_, incarnation_, next_++};
 }
 
-void session_book::close(const storage::client_id& client) {
+void session_table::close(const storage::client_id& client) {
   TROUPE_ASSERT(client.node == node_ && client.incarnation == incarnation_);
   auto lock = std::lock_guard{mutex_};
   version_ += open_.erase(client.connection);
 }
 
-std::size_t session_book::open_count() const {
+std::size_t session_table::open_count() const {
   auto lock = std::lock_guard{mutex_};
   return open_.size();
 }
 
-std::uint64_t session_book::version() const {
+std::uint64_t session_table::version() const {
   auto lock = std::lock_guard{mutex_};
   return version_;
 }
 
 // Masters ignore a statement that covers no more numbers than the one before, as a late
 // copy. So if no session was opened in between, one number is skipped.
-session_book::statement session_book::state() {
+session_table::statement session_table::state() {
   auto lock = std::lock_guard{mutex_};
   if (version_ > stated_version_) {
     next_ = std::max(next_, stated_below_ + 1);

@@ -1,7 +1,7 @@
 /// Sessions of this node, which make sure that no write is executed twice.
 ///
 /// A session is a client of the shards' deduplication (`storage/model/dedup.hpp`): one
-/// connection of a port, or one actor. `write_session` numbers its writes. `session_book`
+/// connection of a port, or one actor. `write_session` numbers its writes. `session_table`
 /// assigns ids to the sessions of a node, and knows which are closed, so that the masters
 /// can delete their replies. Open a session at the first write of a client: until it is
 /// closed, it costs a row in each shard that it writes to.
@@ -55,13 +55,13 @@ private:
 };
 
 /// The sessions of one incarnation of a node. Thread-safe.
-class session_book {
+class session_table {
 public:
-  session_book(
+  session_table(
     const node_id& node, troupe::incarnation incarnation, std::uint64_t first = 1)
       : node_{node}, incarnation_{incarnation}, next_{first} {}
-  session_book(const session_book&) = delete;
-  session_book& operator=(const session_book&) = delete;
+  session_table(const session_table&) = delete;
+  session_table& operator=(const session_table&) = delete;
 
   /// Returns an id that was never used before.
   [[nodiscard]] storage::client_id open();

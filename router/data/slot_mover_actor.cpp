@@ -114,8 +114,8 @@ void slot_mover_state::read() {
 }
 
 void slot_mover_state::write(const storage::slot_mover::plan_write& x) {
-  if (std::exchange(trouble_, x.what.trouble) != x.what.trouble && !trouble_.empty())
-    in_.data->context->log.warn("slots cannot move; it is tried again", "why", trouble_);
+  if (std::exchange(failure_, x.what.failure) != x.what.failure && !failure_.empty())
+    in_.data->context->log.warn("slots cannot move; it is tried again", "why", failure_);
   catalog_client{&*client_}.ask(
     storage::catalog_put{
       storage::slot_map_key, encode(x.what), storage::has_version{x.replaces}},

@@ -70,7 +70,7 @@ private:
   slot_mover_environment in_;
   std::optional<storage::slot_mover> core_;
   std::optional<data_client> client_;
-  std::string trouble_; // The last one in the log.
+  std::string failure_; // The last one in the log.
   actors::wake_timer alarm_;
 };
 

@@ -24,7 +24,7 @@ parts::shown
 view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& call) {
   auto only = std::optional<std::uint32_t>{};
   if (!call.arguments.empty())
-    only = key_slot(call.first_argument()).value();
+    only = storage::key_slot(call.first_argument()).value();
   const auto key = only ? call.first_argument() : std::string{};
   auto rows = std::vector<v1::SlotsRow>{};
   for (const auto& shard : x.shards())
@@ -144,7 +144,7 @@ expected<storage::v1::PreviewSlots> ask_preview(const parts::invocation& call) {
 }
 
 error run_slots(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   using namespace storage::v1;
   if (call.has_flag(slots_dry_run))

@@ -25,15 +25,15 @@ using storage::v1::PreviewSlots;
 using storage::v1::SlotMovesQuery;
 
 expected<actors::child_handle> start_slot_mover(parts::environment& in) {
-  const auto note = [board = in.board](const std::string& text) {
-    if (const auto write = board->get<parts::journal_writer>())
+  const auto note = [locator = in.locator](const std::string& text) {
+    if (const auto write = locator->get<parts::journal_writer>())
       write({.kind = "placement", .text = text, .author = {}});
   };
   return actors::child_handle{in.engine->spawn(
     make_slot_mover,
     slot_mover_environment{
-      in.board->get<const data_client_environment*>(),
-      in.board->get<registry::registry_actor>(), in.config_of<storage::mover_config>(),
+      in.locator->get<const data_client_environment*>(),
+      in.locator->get<registry::registry_actor>(), in.config_of<storage::mover_config>(),
       note},
     in.random.fork())};
 }
@@ -52,8 +52,9 @@ error cannot_order_yet() {
 
 template <class Request>
 void ask_about_slots(
-  const parts::asked& in, Request request, parts::receiver<storage::catalog_reply> done) {
-  const auto client = in.node->board->get<data_client_actor>();
+  const parts::rpc_context& in, Request request,
+  parts::receiver<storage::catalog_reply> done) {
+  const auto client = in.node->locator->get<data_client_actor>();
   if (!client)
     return done(cannot_order_yet());
   ask_data(
@@ -64,7 +65,7 @@ void ask_about_slots(
 }
 
 void read_slot_entries(
-  const parts::asked& in, parts::receiver<storage::slot_entries> done) {
+  const parts::rpc_context& in, parts::receiver<storage::slot_entries> done) {
   ask_about_slots(
     in, read_catalog(list_slot_entries(), in.deadline / 2),
     [done = std::move(done)](const expected<storage::catalog_reply>& x) {
@@ -88,12 +89,12 @@ moves_left(const storage::slot_plan& plan, const storage::slot_map& wanted) {
     row.set_from(x.from.value());
     row.set_to(x.to.value());
   }
-  result.set_trouble(plan.trouble);
+  result.set_trouble(plan.failure);
   return result;
 }
 
 void list_slot_moves(
-  const parts::asked& in, const SlotMovesQuery&,
+  const parts::rpc_context& in, const SlotMovesQuery&,
   const parts::answer<SlotMovesQuery>& to) {
   read_slot_entries(in, [to](const expected<storage::slot_entries>& x) {
     if (!x)
@@ -151,7 +152,7 @@ std::string journal_text_of(const OrderSlots& x) {
 }
 
 void write_wanted(
-  const parts::asked& in, const OrderSlots& x, const storage::slot_entries& now,
+  const parts::rpc_context& in, const OrderSlots& x, const storage::slot_entries& now,
   const std::vector<shard_id>& shards, const parts::answer<OrderSlots>& to) {
   const auto wanted = wanted_after(x, now, shards);
   if (!wanted)
@@ -193,7 +194,8 @@ void write_wanted(
 }
 
 void order_slots(
-  const parts::asked& in, const OrderSlots& x, const parts::answer<OrderSlots>& to) {
+  const parts::rpc_context& in, const OrderSlots& x,
+  const parts::answer<OrderSlots>& to) {
   read_slot_entries(in, [=](const expected<storage::slot_entries>& now) {
     if (!now)
       return to.fail(now.error());
@@ -212,7 +214,8 @@ void order_slots(
 }
 
 void preview_slots(
-  const parts::asked& in, const PreviewSlots& x, const parts::answer<PreviewSlots>& to) {
+  const parts::rpc_context& in, const PreviewSlots& x,
+  const parts::answer<PreviewSlots>& to) {
   auto order = x.order();
   order.set_dry_run(true); // Viewers may ask, so the request must not decide this.
   const auto pass_on = [to](const expected<OrderSlots::Reply>& y) {
@@ -226,7 +229,7 @@ void preview_slots(
 }
 
 void write_new_shard(
-  const parts::asked& in, const AddShard& x, const storage::placement& where,
+  const parts::rpc_context& in, const AddShard& x, const storage::placement& where,
   const parts::answer<AddShard>& to) {
   const auto put = storage::catalog_put{
     storage::placement_key(where.shard), encode(where), storage::is_absent{}};
@@ -245,8 +248,8 @@ void write_new_shard(
 }
 
 void add_shard(
-  const parts::asked& in, const AddShard& x, const parts::answer<AddShard>& to) {
-  const auto placer = in.node->board->get<storage::placer_actor>();
+  const parts::rpc_context& in, const AddShard& x, const parts::answer<AddShard>& to) {
+  const auto placer = in.node->locator->get<storage::placer_actor>();
   if (!placer)
     return to.fail(cannot_order_yet());
   in.self->request(placer, in.deadline, storage::plan_shard{})
@@ -255,10 +258,10 @@ void add_shard(
       to.failed());
 }
 
-std::vector<parts::question> slots_questions() {
+std::vector<parts::rpc> slots_rpcs() {
   return {
-    parts::seeing(parts::answering(list_slot_moves)),
-    parts::seeing(parts::answering(preview_slots)), parts::answering(order_slots),
+    parts::for_viewers(parts::answering(list_slot_moves)),
+    parts::for_viewers(parts::answering(preview_slots)), parts::answering(order_slots),
     parts::answering(add_shard)};
 }
 
@@ -271,7 +274,7 @@ parts::part slots_part() {
     .needs = {"placement", "data"},
     .config = {schema_of<storage::mover_config>()},
     .children = slots_children,
-    .questions = slots_questions(),
+    .rpcs = slots_rpcs(),
     .commands = {slots_command()}};
 }
 

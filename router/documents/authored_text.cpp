@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -25,4 +25,4 @@ authored_text split_author(std::string_view joined) {
     std::string{joined.substr(end + 1)}};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

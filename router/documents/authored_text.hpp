@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 struct authored_text {
   std::string author; ///< Empty: unknown.
@@ -20,4 +20,4 @@ struct authored_text {
 [[nodiscard]] std::string join(const authored_text& x);
 [[nodiscard]] authored_text split_author(std::string_view joined);
 
-} // namespace troupe::apps
+} // namespace troupe::router

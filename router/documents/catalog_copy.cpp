@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -29,7 +29,7 @@ error damaged_copy() { return fail(ec::malformed, "the file is damaged"); }
 /// No command deletes the other entries, and without them a port would permit everything. The
 /// registry can lack one for a while: a delta that is cut omits what was replaced behind the cut.
 bool can_be_deleted(std::string_view key) {
-  return key == router::drill_entry_key || key.starts_with("front/tls/")
+  return key == drill_entry_key || key.starts_with("front/tls/")
          || key.starts_with("pieces/");
 }
 
@@ -66,8 +66,8 @@ pieces_in(const copied_entries& all, std::string_view head) {
 }
 
 bool is_copied(std::string_view key) {
-  const auto* kind = router::kind_of_entry(key);
-  return kind != nullptr && kind->restart == router::restart_rule::last_applied;
+  const auto* kind = kind_of_entry(key);
+  return kind != nullptr && kind->restart == restart_rule::last_applied;
 }
 
 std::string catalog_copy::encode() const {
@@ -161,4 +161,4 @@ void catalog_copy::update_usable() {
   }
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 using copied_entries = std::map<std::string, storage::catalog_entry, std::less<>>;
 
@@ -77,4 +77,4 @@ private:
   bool has_changed_ = false;
 };
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -19,12 +19,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
 using parts::tone;
-using versions = v1::DocumentQuery::Reply;
+using versions = apps::v1::DocumentQuery::Reply;
 using receiver = parts::receiver<parts::shown>;
 
 constexpr auto version_flag = std::string_view{"--version"};
@@ -55,17 +55,17 @@ parts::shown view_diff(std::string_view before, std::string_view after) {
 }
 
 /// The function that removes what the asker must not see, or null.
-auto secrets_filter(const catalog_document& of, const parts::asked& in) {
-  const auto documents = in.node->board->get<parts::document_list>();
+auto secrets_filter(const catalog_document& of, const parts::rpc_context& in) {
+  const auto documents = in.node->locator->get<parts::document_list>();
   const auto found = std::ranges::find(documents.all, of.name, &parts::document::name);
   return in.is_viewer && found != documents.all.end() ? found->without_secrets : nullptr;
 }
 
 /// Asks for the versions, and passes them on if there is one.
 void with_versions(
-  const catalog_document& of, const parts::asked& in, const receiver& to,
+  const catalog_document& of, const parts::rpc_context& in, const receiver& to,
   std::function<void(const versions&)> then, std::uint32_t limit = 0) {
-  auto query = v1::DocumentQuery{};
+  auto query = apps::v1::DocumentQuery{};
   query.set_limit(limit);
   query.set_name(std::string{of.name});
   in.ask(query, [to, of, then = std::move(then)](const expected<versions>& x) {
@@ -82,7 +82,7 @@ void with_versions(
 
 /// Lets a worker show the present text, or the node's own if the catalog has none.
 void show_present(
-  const catalog_document& of, const parts::asked& in, const receiver& to,
+  const catalog_document& of, const parts::rpc_context& in, const receiver& to,
   const std::function<expected<parts::shown>(const std::string&)>& view) {
   const auto show
     = [in, to,
@@ -139,11 +139,11 @@ void show_verdict(
 }
 
 void set(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
-  v1::SetDocument what, const std::string& verb, const receiver& to) {
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
+  apps::v1::SetDocument what, const std::string& verb, const receiver& to) {
   what.set_name(std::string{of.name});
   what.set_author(x.user);
-  using reply = v1::SetDocument::Reply;
+  using reply = apps::v1::SetDocument::Reply;
   in.ask(what, [of, to, verb](const expected<reply>& written) {
     const auto view = [&verb](const reply& y) { return done(verb, y.version()); };
     show_verdict<reply>(of, written, view, to);
@@ -153,7 +153,7 @@ void set(
 /// Calls `then` with the text of FILE, unless it would wipe the document by accident. An empty
 /// file is more often a failed download or a wrong redirection than a wish.
 error with_file(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to,
   const std::function<void(const std::string&, std::optional<std::uint64_t>)>& then) {
   if (x.arguments.size() < 2)
@@ -169,7 +169,7 @@ error with_file(
     then(text, std::nullopt);
     return {};
   }
-  auto query = v1::DocumentQuery{};
+  auto query = apps::v1::DocumentQuery{};
   query.set_name(std::string{of.name});
   in.ask(query, [of, to, then, text](const expected<versions>& all) {
     if (!all)
@@ -186,12 +186,12 @@ error with_file(
 }
 
 error run_set(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
   return with_file(
     of, in, x, to,
     [of, in, x, to](const std::string& text, std::optional<std::uint64_t> replaces) {
-      auto what = v1::SetDocument{};
+      auto what = apps::v1::SetDocument{};
       what.set_text(text);
       if (replaces)
         what.set_expected(*replaces);
@@ -201,16 +201,16 @@ error run_set(
 
 /// Says whether the nodes would accept a text.
 error run_check(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
-  using reply = v1::CheckDocument::Reply;
+  using reply = apps::v1::CheckDocument::Reply;
   const auto view = [](const reply&) {
     return parts::shown{R"("OK")", {{{}}, {{{"no mistakes"}}}, {}}};
   };
   return with_file(
     of, in, x, to,
     [of, in, to, view](const std::string& text, std::optional<std::uint64_t>) {
-      auto what = v1::CheckDocument{};
+      auto what = apps::v1::CheckDocument{};
       what.set_name(std::string{of.name});
       what.set_text(text);
       in.ask(what, [of, to, view](const expected<reply>& checked) {
@@ -221,7 +221,7 @@ error run_check(
 
 /// Compares the present rules with a file, or with the version before them.
 error run_diff(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
   const auto has_file = x.arguments.size() > 1;
   const auto file = has_file ? normalised_text(x.arguments[1]) : std::string{};
@@ -254,7 +254,8 @@ error run_diff(
 }
 
 /// Returns the version to go back to; null if there is none.
-const v1::DocumentVersion* find_version(const versions& all, std::string_view wanted) {
+const apps::v1::DocumentVersion*
+find_version(const versions& all, std::string_view wanted) {
   if (wanted.empty())
     return all.versions_size() > 1 ? &all.versions(1) : nullptr;
   const auto found = std::ranges::find_if(
@@ -269,13 +270,13 @@ error no_version(const catalog_document& of) {
 }
 
 error run_rollback(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
   with_versions(of, in, to, [of, in, to, x](const versions& all) {
     const auto* found = find_version(all, x.value_of(version_flag));
     if (found == nullptr)
       return to(no_version(of));
-    auto what = v1::SetDocument{};
+    auto what = apps::v1::SetDocument{};
     what.set_text(found->has_stored() ? found->stored() : found->text());
     what.set_is_rollback(true);
     what.set_expected(all.versions(0).version());
@@ -289,8 +290,8 @@ error run_rollback(
 expected<parts::shown> view_parsed(const catalog_document& of, std::string_view text) {
   auto json = std::string{};
   const auto read = [&](const toml_entry& root) { json = root.json(); };
-  if (auto trouble = read_toml(text, {.path = of.name}, read))
-    return trouble;
+  if (auto failure = read_toml(text, {.path = of.name}, read))
+    return failure;
   auto table = parts::text_table{{{}}, {}, {}};
   for (const auto& line : split(parts::indented_json(json), '\n'))
     table.rows.push_back({{line}});
@@ -298,7 +299,7 @@ expected<parts::shown> view_parsed(const catalog_document& of, std::string_view 
 }
 
 error run_show(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
   const auto view = [of, x](const std::string& text) -> expected<parts::shown> {
     if (x.has_flag(parsed_flag))
@@ -324,7 +325,7 @@ error run_show(
 }
 
 error run_history(
-  const catalog_document& of, const parts::asked& in, const parts::invocation&,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation&,
   const receiver& to) {
   const auto view = [](const versions& all) {
     auto table = parts::text_table{
@@ -353,9 +354,9 @@ error run_history(
 }
 
 void try_edit(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const text_change& change, const receiver& to, int attempts) {
-  auto query = v1::DocumentQuery{};
+  auto query = apps::v1::DocumentQuery{};
   query.set_name(std::string{of.name});
   in.ask(query, [=](const expected<versions>& all) {
     if (!all)
@@ -364,7 +365,7 @@ void try_edit(
     auto text = change(exists ? all->versions(0).text() : "");
     if (!text)
       return to(std::move(text.error()));
-    auto what = v1::SetDocument{};
+    auto what = apps::v1::SetDocument{};
     what.set_text(std::move(*text));
     what.set_expected(exists ? all->versions(0).version() : 0);
     set(of, in, x, std::move(what), "wrote", [=](expected<parts::shown> result) {
@@ -403,14 +404,14 @@ parts::shown warning_of(const std::vector<std::string>& warnings, parts::shown x
 }
 
 void edit_document(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const text_change& change, const receiver& to) {
   constexpr auto attempts_max = 5;
   try_edit(of, in, x, change, to, attempts_max);
 }
 
 std::optional<error> run_document_action(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const receiver& to) {
   const auto& action = x.arguments.front();
   if (action == "set")
@@ -434,4 +435,4 @@ parts::flag document_force_flag() { return {force_flag}; }
 
 parts::flag document_parsed_flag() { return {parsed_flag}; }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 struct catalog_document {
   std::string_view name;    ///< Of the command, and of the entry in the catalog.
@@ -22,7 +22,7 @@ struct catalog_document {
   bool starts_empty = false;
 
   /// The text of that file, if this node has one. `show` and `diff FILE` use it.
-  std::optional<std::string> (*own_text)(const parts::asked&) = nullptr;
+  std::optional<std::string> (*own_text)(const parts::rpc_context&) = nullptr;
 };
 
 [[nodiscard]] error
@@ -34,7 +34,7 @@ check_document_size(std::string_view name, std::string_view text, bool is_only_r
 /// A mistake or warning begins with "NAME:LINE" or "line:LINE". The shell shows the name of the
 /// file instead. Without `document_force_flag`, an empty file never replaces a text.
 [[nodiscard]] std::optional<error> run_document_action(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to);
 
 /// Adds warnings to the result of a command: as lines, and as `warnings` if its JSON is an object.
@@ -46,7 +46,7 @@ using text_change = std::function<expected<std::string>(const std::string& text)
 
 /// Changes a text. Repeats it if somebody else has changed the text at the same time.
 void edit_document(
-  const catalog_document& of, const parts::asked& in, const parts::invocation& x,
+  const catalog_document& of, const parts::rpc_context& in, const parts::invocation& x,
   const text_change& change, const parts::receiver<parts::shown>& to);
 
 /// The flag of `rollback`.
@@ -58,4 +58,4 @@ void edit_document(
 /// The flag that lets `show` print JSON, for documents in TOML.
 [[nodiscard]] parts::flag document_parsed_flag();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -47,7 +47,7 @@ std::string summary_of_change(
 }
 
 void record_document(
-  const parts::asked& in, const parts::document& what, const std::string& author) {
+  const parts::rpc_context& in, const parts::document& what, const std::string& author) {
   const auto name = std::string{what.name};
   const auto event = parts::journal_note{
     .kind = std::string{what.journal_kind},
@@ -55,18 +55,19 @@ void record_document(
     .author = author,
     .subject = name,
     .time = in.node->context.clock->wall_time()};
-  auto query = v1::DocumentQuery{};
+  auto query = apps::v1::DocumentQuery{};
   query.set_name(name);
   query.set_limit(2);
-  const auto note = [board = in.node->board, event](const expected<std::string>& text) {
-    auto result = event;
-    if (text)
-      result.text = *text;
-    parts::note(*board, std::move(result));
-  };
+  const auto note
+    = [locator = in.node->locator, event](const expected<std::string>& text) {
+        auto result = event;
+        if (text)
+          result.text = *text;
+        parts::note(*locator, std::move(result));
+      };
   in.ask(
-    query, [in, name, note,
-            hide = what.without_secrets](const expected<v1::DocumentQuery::Reply>& x) {
+    query, [in, name, note, hide = what.without_secrets](
+             const expected<apps::v1::DocumentQuery::Reply>& x) {
       if (!x || x->versions().empty())
         return note(ec::not_found);
       const auto summarise = [all = *x, name, hide] {
@@ -81,4 +82,4 @@ void record_document(
     });
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -2,21 +2,21 @@
 #pragma once
 
 #include "actors/parts/document.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Records a text that was just written. Reads the former version from the catalog.
 void record_document(
-  const parts::asked& in, const parts::document& what, const std::string& author);
+  const parts::rpc_context& in, const parts::document& what, const std::string& author);
 
 /// "service, version 812: -a timeout=1s; +a timeout=2s". Shows the first changed lines.
 [[nodiscard]] std::string summary_of_change(
   const std::string& name, std::uint64_t version, std::string_view before,
   std::string_view after);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -1,9 +1,9 @@
 #include "router/documents/documents_actor.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/awaited_rules.hpp"
 #include "actors/parts/own_name.hpp"
-#include "actors/parts/troubles.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
@@ -16,7 +16,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -42,22 +42,23 @@ storage::catalog_entry document_in(const copied_entries& all, const std::string&
 /// Revocations only add up, so a text of any age is safe. They need neither the copy nor the actor
 /// of the keys, which may be waiting for the disk.
 void apply_if_revocation(
-  const parts::board& board, std::string_view key, std::string_view text) {
+  const parts::locator& locator, std::string_view key, std::string_view text) {
   if (key != "revoked-keys")
     return;
-  if (auto* keys = board.get<cluster::tls_keys*>())
+  if (auto* keys = locator.get<cluster::tls_keys*>())
     keys->revoked().read(text);
 }
 
 } // namespace
 
-void documents_state::start(const actors::actor_context* context, parts::board& board) {
+void documents_state::start(
+  const actors::actor_context* context, parts::locator& locator) {
   context_ = context;
-  board_ = &board;
-  own_ = board.get<std::shared_ptr<node_copy>>();
-  const auto documents = board.get<parts::document_list>();
+  locator_ = &locator;
+  own_ = locator.get<std::shared_ptr<node_copy>>();
+  const auto documents = locator.get<parts::document_list>();
   for (const auto& x : documents.all) {
-    auto to = x.apply != nullptr ? x.apply(board) : parts::document_apply{};
+    auto to = x.apply != nullptr ? x.apply(locator) : parts::document_apply{};
     if (!to)
       continue;
     followed_.emplace(x.name, followed{std::move(to), x.shows_use});
@@ -80,7 +81,8 @@ void documents_state::subscribe(std::string_view entries) {
     {registry::entry_kind::config, std::string{entries}},
     caf::actor_cast<registry::registry_listener>(self_)};
   self_
-    ->request(board_->get<registry::registry_actor>(), follow_deadline, std::move(wanted))
+    ->request(
+      locator_->get<registry::registry_actor>(), follow_deadline, std::move(wanted))
     .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
 }
 
@@ -88,7 +90,7 @@ std::uint64_t documents_state::on(const registry::push& x) {
   if (x.wanted.name.empty()) {
     for (const auto& [entry, removed] : *x.changes)
       if (!own_->may_be_used && entry.owner.is_catalog() && !removed)
-        apply_if_revocation(*board_, entry.key.name, as_text(entry.value));
+        apply_if_revocation(*locator_, entry.key.name, as_text(entry.value));
     own_->copy.pushed(x);
     store_copy();
     return x.number;
@@ -100,7 +102,7 @@ std::uint64_t documents_state::on(const registry::push& x) {
 }
 
 void documents_state::pass_on(const storage::catalog_entry& x) {
-  apply_if_revocation(*board_, x.key, x.value);
+  apply_if_revocation(*locator_, x.key, x.value);
   followed_.at(x.key).apply(parts::document_text{
     x.key, x.value, x.version,
     [self = caf::actor_cast<documents_actor>(self_), document = x.key,
@@ -111,19 +113,19 @@ void documents_state::pass_on(const storage::catalog_entry& x) {
 
 void documents_state::read_catalog() {
   router::ask_data(
-    self_, board_->get<router::data_client_actor>(),
+    self_, locator_->get<data_client_actor>(),
     router::read_catalog(storage::catalog_list{}, copy_read_deadline),
-    [this](const expected<router::data_reply>& x) {
-      if (const auto reply = router::catalog_reply_of(x))
+    [this](const expected<data_reply>& x) {
+      if (const auto reply = catalog_reply_of(x))
         own_->copy.catalog_read(reply->entries, x->seen.at.seq.value());
       else
         context_->clock->after(self_, copy_read_pause, caf::get_atom_v);
       own_->may_be_used = own_->copy.is_known();
       store_copy();
-      const auto node = board_->get<parts::own_name>().text;
+      const auto node = locator_->get<parts::own_name>().text;
       if (own_->may_be_used)
-        return parts::troubles_of(*board_)->end(catalog_unread, node);
-      parts::troubles_of(*board_)->raise(
+        return parts::alerts_of(*locator_)->end(catalog_unread, node);
+      parts::alerts_of(*locator_)->raise(
         {catalog_unread, node,
          node
            + " has no copy of the catalog, and cannot read it. It runs no jobs and no load "
@@ -146,7 +148,7 @@ void documents_state::store_copy() {
         caf::anon_send(self, caf::flush_atom_v, number);
       };
   self_->send(
-    board_->get<policy_file_actor>(),
+    locator_->get<policy_file_actor>(),
     store_policy{own_->copy.encode(), done, catalog_copy_path});
   context_->clock->after(self_, copy_store_deadline, caf::flush_atom_v, store_count_);
 }
@@ -179,13 +181,13 @@ void documents_state::pass_copy_on(const copied_entries& all) {
 }
 
 caf::result<caf::ok_atom> documents_state::await_rules() {
-  if (!board_->get<parts::awaited_rules>()())
+  if (!locator_->get<parts::awaited_rules>()())
     return caf::ok_atom_v;
   return waiting_.emplace_back(self_->make_response_promise<caf::ok_atom>());
 }
 
 void documents_state::end_wait() {
-  if (const auto awaited = board_->get<parts::awaited_rules>(); awaited())
+  if (const auto awaited = locator_->get<parts::awaited_rules>(); awaited())
     *awaited.have_arrived = true;
   for (auto& x : std::exchange(waiting_, {}))
     x.deliver(caf::ok_atom_v);
@@ -209,10 +211,10 @@ std::uint64_t documents_state::version_of(const std::string& document) const {
 
 documents_actor::behavior_type make_documents(
   documents_actor::stateful_pointer<documents_state> self,
-  const actors::actor_context* context, parts::board* board) {
+  const actors::actor_context* context, parts::locator* locator) {
   actors::install_defaults(self, context);
   auto* state = &self->state;
-  state->start(context, *board);
+  state->start(context, *locator);
   return {
     [state](const registry::push& x) { return state->on(x); },
     [state](caf::get_atom, const std::string& document) {
@@ -225,4 +227,4 @@ documents_actor::behavior_type make_documents(
     [state](caf::tick_atom) { state->end_wait(); }};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

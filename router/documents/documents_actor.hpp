@@ -11,8 +11,8 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/board.hpp"
 #include "actors/parts/document.hpp"
+#include "actors/parts/locator.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/documents/catalog_copy.hpp"
 
@@ -30,11 +30,11 @@
 #include <caf/typed_event_based_actor.hpp>
 #include <caf/typed_response_promise.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 inline constexpr auto catalog_copy_path = "catalog-copy";
 
-/// On the board of real nodes, because it outlives the actor.
+/// In the locator of real nodes, because it outlives the actor.
 struct node_copy {
   catalog_copy copy;
   bool may_be_used
@@ -69,7 +69,7 @@ public:
 
   explicit documents_state(pointer self) : self_{self} {}
 
-  void start(const actors::actor_context* context, parts::board& board);
+  void start(const actors::actor_context* context, parts::locator& locator);
   std::uint64_t on(const registry::push& x);
   void on(const document_applied& x);
   [[nodiscard]] std::uint64_t version_of(const std::string& document) const;
@@ -95,7 +95,7 @@ private:
   const actors::actor_context* context_ = nullptr;
   std::map<std::string, followed> followed_; // By name.
 
-  parts::board* board_ = nullptr;
+  parts::locator* locator_ = nullptr;
   std::shared_ptr<node_copy> own_;  // Null in simulations.
   std::vector<std::string> copied_; // Names, in the order of `parts::document_list`.
   std::set<std::string> unapplied_; // Those of which no version is applied yet.
@@ -106,12 +106,12 @@ private:
 };
 
 /// Spawn function.
-/// @pre `context` and `board` outlive the actor. The board has the registry, the
+/// @pre `context` and `locator` outlive the actor. The locator has the registry, the
 /// `parts::document_list`, and the actors of the parts that have documents.
 documents_actor::behavior_type make_documents(
   documents_actor::stateful_pointer<documents_state> self,
-  const actors::actor_context* context, parts::board* board);
+  const actors::actor_context* context, parts::locator* locator);
 
-} // namespace troupe::apps
+} // namespace troupe::router
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::document_applied)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::document_applied)

@@ -25,7 +25,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -33,25 +33,26 @@ constexpr std::uint32_t versions_max = 20;
 
 /// Finds a document that people can set.
 std::optional<parts::document>
-find_document(const parts::asked& in, const std::string& name) {
-  const auto documents = in.node->board->get<parts::document_list>();
+find_document(const parts::rpc_context& in, const std::string& name) {
+  const auto documents = in.node->locator->get<parts::document_list>();
   for (const auto& x : documents.all)
     if (x.name == name && x.check)
       return x;
   return std::nullopt;
 }
 
-bool shows_use_here(const parts::document& x, const parts::board& board) {
-  return x.shows_use && x.apply != nullptr && x.apply(board) != nullptr;
+bool shows_use_here(const parts::document& x, const parts::locator& locator) {
+  return x.shows_use && x.apply != nullptr && x.apply(locator) != nullptr;
 }
 
 /// Adds the version that this node uses, unless the document does not show it, and replies.
 void reply_with_used(
-  const parts::asked& in, const std::string& name, v1::DocumentQuery::Reply reply,
-  const parts::answer<v1::DocumentQuery>& to) {
-  const auto follower = in.node->board->get<documents_actor>();
+  const parts::rpc_context& in, const std::string& name,
+  apps::v1::DocumentQuery::Reply reply,
+  const parts::answer<apps::v1::DocumentQuery>& to) {
+  const auto follower = in.node->locator->get<documents_actor>();
   const auto what = find_document(in, name);
-  if (!follower || (what && !shows_use_here(*what, *in.node->board)))
+  if (!follower || (what && !shows_use_here(*what, *in.node->locator)))
     return to(std::move(reply));
   in.self->request(follower, in.deadline, caf::get_atom_v, name)
     .then(
@@ -63,9 +64,10 @@ void reply_with_used(
 }
 
 void reply_without_secrets(
-  const parts::asked& in, const parts::document& what, v1::DocumentQuery::Reply whole,
-  const parts::answer<v1::DocumentQuery>& to) {
-  actors::in_worker<v1::DocumentQuery::Reply>(
+  const parts::rpc_context& in, const parts::document& what,
+  apps::v1::DocumentQuery::Reply whole,
+  const parts::answer<apps::v1::DocumentQuery>& to) {
+  actors::in_worker<apps::v1::DocumentQuery::Reply>(
     in.self, in.node->context, actors::work_kind::viewers,
     [whole = std::move(whole), hide = what.without_secrets] {
       auto result = whole;
@@ -75,7 +77,7 @@ void reply_without_secrets(
       }
       return result;
     },
-    [in, name = std::string{what.name}, to](expected<v1::DocumentQuery::Reply> x) {
+    [in, name = std::string{what.name}, to](expected<apps::v1::DocumentQuery::Reply> x) {
       if (!x)
         return to.fail(x.error());
       reply_with_used(in, name, std::move(*x), to);
@@ -83,8 +85,8 @@ void reply_without_secrets(
 }
 
 void document_versions(
-  const parts::asked& in, const v1::DocumentQuery& x,
-  const parts::answer<v1::DocumentQuery>& to) {
+  const parts::rpc_context& in, const apps::v1::DocumentQuery& x,
+  const parts::answer<apps::v1::DocumentQuery>& to) {
   // Pieces have the secrets of their document.
   if (x.name().starts_with("pieces/"))
     return to.fail(fail(ec::not_found, "there is no document '" + x.name() + "'"));
@@ -94,7 +96,7 @@ void document_versions(
      name = x.name()](const expected<std::vector<storage::catalog_revision>>& found) {
       if (!found)
         return to.fail(found.error());
-      auto reply = v1::DocumentQuery::Reply{};
+      auto reply = apps::v1::DocumentQuery::Reply{};
       const auto what = find_document(in, name);
       for (const auto& version : *found) {
         auto& row = *reply.add_versions();
@@ -112,9 +114,10 @@ void document_versions(
 }
 
 void write_document(
-  const parts::asked& in, const parts::document& what, const v1::SetDocument& x,
-  std::string text, const std::vector<std::string>& warnings,
-  const parts::answer<v1::SetDocument>& to) {
+  const parts::rpc_context& in, const parts::document& what,
+  const apps::v1::SetDocument& x, std::string text,
+  const std::vector<std::string>& warnings,
+  const parts::answer<apps::v1::SetDocument>& to) {
   const auto author = in.who.empty() ? x.author() : in.who; // A name that is proven.
   if (!x.author().empty())
     text = join({author, text});
@@ -129,7 +132,7 @@ void write_document(
       if (!version)
         return to.fail(version.error());
       record_document(in, what, author);
-      auto result = v1::SetDocument::Reply{};
+      auto result = apps::v1::SetDocument::Reply{};
       result.set_version(*version);
       result.mutable_warnings()->Add(warnings.begin(), warnings.end());
       to(std::move(result));
@@ -139,14 +142,14 @@ void write_document(
 /// Calls `then` with the document if this node could use the text. Otherwise answers why not.
 template <class Query>
 void if_usable(
-  const parts::asked& in, const Query& x, const parts::answer<Query>& to,
+  const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to,
   const std::function<void(const parts::document&)>& then, bool is_stored = false) {
   const auto what = find_document(in, x.name());
   if (!what)
     return to.fail(fail(ec::not_found, "there is no document '" + x.name() + "'"));
   if (
-    const auto why
-    = check_document_size(x.name(), x.text(), std::is_same_v<Query, v1::CheckDocument>))
+    const auto why = check_document_size(
+      x.name(), x.text(), std::is_same_v<Query, apps::v1::CheckDocument>))
     return to.fail(why);
   const auto check = is_stored && what->form != nullptr
                        ? parts::checked_by(what->form->check_stored)
@@ -160,7 +163,7 @@ void if_usable(
 }
 
 void with_warnings(
-  const parts::asked& in, const parts::document& what, const std::string& text,
+  const parts::rpc_context& in, const parts::document& what, const std::string& text,
   const std::function<void(std::vector<std::string>)>& then) {
   if (what.warnings)
     what.warnings(in, text, then);
@@ -169,8 +172,8 @@ void with_warnings(
 }
 
 void set_document(
-  const parts::asked& in, const v1::SetDocument& x,
-  const parts::answer<v1::SetDocument>& to) {
+  const parts::rpc_context& in, const apps::v1::SetDocument& x,
+  const parts::answer<apps::v1::SetDocument>& to) {
   const auto write = [in, x, to](const parts::document& what) {
     if (x.is_rollback() && what.form != nullptr)
       return write_document(in, what, x, x.text(), {}, to);
@@ -191,14 +194,14 @@ void set_document(
 }
 
 void check_document(
-  const parts::asked& in, const v1::CheckDocument& x,
-  const parts::answer<v1::CheckDocument>& to) {
+  const parts::rpc_context& in, const apps::v1::CheckDocument& x,
+  const parts::answer<apps::v1::CheckDocument>& to) {
   if_usable(in, x, to, [in, x, to](const parts::document& what) {
     if (x.without_warnings())
       return to({});
     with_warnings(in, what, x.text(), [in, x, to](const auto& warnings) {
       const auto answer = [to, warnings](const error& too_large) {
-        auto reply = v1::CheckDocument::Reply{};
+        auto reply = apps::v1::CheckDocument::Reply{};
         if (too_large == ec::too_large)
           reply.add_warnings("'set' would refuse it: " + sentence_of(too_large));
         reply.mutable_warnings()->Add(warnings.begin(), warnings.end());
@@ -214,12 +217,12 @@ void check_document(
 void prepare_documents(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no ports.
     return;
-  const auto documents = in.board->get<parts::document_list>();
+  const auto documents = in.locator->get<parts::document_list>();
   for (const auto& x : documents.all)
-    TROUPE_ASSERT(router::kind_of_entry(x.name) != nullptr);
+    TROUPE_ASSERT(kind_of_entry(x.name) != nullptr);
   const auto own = std::make_shared<node_copy>();
   const auto bytes
-    = read_file(*in.board->get<disk*>(), catalog_copy_path, policy_bytes_max);
+    = read_file(*in.locator->get<disk*>(), catalog_copy_path, policy_bytes_max);
   if (auto stored = bytes ? catalog_copy::decode(as_text(*bytes)) : bytes.error())
     own->copy = std::move(*stored);
   else if (stored.error() != ec::not_found)
@@ -227,38 +230,38 @@ void prepare_documents(parts::environment& in) {
       "the stored copy of the catalog cannot be used; jobs and the load balancer wait until "
       "this node has reached the catalog",
       "why", stored.error());
-  in.board->put(own);
+  in.locator->put(own);
   // A new node has no former rules, and refuses keys and calls until it has some.
-  if (in.board->get<cluster::stored_identity>().agreed)
-    in.board->put(parts::awaited_rules{std::make_shared<std::atomic<bool>>(false)});
+  if (in.locator->get<cluster::stored_identity>().agreed)
+    in.locator->put(parts::awaited_rules{std::make_shared<std::atomic<bool>>(false)});
 }
 
 /// The catalog of a cluster that this process has founded is empty.
-void begin_as_founder(const parts::board& board) {
-  const auto own = board.get<std::shared_ptr<node_copy>>();
-  const auto self = board.get<cluster::stored_identity>();
+void begin_as_founder(const parts::locator& locator) {
+  const auto own = locator.get<std::shared_ptr<node_copy>>();
+  const auto self = locator.get<cluster::stored_identity>();
   if (
     !own || self.incarnation != incarnation{}.next()
-    || std::ranges::count(board.get<cluster::charter>().founders, self.id) == 0)
+    || std::ranges::count(locator.get<cluster::charter>().founders, self.id) == 0)
     return;
   own->copy.catalog_read({}, 0);
   own->may_be_used = true;
 }
 
 std::vector<actors::child_spec> documents_children(parts::environment& in) {
-  begin_as_founder(*in.board);
+  begin_as_founder(*in.locator);
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(make_documents, &in.context, in.board);
-    in.board->put(actor);
+    const auto actor = engine.spawn(make_documents, &in.context, in.locator);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"documents", start}};
 }
 
-std::vector<parts::question> document_questions() {
+std::vector<parts::rpc> document_rpcs() {
   return {
-    parts::seeing(parts::answering(document_versions)),
-    parts::seeing(parts::answering(check_document)), parts::answering(set_document)};
+    parts::for_viewers(parts::answering(document_versions)),
+    parts::for_viewers(parts::answering(check_document)), parts::answering(set_document)};
 }
 
 } // namespace
@@ -270,9 +273,9 @@ parts::part documents_part() {
     .needs = {"registry", "data"},
     .prepare = prepare_documents,
     .children = documents_children,
-    .questions = document_questions(),
+    .rpcs = document_rpcs(),
     .serves_documents = true,
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -9,18 +9,18 @@
 #include <span>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
-using kind = diff_line::kind;
+using edit = diff_line::kind;
 using lines = std::vector<std::string_view>;
 
 /// Lines as numbers, so that comparing long lines costs no more than comparing short ones.
 using line_ids = std::span<const std::size_t>;
 
 /// What happens to each line, in the order of both texts.
-using edit_script = std::vector<kind>;
+using edit_script = std::vector<edit>;
 
 // The work that a search for the fewest changes may do. Two texts may differ in about
 // sqrt(2 * steps) lines, and a step costs at most 4 bytes.
@@ -65,12 +65,12 @@ public:
     } while (!suffice(std::ssize(reach_) - 1, all_before, all_after));
     auto changes = std::ssize(reach_) - 1;
     for (auto x = all_before, y = all_after; x > 0 || y > 0;) {
-      auto what = kind::same;
+      auto what = edit::same;
       if (x == 0 || y == 0 || !begin_alike(x, y))
-        what = suffice(--changes, x - 1, y) ? kind::removed : kind::added;
+        what = suffice(--changes, x - 1, y) ? edit::removed : edit::added;
       script.push_back(what);
-      x -= what == kind::added ? 0 : 1;
-      y -= what == kind::removed ? 0 : 1;
+      x -= what == edit::added ? 0 : 1;
+      y -= what == edit::removed ? 0 : 1;
     }
     return true;
   }
@@ -132,10 +132,10 @@ void append_replacement(line_ids before, line_ids after, edit_script& script) {
         .first
       - before.rbegin();
   const auto out = std::back_inserter(script);
-  std::fill_n(out, head, kind::same);
-  std::fill_n(out, std::ssize(before) - head - tail, kind::removed);
-  std::fill_n(out, std::ssize(after) - head - tail, kind::added);
-  std::fill_n(out, tail, kind::same);
+  std::fill_n(out, head, edit::same);
+  std::fill_n(out, std::ssize(before) - head - tail, edit::removed);
+  std::fill_n(out, std::ssize(after) - head - tail, edit::added);
+  std::fill_n(out, tail, edit::same);
 }
 
 /// Where one line is in both texts.
@@ -200,7 +200,7 @@ edit_script script_of(line_ids before, line_ids after) {
   };
   for (const auto x : longest_in_order(unique_lines(before, after))) {
     append_up_to(x);
-    result.push_back(kind::same);
+    result.push_back(edit::same);
     from = {x.before + 1, x.after + 1};
   }
   append_up_to({before.size(), after.size()});
@@ -214,7 +214,7 @@ std::vector<bool> near_changes(const edit_script& script, std::size_t context) {
     auto left = std::size_t{0};
     for (std::size_t n = 0; n < script.size(); ++n) {
       const auto i = forwards ? n : script.size() - 1 - n;
-      if (script[i] != kind::same)
+      if (script[i] != edit::same)
         left = std::min(context, script.size()) + 1;
       if (left > 0) {
         result[i] = true;
@@ -243,11 +243,11 @@ diff_of(std::string_view before, std::string_view after, std::size_t context) {
   for (std::size_t i = 0; i < script.size(); ++i) {
     const auto what = script[i];
     if (shown[i])
-      result.push_back({what, std::string{what == kind::added ? *new_line : *old_line}});
-    old_line += what == kind::added ? 0 : 1;
-    new_line += what == kind::removed ? 0 : 1;
+      result.push_back({what, std::string{what == edit::added ? *new_line : *old_line}});
+    old_line += what == edit::added ? 0 : 1;
+    new_line += what == edit::removed ? 0 : 1;
   }
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

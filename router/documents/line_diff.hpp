@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 struct diff_line {
   enum class kind : std::uint8_t { same, removed, added };
@@ -26,4 +26,4 @@ struct diff_line {
 [[nodiscard]] std::vector<diff_line>
 diff_of(std::string_view before, std::string_view after, std::size_t context = 2);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -3,10 +3,10 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Keeps the documents of all other parts in the catalog, and passes their versions on.
-/// Requires a `parts::document_list` on the board.
+/// Requires a `parts::document_list` in the locator.
 [[nodiscard]] parts::part documents_part();
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -18,7 +18,7 @@
 #include <utility>
 #include <variant>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -30,8 +30,8 @@ using document_revisions = std::vector<storage::catalog_revision>;
 constexpr auto catalog_deadline = duration{std::chrono::seconds{5}};
 
 template <class Request>
-void ask_catalog(const parts::asked& in, Request x, const router::rows_answered& done) {
-  const auto client = in.node->board->get<router::data_client_actor>();
+void ask_catalog(const parts::rpc_context& in, Request x, const rows_answered& done) {
+  const auto client = in.node->locator->get<data_client_actor>();
   if (!client)
     return done(fail(
       ec::wrong_state, "this node has not joined its cluster yet; try again when its "
@@ -40,15 +40,13 @@ void ask_catalog(const parts::asked& in, Request x, const router::rows_answered&
 }
 
 void read_from_catalog(
-  const parts::asked& in, const storage::catalog_command& x,
+  const parts::rpc_context& in, const storage::catalog_command& x,
   const std::function<void(const error&)>& failed,
   const std::function<void(const catalog_reply&)>& then) {
-  ask_catalog(
-    in, router::read_catalog(x, catalog_deadline),
-    [=](const expected<router::data_reply>& y) {
-      const auto reply = router::catalog_reply_of(y);
-      return reply ? then(*reply) : failed(reply.error());
-    });
+  ask_catalog(in, read_catalog(x, catalog_deadline), [=](const expected<data_reply>& y) {
+    const auto reply = catalog_reply_of(y);
+    return reply ? then(*reply) : failed(reply.error());
+  });
 }
 
 bool knows_pieces(const std::string& release) {
@@ -58,7 +56,7 @@ bool knows_pieces(const std::string& release) {
 
 /// A node before 0.4 cannot join pieces, and would start without the document.
 void check_releases(
-  const parts::asked& in, const std::function<void(const error&)>& done) {
+  const parts::rpc_context& in, const std::function<void(const error&)>& done) {
   using cluster::v1::MemberFactsQuery;
   using cluster::v1::MembersQuery;
   in.ask(MembersQuery{}, [in, done](const expected<MembersQuery::Reply>& all) {
@@ -73,11 +71,11 @@ void check_releases(
         query.add_ids(x.id());
         names[x.id()] = x.name();
       }
-    in.ask(query, [names, done](const expected<MemberFactsQuery::Reply>& facts) {
-      if (!facts)
-        return done(facts.error());
+    in.ask(query, [names, done](const expected<MemberFactsQuery::Reply>& info) {
+      if (!info)
+        return done(info.error());
       auto unproven = names;
-      for (const auto& node : facts->nodes())
+      for (const auto& node : info->nodes())
         if (names.contains(node.id()) && knows_pieces(node.version()))
           std::erase_if(
             unproven, [&](const auto& x) { return x.second == names.at(node.id()); });
@@ -95,7 +93,7 @@ void check_releases(
 class document_write : public std::enable_shared_from_this<document_write> {
 public:
   document_write(
-    parts::asked in, storage::catalog_put x, parts::receiver<std::uint64_t> done)
+    parts::rpc_context in, storage::catalog_put x, parts::receiver<std::uint64_t> done)
       : in_{std::move(in)}, head_{std::move(x)}, done_{std::move(done)} {}
 
   void start() {
@@ -119,11 +117,9 @@ private:
     return {piece_prefix(head_.key), {}};
   }
 
-  void write(const storage::catalog_command& x, const router::rows_answered& then) const {
+  void write(const storage::catalog_command& x, const rows_answered& then) const {
     ask_catalog(
-      in_,
-      router::write_catalog(router::declared_entry::of_other_part(), x, catalog_deadline),
-      then);
+      in_, write_catalog(declared_entry::of_other_part(), x, catalog_deadline), then);
   }
 
   void read_version() {
@@ -158,8 +154,8 @@ private:
       return put_head();
     write(
       own_.pieces[index],
-      [index, self = shared_from_this()](const expected<router::data_reply>& x) {
-        const auto reply = router::catalog_reply_of(x);
+      [index, self = shared_from_this()](const expected<data_reply>& x) {
+        const auto reply = catalog_reply_of(x);
         if (x && !reply && reply.error() == ec::wrong_state)
           return self->give_up(
             fail(ec::wrong_state, "somebody else is setting this file; try again"));
@@ -168,17 +164,15 @@ private:
   }
 
   void put_head() {
-    write(
-      head_, [this, self = shared_from_this()](const expected<router::data_reply>& x) {
-        const auto reply = router::catalog_reply_of(x);
-        if (reply)
-          remove(former_, x->at.seq.value());
-        else if (x && !own_.pieces.empty())
-          give_up(reply.error());
-        else
-          done_(
-            reply.error()); // The head may be written all the same, so its pieces stay.
-      });
+    write(head_, [this, self = shared_from_this()](const expected<data_reply>& x) {
+      const auto reply = catalog_reply_of(x);
+      if (reply)
+        remove(former_, x->at.seq.value());
+      else if (x && !own_.pieces.empty())
+        give_up(reply.error());
+      else
+        done_(reply.error()); // The head may be written all the same, so its pieces stay.
+    });
   }
 
   void give_up(const error& why) {
@@ -201,13 +195,12 @@ private:
     const auto last = storage::catalog_delete{pieces.back().key, pieces.back().version};
     pieces.pop_back();
     write(
-      last,
-      [pieces, result, self = shared_from_this()](const expected<router::data_reply>& x) {
+      last, [pieces, result, self = shared_from_this()](const expected<data_reply>& x) {
         return x ? self->remove(pieces, result) : self->done_(result);
       });
   }
 
-  parts::asked in_;
+  parts::rpc_context in_;
   storage::catalog_put head_;
   parts::receiver<std::uint64_t> done_;
   std::vector<catalog_entry> former_;
@@ -232,7 +225,7 @@ struct document_read {
 };
 
 void read_pieces(
-  const parts::asked& in, const std::shared_ptr<document_read>& state,
+  const parts::rpc_context& in, const std::shared_ptr<document_read>& state,
   const parts::receiver<document_revisions>& done) {
   if (state->unread_keys.empty())
     return actors::in_worker<document_revisions>(
@@ -253,13 +246,13 @@ void read_pieces(
 } // namespace
 
 void put_document(
-  const parts::asked& in, storage::catalog_put x,
+  const parts::rpc_context& in, storage::catalog_put x,
   const parts::receiver<std::uint64_t>& done) {
   std::make_shared<document_write>(in, std::move(x), done)->start();
 }
 
 void read_document_history(
-  const parts::asked& in, const storage::catalog_history& x,
+  const parts::rpc_context& in, const storage::catalog_history& x,
   const parts::receiver<document_revisions>& done) {
   read_from_catalog(
     in, x, done,
@@ -274,4 +267,4 @@ void read_document_history(
     });
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -6,23 +6,23 @@
 /// write leaves the former text whole. Runs in the admin actor.
 #pragma once
 
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "storage/catalog/catalog.hpp"
 
 #include <cstdint>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// `done` gets the new version.
 void put_document(
-  const parts::asked& in, storage::catalog_put x,
+  const parts::rpc_context& in, storage::catalog_put x,
   const parts::receiver<std::uint64_t>& done);
 
 /// Leaves out former versions whose pieces the catalog has forgotten. If the present one lacks
 /// a piece, its text says so.
 void read_document_history(
-  const parts::asked& in, const storage::catalog_history& x,
+  const parts::rpc_context& in, const storage::catalog_history& x,
   const parts::receiver<std::vector<storage::catalog_revision>>& done);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <zstd.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -29,7 +29,7 @@ std::string piece_prefix(std::string_view document) {
 }
 
 bool may_have_pieces(std::string_view document) {
-  return router::kind_of_entry(piece_prefix(document)) != nullptr;
+  return kind_of_entry(piece_prefix(document)) != nullptr;
 }
 
 expected<std::string> packed_document(std::string_view text) {
@@ -109,4 +109,4 @@ expected<std::string> whole_document(
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 inline constexpr auto document_bytes_max = std::size_t{1} << 20;
 
@@ -49,4 +49,4 @@ joined_pieces(const std::string& value, const std::vector<storage::catalog_entry
 [[nodiscard]] expected<std::string> whole_document(
   const std::string& value, const std::vector<storage::catalog_entry>& known);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -63,4 +63,4 @@ policy_file_actor::behavior_type make_policy_file(
     }};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

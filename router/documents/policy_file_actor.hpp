@@ -12,7 +12,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 inline constexpr auto policy_path = "call-policy";
 inline constexpr auto policy_bytes_max = std::size_t{64} << 20U;
@@ -34,6 +34,6 @@ using policy_file_actor = caf::typed_actor<
 policy_file_actor::behavior_type make_policy_file(
   policy_file_actor::pointer self, const actors::actor_context* context, disk* files);
 
-} // namespace troupe::apps
+} // namespace troupe::router
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::store_policy)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::store_policy)

@@ -1,7 +1,7 @@
 troupe_library(NAME router_entities
   SOURCES
     activation.cpp
-    courier_actor.cpp
+    dispatcher_actor.cpp
     delivery_errors.cpp
     delivery_turns.cpp
     entity_config.cpp

@@ -48,7 +48,7 @@ struct active_entity : activation {
   };
 
   active_entity(entity_name which, const entity_surroundings& around)
-      : activation{std::move(which), around}, in{key_slot(name().key)} {}
+      : activation{std::move(which), around}, in{storage::key_slot(name().key)} {}
 
   slot in;
   std::map<call_id, asked_call> asked;

@@ -3,7 +3,7 @@
 #include "router/calls/service_host_actor.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/entities/admin.pb.h"
-#include "router/entities/courier_actor.hpp"
+#include "router/entities/dispatcher_actor.hpp"
 #include "router/entities/entity_config.hpp"
 #include "router/entities/entity_listing.hpp"
 #include "router/entities/failed_messages_actor.hpp"
@@ -25,39 +25,39 @@ namespace {
 
 using parts::tone;
 
-struct courier_tools {
-  explicit courier_tools(const parts::environment& in)
+struct dispatcher_tools {
+  explicit dispatcher_tools(const parts::environment& in)
       : environment{
-        in.board->get<const service_client_environment*>(),
-        in.board->get<data_client_actor>(), in.board->get<storage::shards_actor>(),
-        in.config_of<outbox_config>(), parts::troubles_of(*in.board)} {}
+        in.locator->get<const service_client_environment*>(),
+        in.locator->get<data_client_actor>(), in.locator->get<storage::shards_actor>(),
+        in.config_of<outbox_config>(), parts::alerts_of(*in.locator)} {}
 
   void release() {
     environment.data = nullptr;
     environment.shards = nullptr;
   }
 
-  courier_environment environment;
+  dispatcher_environment environment;
 };
 
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto* tools = in.make<courier_tools>(in);
-    const auto courier
-      = engine.spawn(make_courier, &tools->environment, in.random.fork());
-    in.board->put(courier);
+    const auto* tools = in.make<dispatcher_tools>(in);
+    const auto dispatcher
+      = engine.spawn(make_dispatcher, &tools->environment, in.random.fork());
+    in.locator->put(dispatcher);
     in.names->put(
-      std::string{courier_name}, caf::actor_cast<caf::strong_actor_ptr>(courier));
-    return actors::child_handle{courier};
+      std::string{dispatcher_name}, caf::actor_cast<caf::strong_actor_ptr>(dispatcher));
+    return actors::child_handle{dispatcher};
   };
   const auto start_failed
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto* tools = in.make<courier_tools>(in);
+    const auto* tools = in.make<dispatcher_tools>(in);
     const auto failed = engine.spawn(
-      make_failed_messages, &tools->environment, in.board->get<courier_actor>(),
+      make_failed_messages, &tools->environment, in.locator->get<dispatcher_actor>(),
       parts::journal_writer{
-        [&in](parts::journal_note x) { parts::note(*in.board, std::move(x)); }});
-    in.board->put(failed);
+        [&in](parts::journal_note x) { parts::note(*in.locator, std::move(x)); }});
+    in.locator->put(failed);
     return actors::child_handle{failed};
   };
   const auto start_receipts
@@ -65,8 +65,8 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     return actors::child_handle{engine.spawn(
       make_receipts,
       receipts_environment{
-        &in.context, in.board->get<const data_board*>(),
-        in.board->get<data_client_actor>(), in.config_of<entity_config>().retention})};
+        &in.context, in.locator->get<const snapshot_cell*>(),
+        in.locator->get<data_client_actor>(), in.config_of<entity_config>().retention})};
   };
   return {
     {"courier", start}, {"failed-messages", start_failed}, {"receipts", start_receipts}};
@@ -77,7 +77,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 constexpr auto entities_in = [](auto& reply) { return reply.mutable_entities(); };
 
 void entities(
-  const parts::asked& in, const v1::EntitiesQuery& x,
+  const parts::rpc_context& in, const v1::EntitiesQuery& x,
   const parts::answer<v1::EntitiesQuery>& to) {
   auto question = v1::OwnEntitiesQuery{};
   question.set_service(x.service());
@@ -87,7 +87,7 @@ void entities(
 
 /// The hosts of this node that provide `service`.
 std::vector<service_host_actor>
-hosts_of(const parts::asked& in, const registry::service_name& service) {
+hosts_of(const parts::rpc_context& in, const registry::service_name& service) {
   auto result = std::vector<service_host_actor>{};
   const auto first = host_name(service, 1);
   if (const auto found = in.node->names->find(first))
@@ -98,7 +98,7 @@ hosts_of(const parts::asked& in, const registry::service_name& service) {
 }
 
 void own_entities(
-  const parts::asked& in, const v1::OwnEntitiesQuery& x,
+  const parts::rpc_context& in, const v1::OwnEntitiesQuery& x,
   const parts::answer<v1::OwnEntitiesQuery>& to) {
   const auto service = registry::parse_service_name(x.service());
   if (!service) {
@@ -127,14 +127,14 @@ void own_entities(
 }
 
 void list(
-  const parts::asked& in, const v1::SubscriptionsQuery&,
+  const parts::rpc_context& in, const v1::SubscriptionsQuery&,
   const parts::answer<v1::SubscriptionsQuery>& to) {
-  const auto courier = in.node->board->get<courier_actor>();
-  if (!courier) {
+  const auto dispatcher = in.node->locator->get<dispatcher_actor>();
+  if (!dispatcher) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;
   }
-  in.self->request(courier, in.deadline, list_subscriptions{})
+  in.self->request(dispatcher, in.deadline, list_subscriptions{})
     .then(
       [to](const subscription_list& x) {
         auto reply = v1::SubscriptionsQuery::Reply{};
@@ -151,7 +151,7 @@ void list(
 }
 
 void unsubscribe(
-  const parts::asked& in, const v1::UnsubscribeCommand& x,
+  const parts::rpc_context& in, const v1::UnsubscribeCommand& x,
   const parts::answer<v1::UnsubscribeCommand>& to) {
   in.ask(
     v1::SubscriptionsQuery{}, [in, to, service = x.service()](
@@ -173,7 +173,7 @@ void unsubscribe(
         ++ended->missing;
         in.self
           ->request(
-            in.node->board->get<data_client_actor>(), 2 * in.deadline,
+            in.node->locator->get<data_client_actor>(), 2 * in.deadline,
             write_catalog(
               subscription_prefix,
               storage::catalog_delete{subscription_key(row.event(), service), {}},
@@ -226,7 +226,7 @@ parts::shown view_subscriptions(const v1::SubscriptionsQuery::Reply& x) {
 }
 
 error run_subscriptions(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   if (x.arguments.empty()) {
     in.ask(
@@ -264,9 +264,9 @@ parts::part entities_part() {
     .needs = {"router"},
     .config = {schema_of<outbox_config>()},
     .children = children,
-    .questions
-    = {parts::seeing(parts::answering(entities)), parts::seeing(parts::answering(own_entities)),
-       parts::seeing(parts::answering(list)), parts::answering(unsubscribe)},
+    .rpcs
+    = {parts::for_viewers(parts::answering(entities)), parts::for_viewers(parts::answering(own_entities)),
+       parts::for_viewers(parts::answering(list)), parts::answering(unsubscribe)},
     .commands
     = {{.name = "entities",
         .parameters = {{"SERVICE", "service", true}, {"KEY"}},

@@ -19,7 +19,7 @@ constexpr auto view_refresh_period = duration{std::chrono::seconds{1}};
 constexpr auto view_deadline = duration{std::chrono::seconds{5}};
 
 // A stream outlasts an election, but does not stay silent about a shard that is down.
-constexpr auto view_patience = duration{std::chrono::seconds{10}};
+constexpr auto view_timeout = duration{std::chrono::seconds{10}};
 
 // No caller's own numbers get this high.
 constexpr auto first_view_call = std::uint64_t{1} << 63;
@@ -92,7 +92,7 @@ private:
       reply_run = runs_begun;
       if (!reply || *reply != *x)
         reply = std::make_shared<const std::string>(std::move(*x));
-    } else if (is_temporary(code_of(x.error())) && now - succeeded_at_ < view_patience) {
+    } else if (is_temporary(code_of(x.error())) && now - succeeded_at_ < view_timeout) {
       return;
     } else {
       failure = std::move(x.error());

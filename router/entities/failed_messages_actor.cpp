@@ -43,7 +43,7 @@ void keep_newest(std::vector<failed_row>& rows, std::size_t count_max) {
 } // namespace
 
 void failed_messages_state::start(
-  const courier_environment* environment, parts::journal_writer journal) {
+  const dispatcher_environment* environment, parts::journal_writer journal) {
   environment_ = environment;
   journal_ = std::move(journal);
   auto& metrics = *environment->calls->context->metrics;
@@ -327,12 +327,13 @@ caf::result<failed_changed> failed_messages_state::on(const change_failed& x) {
 }
 
 failed_messages_actor::behavior_type make_failed_messages(
-  failed_messages_state::pointer self, const courier_environment* environment,
-  const courier_actor& courier, parts::journal_writer journal) {
+  failed_messages_state::pointer self, const dispatcher_environment* environment,
+  const dispatcher_actor& dispatcher, parts::journal_writer journal) {
   actors::install_defaults(self, environment->calls->context);
   auto* state = &self->state;
   state->start(environment, std::move(journal));
-  self->send(courier, subscribe_failed{caf::actor_cast<storage::outbox_listener>(self)});
+  self->send(
+    dispatcher, subscribe_failed{caf::actor_cast<storage::outbox_listener>(self)});
   return {
     [state](const storage::outbox_owned& x) { state->on(x); },
     [state](storage::outbox_grew& x) { state->on(x); },

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "actors/parts/journal_note.hpp"
-#include "router/entities/courier_actor.hpp"
+#include "router/entities/dispatcher_actor.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -66,7 +66,7 @@ public:
   using pointer = failed_messages_actor::stateful_pointer<failed_messages_state>;
 
   explicit failed_messages_state(pointer self) : self_{self} {}
-  void start(const courier_environment* environment, parts::journal_writer journal);
+  void start(const dispatcher_environment* environment, parts::journal_writer journal);
 
   void on(const storage::outbox_owned& x);
   void on(storage::outbox_grew& x);
@@ -127,7 +127,7 @@ private:
   }
 
   pointer self_;
-  const courier_environment* environment_ = nullptr;
+  const dispatcher_environment* environment_ = nullptr;
   parts::journal_writer journal_;
   counter* set_aside_ = nullptr;
   gauge* kept_ = nullptr;
@@ -141,8 +141,8 @@ private:
 /// Spawn function.
 /// @pre `environment` outlives the actor.
 failed_messages_actor::behavior_type make_failed_messages(
-  failed_messages_state::pointer self, const courier_environment* environment,
-  const courier_actor& courier, parts::journal_writer journal);
+  failed_messages_state::pointer self, const dispatcher_environment* environment,
+  const dispatcher_actor& dispatcher, parts::journal_writer journal);
 
 } // namespace troupe::router
 

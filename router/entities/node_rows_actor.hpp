@@ -18,8 +18,8 @@ inline constexpr auto node_rows_deadline = duration{std::chrono::seconds{2}};
 /// Collects the rows of all nodes in one reply, and names the nodes that do not answer.
 template <class Own, class Query, class Rows>
 void collect_node_rows(
-  const parts::asked& in, const Own& question, const parts::answer<Query>& to, Rows rows,
-  duration deadline = node_rows_deadline) {
+  const parts::rpc_context& in, const Own& question, const parts::answer<Query>& to,
+  Rows rows, duration deadline = node_rows_deadline) {
   const auto all = std::make_shared<typename Query::Reply>();
   cluster::ask_all<Own>(
     in, question, deadline,

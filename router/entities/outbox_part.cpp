@@ -28,15 +28,16 @@ constexpr auto messages_in = [](auto& reply) { return reply.mutable_messages(); 
 /// Passes `request` to an actor of this node, and its answer to `done`.
 template <class Actor, class Request, class Query, class Done>
 void ask_own(
-  const parts::asked& in, Request request, const parts::answer<Query>& to, Done done) {
-  if (const auto actor = in.node->board->get<Actor>())
+  const parts::rpc_context& in, Request request, const parts::answer<Query>& to,
+  Done done) {
+  if (const auto actor = in.node->locator->get<Actor>())
     in.self->request(actor, in.deadline, std::move(request))
       .then(std::move(done), to.failed());
   else
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
 }
 
-double seconds_since_failure(const parts::asked& in, const message_failure& x) {
+double seconds_since_failure(const parts::rpc_context& in, const message_failure& x) {
   const auto now_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
   return static_cast<double>(now_ms - std::min(now_ms, x.at_ms)) / 1000;
 }
@@ -55,15 +56,15 @@ error no_such_message(const std::string& id, const std::string& silent) {
 // -- messages that wait
 
 void outbox(
-  const parts::asked& in, const v1::OutboxQuery&,
+  const parts::rpc_context& in, const v1::OutboxQuery&,
   const parts::answer<v1::OutboxQuery>& to) {
   collect_node_rows(in, v1::OwnOutboxQuery{}, to, messages_in);
 }
 
 void own_outbox(
-  const parts::asked& in, const v1::OwnOutboxQuery&,
+  const parts::rpc_context& in, const v1::OwnOutboxQuery&,
   const parts::answer<v1::OwnOutboxQuery>& to) {
-  ask_own<courier_actor>(
+  ask_own<dispatcher_actor>(
     in, list_outbox{listed_messages_max}, to, [to](const outbox_list& x) {
       auto reply = v1::OwnOutboxQuery::Reply{};
       reply.set_count(x.count);
@@ -80,7 +81,7 @@ void own_outbox(
 }
 
 void drop_message(
-  const parts::asked& in, const v1::DropMessage& x,
+  const parts::rpc_context& in, const v1::DropMessage& x,
   const parts::answer<v1::DropMessage>& to) {
   const auto dropped = std::make_shared<bool>(false);
   const auto silent = std::make_shared<std::string>();
@@ -105,7 +106,7 @@ void drop_message(
 }
 
 void drop_own_message(
-  const parts::asked& in, const v1::DropOwnMessage& x,
+  const parts::rpc_context& in, const v1::DropOwnMessage& x,
   const parts::answer<v1::DropOwnMessage>& to) {
   if (x.id().empty()) // That would mean all failed ones.
     return to.fail(no_such_message({}, {}));
@@ -114,7 +115,7 @@ void drop_own_message(
       if (y.count > 0)
         to({});
       else
-        ask_own<courier_actor>(
+        ask_own<dispatcher_actor>(
           in, drop_from_outbox{id}, to, [to](caf::ok_atom) { to({}); });
     });
 }
@@ -122,13 +123,13 @@ void drop_own_message(
 // -- messages that were set aside
 
 void failed_messages(
-  const parts::asked& in, const v1::FailedMessagesQuery&,
+  const parts::rpc_context& in, const v1::FailedMessagesQuery&,
   const parts::answer<v1::FailedMessagesQuery>& to) {
   collect_node_rows(in, v1::OwnFailedMessagesQuery{}, to, messages_in, failed_deadline);
 }
 
 void own_failed_messages(
-  const parts::asked& in, const v1::OwnFailedMessagesQuery&,
+  const parts::rpc_context& in, const v1::OwnFailedMessagesQuery&,
   const parts::answer<v1::OwnFailedMessagesQuery>& to) {
   ask_own<failed_messages_actor>(
     in, list_failed{{}, listed_messages_max}, to, [in, to](const failed_list& x) {
@@ -149,7 +150,7 @@ void own_failed_messages(
 }
 
 void change_failed_messages(
-  const parts::asked& in, const v1::ChangeFailedMessages& x,
+  const parts::rpc_context& in, const v1::ChangeFailedMessages& x,
   const parts::answer<v1::ChangeFailedMessages>& to) {
   const auto all = std::make_shared<v1::ChangeFailedMessages::Reply>();
   auto question = v1::ChangeOwnFailedMessages{};
@@ -188,7 +189,7 @@ void change_failed_messages(
 }
 
 void change_own_failed_messages(
-  const parts::asked& in, const v1::ChangeOwnFailedMessages& x,
+  const parts::rpc_context& in, const v1::ChangeOwnFailedMessages& x,
   const parts::answer<v1::ChangeOwnFailedMessages>& to) {
   ask_own<failed_messages_actor>(
     in, change_failed{x.id(), x.retry()}, to, [to](const failed_changed& y) {
@@ -202,7 +203,7 @@ void change_own_failed_messages(
 // -- one message
 
 void show_message(
-  const parts::asked& in, const v1::MessageQuery& x,
+  const parts::rpc_context& in, const v1::MessageQuery& x,
   const parts::answer<v1::MessageQuery>& to) {
   const auto found = std::make_shared<v1::MessageQuery::Reply>();
   const auto silent = std::make_shared<std::string>();
@@ -229,8 +230,8 @@ void show_message(
 
 /// Adds the content, with the types of this program or else with those of a provider.
 void answer_with_content(
-  const parts::asked& in, const outgoing_message& what, const v1::MessageDetails& details,
-  const parts::answer<v1::OwnMessageQuery>& to) {
+  const parts::rpc_context& in, const outgoing_message& what,
+  const v1::MessageDetails& details, const parts::answer<v1::OwnMessageQuery>& to) {
   const auto answer = [details, to](const std::string& content) {
     auto reply = v1::OwnMessageQuery::Reply{};
     *reply.mutable_message() = details;
@@ -239,7 +240,7 @@ void answer_with_content(
   };
   const auto content
     = content_as_json(what, *google::protobuf::DescriptorPool::generated_pool());
-  const auto calls = in.node->board->get<external_calls_actor>();
+  const auto calls = in.node->locator->get<external_calls_actor>();
   if (!content.empty() || !calls)
     return answer(content);
   const auto service = provider_of({what.service, what.method}).service;
@@ -252,22 +253,23 @@ void answer_with_content(
 }
 
 void show_waiting_message(
-  const parts::asked& in, const std::string& id,
+  const parts::rpc_context& in, const std::string& id,
   const parts::answer<v1::OwnMessageQuery>& to) {
-  ask_own<courier_actor>(in, show_in_outbox{id}, to, [in, to](const waiting_message& x) {
-    const auto what = unwrapped_timer(x.what).value_or(x.what);
-    auto details = details_of(x.key, what);
-    details.set_id(x.status.id);
-    details.set_state("waiting");
-    details.set_age_seconds(std::chrono::duration<double>{x.status.age}.count());
-    details.set_failures(x.status.failures);
-    details.set_why(x.status.last_error);
-    answer_with_content(in, what, details, to);
-  });
+  ask_own<dispatcher_actor>(
+    in, show_in_outbox{id}, to, [in, to](const waiting_message& x) {
+      const auto what = unwrapped_timer(x.what).value_or(x.what);
+      auto details = details_of(x.key, what);
+      details.set_id(x.status.id);
+      details.set_state("waiting");
+      details.set_age_seconds(std::chrono::duration<double>{x.status.age}.count());
+      details.set_failures(x.status.failures);
+      details.set_why(x.status.last_error);
+      answer_with_content(in, what, details, to);
+    });
 }
 
 void show_own_message(
-  const parts::asked& in, const v1::OwnMessageQuery& x,
+  const parts::rpc_context& in, const v1::OwnMessageQuery& x,
   const parts::answer<v1::OwnMessageQuery>& to) {
   if (x.id().empty())
     return to.fail(no_such_message({}, {}));
@@ -345,7 +347,7 @@ view_changes(const std::string& done, const v1::ChangeFailedMessages::Reply& x) 
 }
 
 error run_outbox(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   const auto ask = [&](const auto& question, auto view) {
     in.ask(question, [done, view](const auto& y) {
@@ -393,14 +395,15 @@ error run_outbox(
 } // namespace
 
 void add_outbox_command(parts::part& to) {
-  to.questions.insert(
-    to.questions.end(),
-    {parts::seeing(parts::answering(outbox)), parts::seeing(parts::answering(own_outbox)),
-     parts::seeing(parts::answering(failed_messages)),
-     parts::seeing(parts::answering(own_failed_messages)), parts::answering(show_message),
-     parts::answering(show_own_message), parts::answering(drop_message),
-     parts::answering(drop_own_message), parts::answering(change_failed_messages),
-     parts::answering(change_own_failed_messages)});
+  to.rpcs.insert(
+    to.rpcs.end(), {parts::for_viewers(parts::answering(outbox)),
+                    parts::for_viewers(parts::answering(own_outbox)),
+                    parts::for_viewers(parts::answering(failed_messages)),
+                    parts::for_viewers(parts::answering(own_failed_messages)),
+                    parts::answering(show_message), parts::answering(show_own_message),
+                    parts::answering(drop_message), parts::answering(drop_own_message),
+                    parts::answering(change_failed_messages),
+                    parts::answering(change_own_failed_messages)});
   to.commands.push_back(
     {.name = "outbox",
      .parameters = {{"ACTION"}, {"ID"}},

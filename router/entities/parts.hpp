@@ -5,7 +5,7 @@
 
 namespace troupe::router {
 
-/// Delivers the messages that entities have stored. Publishes `courier_actor`.
+/// Delivers the messages that entities have stored. Publishes `dispatcher_actor`.
 [[nodiscard]] parts::part entities_part();
 
 /// Adds the command `outbox` and its questions.

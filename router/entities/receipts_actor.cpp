@@ -34,7 +34,7 @@ void receipts_state::start(receipts_environment in) {
 
 // A shard that is down must not slow the sweep of the others.
 void receipts_state::read(data_read_request x, const rows_answered& done) {
-  const auto map = in_.board->read()->map;
+  const auto map = in_.locator->read()->map;
   if (const auto shard = map->shard_of(x.in); !shard || !map->master_of(*shard))
     x.time_left = std::chrono::milliseconds{1};
   ask_data(self_, in_.data, std::move(x), done);
@@ -44,7 +44,7 @@ void receipts_state::tick() {
   auto& clock = *in_.context->clock;
   clock.after(self_, receipts_tick, caf::tick_atom_v);
   const auto now = clock.now();
-  const auto view = in_.board->read();
+  const auto view = in_.locator->read();
   const auto wall = clock.wall_time(); // A jump makes lists due as a pause does.
   const auto was_paused = wall - std::exchange(ticked_at_, wall) > 2 * receipts_tick;
   auto is_whole = !was_paused && !view->map->ranges().empty();

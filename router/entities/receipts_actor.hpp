@@ -2,8 +2,8 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "router/data/board.hpp"
 #include "router/data/data_client_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/entities/receipt_sweep.hpp"
 
 #include <optional>
@@ -18,7 +18,7 @@ using receipts_actor = caf::typed_actor<caf::reacts_to<caf::tick_atom>>;
 /// The pointers outlive the actor.
 struct receipts_environment {
   const actors::actor_context* context = nullptr;
-  const data_board* board = nullptr;
+  const snapshot_cell* locator = nullptr;
   data_client_actor data;
   duration retention{};
 };

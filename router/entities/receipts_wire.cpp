@@ -122,12 +122,12 @@ storage::effect receipt_horizon::raised_to(std::uint64_t later_ms) const {
 void ask_senders(
   const row_reader& read, const std::vector<sender_row>& senders,
   std::function<void(const std::vector<sender_state>&)> done) {
-  struct slot_question {
+  struct slot_query {
     data_read_request request{};
     std::vector<std::size_t> asked{};
   };
   // Only the rows of jobs are read with their bytes.
-  auto questions = std::map<std::pair<slot, bool>, slot_question>{};
+  auto questions = std::map<std::pair<slot, bool>, slot_query>{};
   for (std::size_t i = 0; i < senders.size(); ++i)
     if (const auto& [in, key] = senders[i].where; !key.empty())
       for (auto& each : keys_of_sender(key)) {

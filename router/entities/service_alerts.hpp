@@ -1,7 +1,7 @@
 /// The troubles of one kind that an actor reports, one for each service.
 #pragma once
 
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 
 #include <map>
 #include <memory>
@@ -13,7 +13,7 @@ namespace troupe::router {
 /// They end with the object. Not thread-safe.
 class service_alerts {
 public:
-  service_alerts(std::shared_ptr<parts::troubles> to, std::string condition)
+  service_alerts(std::shared_ptr<parts::alerts> to, std::string condition)
       : to_{std::move(to)}, condition_{std::move(condition)} {}
   service_alerts(const service_alerts&) = delete;
   service_alerts& operator=(const service_alerts&) = delete;
@@ -33,7 +33,7 @@ public:
   }
 
 private:
-  std::shared_ptr<parts::troubles> to_;
+  std::shared_ptr<parts::alerts> to_;
   std::string condition_;
   std::map<std::string, std::string> texts_;
 };

@@ -7,7 +7,7 @@ namespace troupe::router {
 expected<std::unique_ptr<front_certificates>> front_certificates::open(
   const std::vector<std::string>& paths, std::chrono::milliseconds interval,
   const logger& log) {
-  auto first = tls_certificates::load(paths);
+  auto first = actors::tls_certificates::load(paths);
   if (!first)
     return first.error();
   return std::make_unique<front_certificates>(paths, interval, log, std::move(*first));
@@ -15,7 +15,7 @@ expected<std::unique_ptr<front_certificates>> front_certificates::open(
 
 front_certificates::front_certificates(
   std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
-  std::shared_ptr<const tls_certificates> first)
+  std::shared_ptr<const actors::tls_certificates> first)
     : paths_{std::move(paths)}, interval_{interval}, log_{std::move(log)},
       read_at_{times_of_files()}, current_{std::move(first)}, thread_{[this] { run(); }} {
 }
@@ -29,7 +29,7 @@ front_certificates::~front_certificates() {
   thread_.join();
 }
 
-std::shared_ptr<const tls_certificates> front_certificates::current() const {
+std::shared_ptr<const actors::tls_certificates> front_certificates::current() const {
   const auto lock = std::lock_guard{mutex_};
   return current_;
 }
@@ -57,7 +57,7 @@ void front_certificates::look() {
   auto now = times_of_files();
   if (now == read_at_)
     return;
-  auto loaded = tls_certificates::load(paths_);
+  auto loaded = actors::tls_certificates::load(paths_);
   if (!loaded) { // Perhaps somebody is writing them. So the next look tries again.
     log_.warn(
       "cannot read the new certificates; the old ones stay", "reason",

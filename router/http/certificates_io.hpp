@@ -26,13 +26,13 @@ public:
 
   front_certificates(
     std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
-    std::shared_ptr<const tls_certificates> first);
+    std::shared_ptr<const actors::tls_certificates> first);
   front_certificates(const front_certificates&) = delete;
   front_certificates& operator=(const front_certificates&) = delete;
   ~front_certificates();
 
   /// For new connections. Any thread may call this.
-  [[nodiscard]] std::shared_ptr<const tls_certificates> current() const;
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current() const;
 
 private:
   using times = std::vector<std::filesystem::file_time_type>;
@@ -47,7 +47,7 @@ private:
   times read_at_; // Of the files, when they were read.
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::shared_ptr<const tls_certificates> current_;
+  std::shared_ptr<const actors::tls_certificates> current_;
   bool ended_ = false;
   std::thread thread_;
 };

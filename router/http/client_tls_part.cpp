@@ -12,9 +12,9 @@ namespace troupe::router {
 namespace {
 
 void root_certificate(
-  const parts::asked& in, const v1::RootCertificateQuery&,
+  const parts::rpc_context& in, const v1::RootCertificateQuery&,
   const parts::answer<v1::RootCertificateQuery>& to) {
-  const auto* keys = in.node->board->get<cluster::tls_keys*>();
+  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(
       fail(ec::wrong_state, "the nodes use no key, so they make no certificates"));
@@ -28,7 +28,8 @@ void root_certificate(
 }
 
 error check_certificate_files(const config_set& config) {
-  const auto loaded = tls_certificates::load(config.of<client_tls_config>().certificates);
+  const auto loaded
+    = actors::tls_certificates::load(config.of<client_tls_config>().certificates);
   return loaded
            ? error{}
            : fail(ec::invalid_config, "tls.certificates: " + sentence_of(loaded.error()));
@@ -40,8 +41,8 @@ parts::part client_tls_part() {
   return {
     .name = "client-tls",
     .config = {schema_of<client_tls_config>()},
-    .questions
-    = {parts::using_services(parts::seeing(parts::answering(root_certificate)))},
+    .rpcs
+    = {parts::using_services(parts::for_viewers(parts::answering(root_certificate)))},
     .check_files = check_certificate_files};
 }
 

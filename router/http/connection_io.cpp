@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 constexpr auto farewell = 2s;
 
 // A new client has this time to send its request, even if others want its place.
-constexpr auto patience = 1s;
+constexpr auto timeout = 1s;
 
 constexpr auto http2_preface = std::string_view{"PRI * HTTP/2.0\r\n"};
 
@@ -50,11 +50,11 @@ std::string malformed_because(std::string_view reason) {
 }
 
 /// Returns for how long a client has been idle in the system's queue. That counts as waiting,
-/// or each of thousands of idle clients would hold up those behind it for `patience`.
+/// or each of thousands of idle clients would hold up those behind it for `timeout`.
 duration idle_before_accept(int descriptor, bool is_encrypted) {
-  auto facts = tcp_info{};
-  auto size = socklen_t{sizeof(facts)};
-  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &facts, &size) != 0)
+  auto info = tcp_info{};
+  auto size = socklen_t{sizeof(info)};
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
     return {};
   auto buffer = std::array<char, 2'048>{};
   const auto count
@@ -66,7 +66,7 @@ duration idle_before_accept(int descriptor, bool is_encrypted) {
                               : input.size() == buffer.size()
                                   || input.find("\n\r\n") != std::string_view::npos
                                   || input.find("\n\n") != std::string_view::npos;
-  return waits_for_us ? duration{} : std::chrono::milliseconds{facts.tcpi_last_data_recv};
+  return waits_for_us ? duration{} : std::chrono::milliseconds{info.tcpi_last_data_recv};
 }
 
 } // namespace
@@ -92,7 +92,9 @@ void http_connection::start(boost::asio::ip::tcp::socket socket) {
 void http_connection::take_preface() {
   const auto in = stream_.peek();
   const auto header = parse_proxy_header(in.bytes);
-  if (in.end != socket_stream::ending::none || header.is == proxy_header::state::rejected)
+  if (
+    in.end != actors::socket_stream::ending::none
+    || header.is == proxy_header::state::rejected)
     return close();
   if (header.is == proxy_header::state::partial)
     return stream_.await_input();
@@ -112,7 +114,7 @@ void http_connection::begin_http() {
 bool http_connection::take_hello() {
   const auto in = stream_.peek();
   if (in.bytes.empty()) {
-    if (in.end == socket_stream::ending::none)
+    if (in.end == actors::socket_stream::ending::none)
       stream_.await_input();
     else
       close();
@@ -152,7 +154,7 @@ void http_connection::readable() {
   if (phase_ == phase::hello && !take_hello())
     return;
   const auto in = stream_.read();
-  if (in.end != socket_stream::ending::none)
+  if (in.end != actors::socket_stream::ending::none)
     return input_ended(in.end);
   if (phase_ == phase::leaving)
     return stream_.await_input();
@@ -286,9 +288,9 @@ void http_connection::read_on() {
   stream_.await_input();
 }
 
-void http_connection::input_ended(socket_stream::ending how) {
+void http_connection::input_ended(actors::socket_stream::ending how) {
   if (
-    how == socket_stream::ending::broken || http2_
+    how == actors::socket_stream::ending::broken || http2_
     || (exchange_ != nullptr && !body_.until_close()))
     return close();
   if (exchange_ != nullptr) {
@@ -498,9 +500,9 @@ http_connections::http_connections(
 
 void http_connections::serve(
   boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
-  auto trouble = boost::system::error_code{};
-  const auto peer = socket.remote_endpoint(trouble);
-  if (trouble)
+  auto failure = boost::system::error_code{};
+  const auto peer = socket.remote_endpoint(failure);
+  if (failure)
     return; // It is gone already.
   const auto is_short = lacks_descriptors();
   const auto is_crowded = is_short || count() >= limits_.connections_max;
@@ -548,7 +550,7 @@ void http_connections::http2_is(http_connection& x, bool busy) {
 bool http_connections::full() {
   const auto* idle = longest_idle();
   was_full_ = (count() >= limits_.connections_max || lacks_descriptors())
-              && (idle == nullptr || now() < idle->waits_since + patience);
+              && (idle == nullptr || now() < idle->waits_since + timeout);
   // Patience ends and other ports free descriptors without telling this one.
   if (was_full_ && !closed_ && !std::exchange(awaits_room_, true)) {
     room_timer_.expires_after(room_interval);

@@ -39,7 +39,7 @@ class http_connections;
 
 using http_connection_list = std::list<std::shared_ptr<http_connection>>;
 
-class http_connection final : public socket_stream_owner,
+class http_connection final : public actors::socket_stream_owner,
                               public http_client,
                               public std::enable_shared_from_this<http_connection> {
 public:
@@ -121,7 +121,7 @@ private:
   void begin_exchange(const request_head& head, bool has_more);
   void end_exchange();
 
-  void input_ended(socket_stream::ending how);
+  void input_ended(actors::socket_stream::ending how);
   /// `input` begins with the request.
   void reject(std::string_view input, unsigned status, std::string_view why);
   void refuse_body();
@@ -132,7 +132,7 @@ private:
   void read_on();
 
   http_connections& all_;
-  socket_stream stream_;
+  actors::socket_stream stream_;
   std::string address_;
   std::string input_;    // Has arrived, but has to wait.
   std::size_t seen_ = 0; // Bytes of `input_` that are known to be no whole head.
@@ -205,7 +205,7 @@ public:
   [[nodiscard]] const http_client_limits& limits() const { return limits_; }
   [[nodiscard]] const http_preface& preface() const { return preface_; }
   [[nodiscard]] boost::asio::io_context& context() const { return context_; }
-  [[nodiscard]] socket_poller& poller() { return poller_; }
+  [[nodiscard]] actors::socket_poller& poller() { return poller_; }
 
 private:
   [[nodiscard]] std::size_t count() const { return waiting_.size() + serving_.size(); }
@@ -225,7 +225,7 @@ private:
   const http_client_limits& limits_;
   http_preface preface_;
   http_date_cache dates_;
-  socket_poller poller_;
+  actors::socket_poller poller_;
   boost::asio::steady_timer room_timer_;
   boost::asio::steady_timer await_timer_{context_};
   bool awaits_room_ = false;     // The timer runs.

@@ -192,8 +192,8 @@ private:
       return rejected("several Content-Length");
     has_length_ = true;
     const auto* end = text.data() + text.size();
-    const auto [rest, trouble] = std::from_chars(text.data(), end, head_.body_bytes);
-    if (text.empty() || rest != end || trouble != std::errc{})
+    const auto [rest, failure] = std::from_chars(text.data(), end, head_.body_bytes);
+    if (text.empty() || rest != end || failure != std::errc{})
       return rejected("Content-Length is not a number");
     return well_formed;
   }
@@ -419,10 +419,10 @@ head_result parse_response(
   const auto version = take_word(line);
   const auto status = take_word(line);
   result.reason = line;
-  const auto [end, trouble]
+  const auto [end, failure]
     = std::from_chars(status.data(), status.data() + status.size(), result.status);
   if (
-    !read_version(version, result) || status.size() != 3 || trouble != std::errc{}
+    !read_version(version, result) || status.size() != 3 || failure != std::errc{}
     || end != status.data() + 3 || result.status < 100 || !is_text(result.reason))
     return rejected("the status line is not valid");
   auto sum = head_meaning{result};

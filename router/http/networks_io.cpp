@@ -53,9 +53,9 @@ std::string usual_v4(std::string_view text) {
 std::string usual_address(std::string_view text) {
   if (text.find(':') == std::string_view::npos)
     return usual_v4(text);
-  auto trouble = boost::system::error_code{};
-  const auto x = boost::asio::ip::make_address_v6(text, trouble);
-  return trouble || text.find('%') != std::string_view::npos ? "" : x.to_string();
+  auto failure = boost::system::error_code{};
+  const auto x = boost::asio::ip::make_address_v6(text, failure);
+  return failure || text.find('%') != std::string_view::npos ? "" : x.to_string();
 }
 
 /// Also reads "1.2.3.4:80" and "[::1]:80".
@@ -108,8 +108,8 @@ bool begins_alike(const address_v6& a, const address_v6& b, unsigned bits) {
 
 error network_set::add(const std::string& text) {
   const auto slash = std::min(text.find('/'), text.size());
-  auto trouble = boost::system::error_code{};
-  const auto first = boost::asio::ip::make_address(text.substr(0, slash), trouble);
+  auto failure = boost::system::error_code{};
+  const auto first = boost::asio::ip::make_address(text.substr(0, slash), failure);
   const auto bits_max = first.is_v4() ? bits_of_v4 : bits_of_v6;
   auto bits = bits_max;
   auto is_number = true;
@@ -118,7 +118,7 @@ error network_set::add(const std::string& text) {
     const auto [rest, wrong] = std::from_chars(text.data() + slash + 1, end, bits);
     is_number = rest == end && wrong == std::errc{};
   }
-  if (trouble || !is_number || bits > bits_max)
+  if (failure || !is_number || bits > bits_max)
     return fail(
       ec::invalid_config,
       "'" + text + "' is no IP address or network, such as 10.0.0.0/8");
@@ -129,10 +129,10 @@ error network_set::add(const std::string& text) {
 bool network_set::contains(std::string_view text) const {
   if (all_.empty())
     return false;
-  auto trouble = boost::system::error_code{};
-  const auto address = boost::asio::ip::make_address(text, trouble);
+  auto failure = boost::system::error_code{};
+  const auto address = boost::asio::ip::make_address(text, failure);
   const auto x = as_v6(address);
-  return !trouble && std::ranges::any_of(all_, [&](const network& y) {
+  return !failure && std::ranges::any_of(all_, [&](const network& y) {
     return begins_alike(x, y.first, y.prefix_bits);
   });
 }

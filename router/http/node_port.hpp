@@ -1,4 +1,4 @@
-/// Tells parts below the monitor where the node's HTTP port listens. It is on the board.
+/// Tells parts below the monitor where the node's HTTP port listens. It is in the locator.
 #pragma once
 
 #include "actors/base/address.hpp"

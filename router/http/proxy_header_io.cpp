@@ -38,9 +38,9 @@ proxy_header parse_line(std::string_view input) {
     return {state::rejected};
   rest.remove_prefix(5);
   const auto client = std::string{rest.substr(0, rest.find(' '))};
-  auto trouble = boost::system::error_code{};
-  const auto address = boost::asio::ip::make_address(client, trouble);
-  if (trouble)
+  auto failure = boost::system::error_code{};
+  const auto address = boost::asio::ip::make_address(client, failure);
+  if (failure)
     return {state::rejected};
   return {state::complete, whole, address.to_string()};
 }

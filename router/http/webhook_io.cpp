@@ -17,7 +17,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 
-namespace troupe::monitor {
+namespace troupe::router {
 
 struct webhook_trust {
   boost::asio::ssl::context context{boost::asio::ssl::context::tls_client};
@@ -74,13 +74,13 @@ trust_for(const webhook_request& x, const webhook_url& to) {
 
 expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& ca_file) {
   auto result = std::make_shared<webhook_trust>();
-  auto trouble = error_code{};
+  auto failure = error_code{};
   if (ca_file.empty()) {
-    result->context.set_default_verify_paths(trouble); // With none, each handshake fails.
+    result->context.set_default_verify_paths(failure); // With none, each handshake fails.
     return result;
   }
-  result->context.load_verify_file(ca_file, trouble);
-  if (trouble)
+  result->context.load_verify_file(ca_file, failure);
+  if (failure)
     return fail(ec::invalid_config, ca_file + " has no certificate in the form PEM");
   return result;
 }
@@ -151,12 +151,12 @@ private:
   }
 
   void shake_hands() {
-    auto trouble = error_code{};
-    stream_.set_verify_mode(asio::ssl::verify_peer, trouble);
+    auto failure = error_code{};
+    stream_.set_verify_mode(asio::ssl::verify_peer, failure);
     stream_.set_verify_callback(
-      asio::ssl::host_name_verification{to_.server.host}, trouble);
-    asio::ip::make_address(to_.server.host, trouble);
-    if (trouble) // RFC 6066 allows only names here.
+      asio::ssl::host_name_verification{to_.server.host}, failure);
+    asio::ip::make_address(to_.server.host, failure);
+    if (failure) // RFC 6066 allows only names here.
       SSL_set_tlsext_host_name(stream_.native_handle(), to_.server.host.c_str());
     stream_.async_handshake(
       asio::ssl::stream_base::client, next([this] { send(stream_); }));
@@ -225,4 +225,4 @@ webhook_post::webhook_post(
 
 webhook_post::~webhook_post() { exchange_->cancel(); }
 
-} // namespace troupe::monitor
+} // namespace troupe::router

@@ -14,7 +14,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::monitor {
+namespace troupe::router {
 
 class webhook_exchange;
 
@@ -62,4 +62,4 @@ private:
   std::shared_ptr<webhook_exchange> exchange_;
 };
 
-} // namespace troupe::monitor
+} // namespace troupe::router

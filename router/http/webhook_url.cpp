@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace troupe::monitor {
+namespace troupe::router {
 
 namespace {
 
@@ -97,4 +97,4 @@ expected<webhook_url> webhook_url::parse_secret(std::string_view text) {
   return std::move(*result);
 }
 
-} // namespace troupe::monitor
+} // namespace troupe::router

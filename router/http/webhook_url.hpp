@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::monitor {
+namespace troupe::router {
 
 struct webhook_url {
   bool is_secure = false; ///< https
@@ -23,4 +23,4 @@ struct webhook_url {
   [[nodiscard]] static expected<webhook_url> parse_secret(std::string_view text);
 };
 
-} // namespace troupe::monitor
+} // namespace troupe::router

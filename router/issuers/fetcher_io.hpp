@@ -6,7 +6,7 @@
 
 #include "actors/base/disk.hpp"
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/issuers/fetch_plan.hpp"
 #include "router/issuers/stored_keys.hpp"
@@ -27,7 +27,7 @@ struct fetcher_environment {
   const actors::actor_context* context = nullptr;
   std::shared_ptr<cluster::client_gate> gate;
   disk* data = nullptr;
-  std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<parts::alerts> troubles;
   std::string node;
   cluster::token_config config;
 };

@@ -19,12 +19,12 @@ namespace troupe::router {
 namespace {
 
 void prepare_fetcher(parts::environment& in) {
-  auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
   if (!gate || in.loops == nullptr) // Simulated nodes reach no provider.
     return;
   in.make<key_fetcher>(fetcher_environment{
-    &in.context, std::move(gate), in.board->get<disk*>(), parts::troubles_of(*in.board),
-    in.board->get<parts::own_name>().text, in.config_of<cluster::token_config>()});
+    &in.context, std::move(gate), in.locator->get<disk*>(), parts::alerts_of(*in.locator),
+    in.locator->get<parts::own_name>().text, in.config_of<cluster::token_config>()});
 }
 
 /// Returns a line for each source that gives no keys before `end`.
@@ -68,9 +68,9 @@ trial_actor::behavior_type make_trial(
 }
 
 void try_issuers(
-  const parts::asked& in, const v1::TryIssuers& x,
+  const parts::rpc_context& in, const v1::TryIssuers& x,
   const parts::answer<v1::TryIssuers>& to) {
-  const auto issuers = apps::parse_issuer_file(x.text(), "line");
+  const auto issuers = cluster::parse_issuer_file(x.text(), "line");
   if (!issuers)
     return to.fail(issuers.error());
   if (in.node->loops == nullptr)
@@ -96,7 +96,7 @@ error check_issuers_ca(const config_set& config) {
   const auto& path = config.of<cluster::token_config>().ca_file;
   if (path.empty())
     return {};
-  const auto text = apps::read_regular_file("tokens.ca_file", path);
+  const auto text = actors::read_regular_file("tokens.ca_file", path);
   if (!text)
     return fail(ec::invalid_config, sentence_of(text.error()));
   if (const auto why = refuse_utf16(*text, path))
@@ -110,9 +110,9 @@ error check_issuers_ca(const config_set& config) {
 } // namespace
 
 void issuer_warnings(
-  const parts::asked& in, const std::string& text,
+  const parts::rpc_context& in, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done) {
-  const auto issuers = apps::parse_issuer_file(text, "line");
+  const auto issuers = cluster::parse_issuer_file(text, "line");
   if (!issuers || sources_of(*issuers).empty())
     return done({});
   auto question = v1::TryIssuers{};
@@ -133,7 +133,7 @@ parts::part issuers_part() {
     .stage = parts::part_stage::member,
     .needs = {"keys"},
     .prepare = prepare_fetcher,
-    .questions = {parts::answering(try_issuers)},
+    .rpcs = {parts::answering(try_issuers)},
     .check_files = check_issuers_ca};
 }
 

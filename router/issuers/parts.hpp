@@ -15,7 +15,7 @@ namespace troupe::router {
 /// For `document::warnings`: says which keys cannot be fetched at the moment. That is no error,
 /// or a provider that is down would prevent all changes of the issuers.
 void issuer_warnings(
-  const parts::asked& in, const std::string& text,
+  const parts::rpc_context& in, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done);
 
 } // namespace troupe::router

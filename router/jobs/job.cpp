@@ -64,13 +64,13 @@ std::string run_id(std::string_view name, wall_point due, std::uint32_t attempt)
   return attempt == 1 ? result : result + "/" + std::to_string(attempt);
 }
 
-duration delay_of(std::string_view name, const job_order& x) {
+duration delay_of(std::string_view name, const job_spec& x) {
   using std::chrono::milliseconds;
   const auto window = std::chrono::duration_cast<milliseconds>(x.spread).count();
   return milliseconds{window > 0 ? crc32c(as_bytes(name)) % window : 0};
 }
 
-expected<schedule> schedule_of(const job_order& x, time_zones& zones) {
+expected<schedule> schedule_of(const job_spec& x, time_zones& zones) {
   if (x.cron.empty())
     return x.every > duration::zero() ? schedule::every(x.every, x.at)
                                       : schedule::once(x.at);

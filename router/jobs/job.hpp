@@ -54,7 +54,7 @@ enum class run_outcome : std::uint8_t {
 [[nodiscard]] std::string_view to_string(crash_rule x);
 [[nodiscard]] std::string_view to_string(run_outcome x);
 
-struct job_order {
+struct job_spec {
   // One of three: an expression, an interval that begins at `at`, or `at` alone.
   std::string cron{};
   std::string zone{}; ///< Of the expression; empty: UTC.
@@ -78,7 +78,7 @@ struct job_order {
   /// How long the target recognises a repeated request. Later, only entities get it again.
   duration retention = std::chrono::minutes{2};
 
-  friend bool operator==(const job_order&, const job_order&) = default;
+  friend bool operator==(const job_spec&, const job_spec&) = default;
 };
 
 struct job_run {
@@ -91,14 +91,14 @@ struct job_run {
   std::string text{};       ///< Why it has failed.
   std::uint64_t master = 0; ///< The mastership in which it began.
   std::uint32_t server = 0; ///< Index of the URL.
-  /// Only in a request: it repeats one that is older than `job_order::retention`.
+  /// Only in a request: it repeats one that is older than `job_spec::retention`.
   bool is_late = false;
 
   friend bool operator==(const job_run&, const job_run&) = default;
 };
 
 struct job {
-  job_order order{};
+  job_spec order{};
   std::optional<wall_point> next{}; ///< Due time of the next run.
   wall_point last{};                ///< That of the last run; no earlier one begins.
   bool paused = false;
@@ -139,10 +139,10 @@ struct job_row {
 run_id(std::string_view name, wall_point due, std::uint32_t attempt);
 
 /// How much later than its due time the job starts.
-[[nodiscard]] duration delay_of(std::string_view name, const job_order& x);
+[[nodiscard]] duration delay_of(std::string_view name, const job_spec& x);
 
 /// Fails as `time_zones::find` and `cron_expression::parse`.
-[[nodiscard]] expected<schedule> schedule_of(const job_order& x, time_zones& zones);
+[[nodiscard]] expected<schedule> schedule_of(const job_spec& x, time_zones& zones);
 
 /// Whether the job waits for a time that a clock gave it while it was ahead.
 [[nodiscard]] bool is_ahead(const job& x, const schedule& when, wall_point now);

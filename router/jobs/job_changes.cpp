@@ -40,7 +40,7 @@ error check_web_name(const std::string& x) {
   return {};
 }
 
-error check_target(const job_order& x) {
+error check_target(const job_spec& x) {
   if (x.action == job_action::call || x.action == job_action::message) {
     if (x.method.empty())
       return wrong("name a service and its method, such as mall.Inventory Restock");
@@ -50,12 +50,12 @@ error check_target(const job_order& x) {
   if (x.urls.empty() || x.urls.size() > urls_max)
     return wrong("name 1 to 100 URLs, such as http://10.0.0.1:8080/clean");
   for (const auto& each : x.urls)
-    if (const auto url = monitor::webhook_url::parse(each); !url)
+    if (const auto url = router::webhook_url::parse(each); !url)
       return url.error();
   return {};
 }
 
-bool repeats_as_before(const job_order& before, job_order now) {
+bool repeats_as_before(const job_spec& before, job_spec now) {
   now.at = before.at; // An interval goes on from its first beginning.
   return now == before && (!now.cron.empty() || now.every > duration::zero());
 }
@@ -73,7 +73,7 @@ error check_name(const std::string& x) {
   return {};
 }
 
-error check(const std::string& name, const job_order& x) {
+error check(const std::string& name, const job_spec& x) {
   if (auto why = check_name(name))
     return why;
   if (x.action == job_action::get || x.action == job_action::post)
@@ -93,7 +93,7 @@ error check(const std::string& name, const job_order& x) {
 }
 
 expected<changed_job> order_job(
-  const job_order& what, std::optional<job> present, bool may_replace, wall_point now,
+  const job_spec& what, std::optional<job> present, bool may_replace, wall_point now,
   time_zones& zones) {
   if (present && !is_finished(*present) && !may_replace)
     return fail(
@@ -118,7 +118,7 @@ expected<changed_job> order_job(
 }
 
 expected<changed_job> order_job_late(
-  const job_order& what, std::optional<job> present, wall_point now, time_zones& zones) {
+  const job_spec& what, std::optional<job> present, wall_point now, time_zones& zones) {
   if (!what.cron.empty() || what.every != duration::zero())
     return order_job(what, std::move(present), true, now, zones);
   if (present && present->order == what)

@@ -15,19 +15,19 @@ namespace troupe::jobs {
 [[nodiscard]] error check_name(const std::string& x);
 
 /// Fails with ec::invalid_argument if the job could never run.
-[[nodiscard]] error check(const std::string& name, const job_order& x);
+[[nodiscard]] error check(const std::string& name, const job_spec& x);
 
 /// Creates a job, or replaces one. Its runs under way continue. If the job repeats and is
 /// the same as before, nothing changes. Fails with ec::already_exists, and as
 /// `schedule_of`.
 [[nodiscard]] expected<changed_job> order_job(
-  const job_order& what, std::optional<job> present, bool may_replace, wall_point now,
+  const job_spec& what, std::optional<job> present, bool may_replace, wall_point now,
   time_zones& zones);
 
 /// The same for an order that was given earlier, and may arrive twice. A single time that is
 /// over is due at once, and a job that has this order already stays as it is.
 [[nodiscard]] expected<changed_job> order_job_late(
-  const job_order& what, std::optional<job> present, wall_point now, time_zones& zones);
+  const job_spec& what, std::optional<job> present, wall_point now, time_zones& zones);
 
 /// Lets it run once, also if it is paused.
 [[nodiscard]] expected<changed_job> run_now(std::optional<job> x, wall_point now);

@@ -30,7 +30,7 @@ tone tone_of(const std::string& outcome) {
 /// "in 5 min", for a time in ISO 8601.
 std::string readable_wait(const std::string& next, wall_point now) {
   auto zones = time_zones{};
-  auto then = job_order{};
+  auto then = job_spec{};
   if (read_time(next, now, zones, then))
     return next;
   const auto left = std::chrono::duration<double>{then.at - now}.count();
@@ -128,8 +128,8 @@ parts::shown view_change(const std::string& action, const v1::JobRow& x) {
 /// Asks `query`, and shows the reply with `view`.
 template <class Query, class View>
 error ask(
-  const parts::asked& in, const Query& query, const parts::receiver<parts::shown>& done,
-  View view) {
+  const parts::rpc_context& in, const Query& query,
+  const parts::receiver<parts::shown>& done, View view) {
   in.ask(query, [done, view](const expected<typename Query::Reply>& x) {
     if (x)
       done(view(*x));
@@ -140,7 +140,7 @@ error ask(
 }
 
 error run_add(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   const auto typed = read_job(x);
   if (!typed)
@@ -156,7 +156,7 @@ error run_add(
 }
 
 error run_jobs(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   const auto& words = x.arguments;
   const auto action = x.first_argument();
@@ -173,13 +173,13 @@ error run_jobs(
     return run_add(in, x, done);
   const auto changes = {"run", "pause", "resume", "remove"};
   const auto is_change = std::ranges::find(changes, action) != changes.end();
-  const auto is_question = action == "show" || action == "history";
-  if (words.size() != 2 || (!is_change && !is_question))
+  const auto is_query = action == "show" || action == "history";
+  if (words.size() != 2 || (!is_change && !is_query))
     return fail(
       ec::invalid_argument,
       "write 'jobs', 'jobs add NAME TIME ...', or 'jobs' with show, history, run, pause, "
       "resume or remove, and a NAME");
-  if (is_question) {
+  if (is_query) {
     auto query = v1::JobHistoryQuery{};
     query.set_name(words[1]);
     return ask(in, query, done, action == "show" ? view_job : view_history);

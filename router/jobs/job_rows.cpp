@@ -58,7 +58,7 @@ void try_change(
 
 void fetch_row(const row_tools& by, const std::string& name, row_receiver done) {
   auto request = router::data_read_request{};
-  request.in = router::key_slot(name);
+  request.in = storage::key_slot(name);
   request.keys = {job_key(name)};
   request.what = storage::row_fetch{space::outbox};
   request.time_left = row_deadline;
@@ -89,7 +89,7 @@ router::data_write_request write_of(
   if (version)
     what.when.front().what = storage::has_version{*version};
   auto result = router::data_write_request{};
-  result.in = router::key_slot(name);
+  result.in = storage::key_slot(name);
   result.what = std::move(what);
   result.time_left = row_deadline;
   return result;

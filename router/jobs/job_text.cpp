@@ -82,7 +82,7 @@ error read_length(std::string_view text, duration& to) {
 
 } // namespace
 
-error read_time(std::string_view text, wall_point now, time_zones& zones, job_order& to) {
+error read_time(std::string_view text, wall_point now, time_zones& zones, job_spec& to) {
   const auto zone = zones.find(to.zone);
   if (!zone)
     return zone.error();
@@ -113,7 +113,7 @@ error read_time(std::string_view text, wall_point now, time_zones& zones, job_or
   return {};
 }
 
-std::string time_words(const job_order& x) {
+std::string time_words(const job_spec& x) {
   if (!x.cron.empty())
     return x.cron;
   if (x.every > duration::zero())
@@ -122,11 +122,11 @@ std::string time_words(const job_order& x) {
   return iso_time(x.at);
 }
 
-std::string time_text(const job_order& x) {
+std::string time_text(const job_spec& x) {
   return time_words(x) + (x.cron.empty() || x.zone.empty() ? "" : " " + x.zone);
 }
 
-std::string action_text(const job_order& x) {
+std::string action_text(const job_spec& x) {
   auto result = std::string{to_string(x.action)};
   if (!x.service.empty())
     result += " " + x.service + " " + x.method;

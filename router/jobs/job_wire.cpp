@@ -52,7 +52,7 @@ bool from_wire(const v1::StoredRun& in, job_run& out) {
   return read_enum(in.outcome(), run_outcome::skipped, out.outcome);
 }
 
-void to_wire(const job_order& x, v1::StoredJob& out) {
+void to_wire(const job_spec& x, v1::StoredJob& out) {
   out.set_cron(x.cron);
   out.set_zone(x.zone);
   out.set_every_ms(to_ms(x.every));
@@ -73,7 +73,7 @@ void to_wire(const job_order& x, v1::StoredJob& out) {
   out.set_retention_ms(to_ms(x.retention));
 }
 
-bool from_wire(const v1::StoredJob& in, job_order& out) {
+bool from_wire(const v1::StoredJob& in, job_spec& out) {
   out.cron = in.cron();
   out.zone = in.zone();
   out.every = std::min<duration>(from_ms(in.every_ms()), duration_max);

@@ -58,7 +58,7 @@ error read_rule(
   });
 }
 
-error read_flags(const parts::invocation& typed, job_order& to) {
+error read_flags(const parts::invocation& typed, job_spec& to) {
   using m = missed_runs;
   using o = overlap_rule;
   using c = crash_rule;
@@ -85,7 +85,7 @@ const std::vector<job_action>& all_actions() {
 }
 
 /// Reads what the job does: the words behind its time.
-error read_action(const std::vector<std::string>& words, job_order& to) {
+error read_action(const std::vector<std::string>& words, job_spec& to) {
   auto misuse = fail(ec::invalid_argument, std::string{usage});
   if (auto why = read_choice(words[0], to.action, all_actions()))
     return std::ranges::any_of(
@@ -124,7 +124,7 @@ error read_action(const std::vector<std::string>& words, job_order& to) {
 
 } // namespace
 
-std::vector<std::string> action_words(const job_order& x) {
+std::vector<std::string> action_words(const job_spec& x) {
   auto result = std::vector{std::string{to_string(x.action)}};
   if (!x.service.empty())
     result.insert(result.end(), {x.service, x.method});
@@ -134,8 +134,8 @@ std::vector<std::string> action_words(const job_order& x) {
   return result;
 }
 
-std::map<std::string, std::string> flag_values(const job_order& x) {
-  const auto usual = job_order{};
+std::map<std::string, std::string> flag_values(const job_spec& x) {
+  const auto usual = job_spec{};
   auto result = std::map<std::string, std::string>{};
   const auto add = [&](const char* name, const auto& value, const auto& default_value) {
     if (value != default_value)

@@ -13,7 +13,7 @@ namespace troupe::jobs {
 struct typed_job {
   std::string name;
   std::string time; ///< See `read_time`.
-  job_order order;
+  job_spec order;
   bool may_replace = false;
 };
 
@@ -24,7 +24,7 @@ struct typed_job {
 
 /// What `read_job` needs to return `x`: the words behind the time, and the flags that
 /// differ from the defaults.
-[[nodiscard]] std::vector<std::string> action_words(const job_order& x);
-[[nodiscard]] std::map<std::string, std::string> flag_values(const job_order& x);
+[[nodiscard]] std::vector<std::string> action_words(const job_spec& x);
+[[nodiscard]] std::map<std::string, std::string> flag_values(const job_spec& x);
 
 } // namespace troupe::jobs

@@ -22,7 +22,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Covers the death of an actor that should have answered earlier.
-constexpr auto patience = duration{60s};
+constexpr auto timeout = duration{60s};
 
 // The time of the day may jump, and then other jobs are due.
 constexpr auto sleep_max = duration{10s};
@@ -57,7 +57,7 @@ router::attachments run_attachment(const std::string& name, const job_run& run) 
 
 /// The row of a message that the courier delivers exactly once.
 storage::effect
-message_of(const std::string& name, const job_run& run, const job_order& order) {
+message_of(const std::string& name, const job_run& run, const job_spec& order) {
   const auto what = router::outgoing_message{
     .service = order.service,
     .method = order.method,
@@ -109,7 +109,7 @@ void jobs_state::start(const jobs_environment* environment, random_source random
     ask_data(self_, environment_->data, std::move(x), done);
   };
   self_->send(
-    environment->courier,
+    environment->dispatcher,
     router::subscribe_jobs{caf::actor_cast<storage::outbox_listener>(self_)});
   self_->send(
     environment->router,
@@ -133,7 +133,7 @@ void jobs_state::on(const router::data_changed& x) {
 void jobs_state::on(const storage::outbox_owned& x) {
   if (x.slots_now && shards_.contains(x.shard)) { // Runs in the other slots go on.
     shards_.at(x.shard).jobs.keep_only([&](const std::string& job_name) {
-      return is_in(*x.slots_now, router::key_slot(job_name));
+      return is_in(*x.slots_now, storage::key_slot(job_name));
     });
     shards_.at(x.shard).timers.keep_only(
       [&](slot in) { return is_in(*x.slots_now, in); });
@@ -150,7 +150,7 @@ void jobs_state::on(const storage::outbox_owned& x) {
     master.vacancy = std::max(now().now - vacant->second, duration::zero());
   shards_.emplace(
     x.shard,
-    owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_order& order) {
+    owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& order) {
                                                   return schedule_of(order, zones_);
                                                 }}});
   shards_.at(x.shard).jobs.hold(is_held_);
@@ -170,7 +170,7 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
   const auto mastership = shards_.at(shard).mastership;
   self_
     ->request(
-      shards_.at(shard).reader, patience,
+      shards_.at(shard).reader, timeout,
       storage::read_outbox{shard, from, page_count, page_bytes})
     .then(
       [this, report, shard, mastership](storage::outbox_page& x) {
@@ -309,11 +309,11 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
   const auto limit = x.order->timeout;
   self_
     ->request(
-      environment_->calls, limit + patience,
+      environment_->calls, limit + timeout,
       router::describe_service{x.order->service, run_attachment(x.name, x.run), limit})
     .then(
       [this, x, order = *x.order, answer, done](const router::description_ptr& found) {
-        if (found && router::is_entity_service(found->service()))
+        if (found && router::grpc::is_entity_service(found->service()))
           ask_service({x.name, x.run, &order}, done);
         else
           answer(request_result::too_late, {});
@@ -335,9 +335,9 @@ void jobs_state::ask_service(
     .attachments = run_attachment(x.name, x.run)};
   router::mark_sender(
     call.attachments, router::id_of_external_call(call.service, call.method, call.key),
-    {{router::key_slot(x.name), job_key(x.name)},
+    {{storage::key_slot(x.name), job_key(x.name)},
      storage::to_wall_ms(x.run.due) + x.run.attempt});
-  self_->request(environment_->calls, limit + patience, std::move(call))
+  self_->request(environment_->calls, limit + timeout, std::move(call))
     .then(
       [done](const router::external_answer& answer) { done(answer.why); },
       [done](const error& why) { done(actors::ours(why)); });
@@ -346,7 +346,7 @@ void jobs_state::ask_service(
 void jobs_state::ask_server(
   const shard_jobs::request& x, std::function<void(const error&)> done) {
   const auto& urls = x.order->urls;
-  const auto to = monitor::webhook_url::parse(urls.at(x.run.server % urls.size()));
+  const auto to = router::webhook_url::parse(urls.at(x.run.server % urls.size()));
   const auto number = ++last_web_request_;
   auto& entry = web_requests_[number];
   entry.done = std::move(done);
@@ -360,9 +360,9 @@ void jobs_state::ask_server(
   else if (environment_->sockets == nullptr)
     answer(fail(ec::wrong_state, "simulated nodes have no network for web servers"));
   else
-    entry.what = std::make_unique<monitor::webhook_post>(
+    entry.what = std::make_unique<router::webhook_post>(
       *environment_->sockets, *to,
-      monitor::webhook_request{
+      router::webhook_request{
         .method = x.order->action == job_action::get ? "GET" : "POST",
         .json = x.order->content,
         .id = run_id(x.name, x.run.due, x.run.attempt)},
@@ -433,7 +433,7 @@ caf::result<found_job> jobs_state::on(const change_job& x) {
 
 caf::result<job_list> jobs_state::on(const list_jobs& x) {
   auto promise = self_->make_response_promise<job_list>();
-  const auto wait = lists_.size() < waiting_lists_max ? x.patience : duration::zero();
+  const auto wait = lists_.size() < waiting_lists_max ? x.timeout : duration::zero();
   lists_.push_back({x, now().now + wait, promise});
   answer_lists();
   if (!lists_.empty())

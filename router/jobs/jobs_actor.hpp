@@ -11,7 +11,7 @@
 #include "router/calls/external_calls_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
-#include "router/entities/courier_actor.hpp"
+#include "router/entities/dispatcher_actor.hpp"
 #include "router/entities/timer_queue.hpp"
 #include "router/http/webhook_io.hpp"
 #include "router/jobs/job_rows.hpp"
@@ -58,7 +58,7 @@ struct found_job {
 struct list_jobs {
   std::string part;
   std::size_t count_max = 0;
-  duration patience{}; ///< How long the answer may wait for missing shards.
+  duration timeout{}; ///< How long the answer may wait for missing shards.
 };
 
 struct job_list {
@@ -102,7 +102,7 @@ using jobs_actor = caf::typed_actor<
 struct jobs_environment {
   const actors::actor_context* context = nullptr;
   node_id self;
-  router::courier_actor courier;
+  router::dispatcher_actor dispatcher;
   router::data_router_actor router;
   router::data_client_actor data;
   router::external_calls_actor calls;
@@ -154,7 +154,7 @@ private:
     histogram& timer_lateness;
   };
   struct web_request {
-    std::unique_ptr<monitor::webhook_post> what;
+    std::unique_ptr<router::webhook_post> what;
     std::function<void(const error&)> done;
   };
   using event = std::function<shard_jobs::output(shard_jobs&, moment)>;

@@ -39,15 +39,15 @@ constexpr auto failing_max = std::size_t{20};
 constexpr auto peer_deadline = duration{2s};
 
 // A master reads its jobs after a start, an election and a restore.
-constexpr auto reading_patience = peer_deadline / 2;
+constexpr auto reading_timeout = peer_deadline / 2;
 
 /// Only a node with a copy of the catalog learns that a document does not exist.
-bool follows_drill(const parts::board& on) {
-  return on.get<std::shared_ptr<apps::node_copy>>() != nullptr;
+bool follows_drill(const parts::locator& on) {
+  return on.get<std::shared_ptr<router::node_copy>>() != nullptr;
 }
 
 parts::document drill_document() {
-  const auto apply = [](const parts::board& on) {
+  const auto apply = [](const parts::locator& on) {
     return follows_drill(on) ? parts::sent_to<jobs_actor>(on) : nullptr;
   };
   return {
@@ -61,21 +61,21 @@ struct jobs_tools {
   explicit jobs_tools(const parts::environment& in)
       : environment{
         .context = &in.context,
-        .self = in.board->get<cluster::stored_identity>().id,
-        .courier = in.board->get<router::courier_actor>(),
-        .router = in.board->get<router::data_router_actor>(),
-        .data = in.board->get<router::data_client_actor>(),
-        .calls = in.board->get<router::external_calls_actor>(),
+        .self = in.locator->get<cluster::stored_identity>().id,
+        .dispatcher = in.locator->get<router::dispatcher_actor>(),
+        .router = in.locator->get<router::data_router_actor>(),
+        .data = in.locator->get<router::data_client_actor>(),
+        .calls = in.locator->get<router::external_calls_actor>(),
         .config = in.config_of<jobs_config>(),
         .sockets = in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr,
         .note =
-          [board = in.board](const std::string& text) {
-            parts::note(*board, {"jobs", text});
+          [locator = in.locator](const std::string& text) {
+            parts::note(*locator, {"jobs", text});
           },
-        .awaits_drill = follows_drill(*in.board)} {}
+        .awaits_drill = follows_drill(*in.locator)} {}
 
   void release() {
-    environment.courier = nullptr;
+    environment.dispatcher = nullptr;
     environment.router = nullptr;
     environment.data = nullptr;
     environment.calls = nullptr;
@@ -88,7 +88,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto* tools = in.make<jobs_tools>(in);
     const auto jobs = engine.spawn(make_jobs, &tools->environment, in.random.fork());
-    in.board->put(jobs);
+    in.locator->put(jobs);
     return actors::child_handle{jobs};
   };
   return {{"jobs", start}};
@@ -141,18 +141,18 @@ job without_tokens(job x) {
 /// Sends `x` to the actor of this node, and passes the answer to `done`.
 template <class Query, class Request, class Done>
 void ask_actor(
-  const parts::asked& in, Request x, const parts::answer<Query>& to, Done done) {
-  if (const auto jobs = in.node->board->get<jobs_actor>())
+  const parts::rpc_context& in, Request x, const parts::answer<Query>& to, Done done) {
+  if (const auto jobs = in.node->locator->get<jobs_actor>())
     in.self->request(jobs, in.deadline, std::move(x)).then(std::move(done), to.failed());
   else
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
 }
 
 void list_own(
-  const parts::asked& in, const v1::OwnJobsQuery& x,
+  const parts::rpc_context& in, const v1::OwnJobsQuery& x,
   const parts::answer<v1::OwnJobsQuery>& to) {
   const auto question
-    = list_jobs{x.part(), listed_max, x.may_wait() ? reading_patience : duration::zero()};
+    = list_jobs{x.part(), listed_max, x.may_wait() ? reading_timeout : duration::zero()};
   ask_actor(in, question, to, [to, hides = in.is_viewer](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
@@ -165,7 +165,7 @@ void list_own(
 }
 
 void list(
-  const parts::asked& in, const v1::JobsQuery& x,
+  const parts::rpc_context& in, const v1::JobsQuery& x,
   const parts::answer<v1::JobsQuery>& to) {
   auto question = v1::OwnJobsQuery{};
   question.set_part(x.part());
@@ -200,7 +200,7 @@ void list(
 
 /// For the alerts.
 void list_failing(
-  const parts::asked& in, const parts::v1::JobFailuresQuery&,
+  const parts::rpc_context& in, const parts::v1::JobFailuresQuery&,
   const parts::answer<parts::v1::JobFailuresQuery>& to) {
   ask_actor(in, list_failing_jobs{failing_max}, to, [to](const failing_jobs& found) {
     auto reply = parts::v1::JobFailuresQuery::Reply{};
@@ -227,7 +227,7 @@ v1::RunRow run_row(const std::string& name, const job& of, const job_run& x, boo
 }
 
 /// As `jobs add` takes them.
-v1::JobWords words_of(const job_order& x) {
+v1::JobWords words_of(const job_spec& x) {
   auto result = v1::JobWords{};
   result.set_time(time_words(x));
   for (auto& word : action_words(x))
@@ -243,7 +243,7 @@ v1::JobWords words_of(const job_order& x) {
 }
 
 void history(
-  const parts::asked& in, const v1::JobHistoryQuery& x,
+  const parts::rpc_context& in, const v1::JobHistoryQuery& x,
   const parts::answer<v1::JobHistoryQuery>& to) {
   ask_actor(
     in, find_job{x.name()}, to,
@@ -269,7 +269,7 @@ void history(
 /// Answers with the changed job, and notes who has changed it.
 template <class Query>
 void change(
-  const parts::asked& in, change_job x, const std::string& what,
+  const parts::rpc_context& in, change_job x, const std::string& what,
   const std::string& author, const parts::answer<Query>& to) {
   const auto name = x.name;
   const auto note
@@ -285,7 +285,7 @@ void change(
 /// Says why no provider could execute the job now; empty if one can. A typing mistake
 /// would show only when the job runs.
 std::string
-missing_provider(const job_order& x, const registry::v1::ServicesQuery::Reply& all) {
+missing_provider(const job_spec& x, const registry::v1::ServicesQuery::Reply& all) {
   const auto service = registry::parse_service_name(x.service);
   auto methods = std::vector<std::string>{};
   for (const auto& row : all.providers())
@@ -301,7 +301,8 @@ missing_provider(const job_order& x, const registry::v1::ServicesQuery::Reply& a
 }
 
 parts::answer<v1::OrderJob> with_warning(
-  const parts::asked& in, const job_order& order, const parts::answer<v1::OrderJob>& to) {
+  const parts::rpc_context& in, const job_spec& order,
+  const parts::answer<v1::OrderJob>& to) {
   if (order.service.empty())
     return to;
   return parts::answer<v1::OrderJob>{[=](expected<v1::OrderJob::Reply> x) {
@@ -319,7 +320,8 @@ parts::answer<v1::OrderJob> with_warning(
 }
 
 void order(
-  const parts::asked& in, const v1::OrderJob& x, const parts::answer<v1::OrderJob>& to) {
+  const parts::rpc_context& in, const v1::OrderJob& x,
+  const parts::answer<v1::OrderJob>& to) {
   const auto what = decode_job(x.order());
   if (!what) {
     to.fail(fail(ec::malformed, "the order does not parse"));
@@ -343,7 +345,7 @@ void order(
 }
 
 void change_state(
-  const parts::asked& in, const v1::ChangeJob& x,
+  const parts::rpc_context& in, const v1::ChangeJob& x,
   const parts::answer<v1::ChangeJob>& to) {
   const auto change_to = [action = x.action()](
                            std::optional<job> present, wall_point now,
@@ -361,12 +363,12 @@ void change_state(
   change(in, change_job{x.name(), change_to}, x.action(), x.author(), to);
 }
 
-std::vector<parts::question> job_questions() {
+std::vector<parts::rpc> job_rpcs() {
   return {
-    parts::seeing(parts::answering(list)),
-    parts::seeing(parts::answering(list_own)),
-    parts::seeing(parts::answering(list_failing)),
-    parts::seeing(parts::answering(history)),
+    parts::for_viewers(parts::answering(list)),
+    parts::for_viewers(parts::answering(list_own)),
+    parts::for_viewers(parts::answering(list_failing)),
+    parts::for_viewers(parts::answering(history)),
     parts::answering(order),
     parts::answering(change_state)};
 }
@@ -381,7 +383,7 @@ parts::part jobs_part() {
     .restarts_with = {"router", "entities"},
     .config = {schema_of<jobs_config>()},
     .children = children,
-    .questions = job_questions(),
+    .rpcs = job_rpcs(),
     .commands = {jobs_command()},
     .names = {job_names()},
     .documents = {drill_document()},

@@ -41,9 +41,9 @@ std::string plain_name(std::string x) {
 std::string zone_file_of(const std::string& name) {
   if (!is_name(name))
     return {};
-  auto trouble = std::error_code{};
-  const auto path = std::filesystem::canonical(folder + name, trouble);
-  return !trouble && std::filesystem::is_regular_file(path, trouble) ? path.string() : "";
+  auto failure = std::error_code{};
+  const auto path = std::filesystem::canonical(folder + name, failure);
+  return !failure && std::filesystem::is_regular_file(path, failure) ? path.string() : "";
 }
 
 /// Whether a rule like "CET-1CEST,M3.5.0,M10.5.0/3" has all its parts. Abseil checks those

@@ -27,7 +27,7 @@ std::optional<wall_point> next_start_of(std::string_view name, const job& x) {
 }
 
 /// Lets a run continue at the next server.
-job_run at_next_server(job_run x, const job_order& of) {
+job_run at_next_server(job_run x, const job_spec& of) {
   if (!of.urls.empty())
     x.server = static_cast<std::uint32_t>((x.server + 1) % of.urls.size());
   return x;

@@ -30,14 +30,14 @@ public:
     std::uint64_t version = 0; ///< The row must have it.
     std::string bytes;
     std::optional<wall_point> expires{};
-    std::vector<job_run> messages{};  ///< To be stored in the same write.
-    const job_order* order = nullptr; ///< Until the next event.
+    std::vector<job_run> messages{}; ///< To be stored in the same write.
+    const job_spec* order = nullptr; ///< Until the next event.
   };
 
   struct request {
     std::string name;
     job_run run;
-    const job_order* order = nullptr; ///< Until the next event.
+    const job_spec* order = nullptr; ///< Until the next event.
   };
 
   struct finished_run {
@@ -57,7 +57,7 @@ public:
   };
 
   /// Fails if this node cannot know when a job is due.
-  using scheduler = std::function<expected<schedule>(const job_order&)>;
+  using scheduler = std::function<expected<schedule>(const job_spec&)>;
 
   shard_jobs(const mastership& master, scheduler schedules)
       : master_{master}, schedules_{std::move(schedules)} {}

@@ -5,7 +5,7 @@ troupe_library(NAME router_join
     join_part.cpp
     seed_folder.cpp
     seed_writer_actor.cpp
-    token_book.cpp
+    token_registry.cpp
     token_line.cpp
-    token_questions.cpp
+    token_rpcs.cpp
   DEPS troupe::router_data troupe::cluster_keys troupe::cluster_membership)

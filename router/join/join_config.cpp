@@ -2,7 +2,7 @@
 
 #include "actors/base/config.hpp"
 
-namespace troupe::apps {
+namespace troupe::router {
 
 const std::vector<config_key>& join_config::keys() {
   constexpr auto key = config_section<join_config>{"join"};
@@ -17,4 +17,4 @@ const std::vector<config_key>& join_config::keys() {
 
 error join_config::validate() const { return check_ranges(keys(), *this); }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 struct join_config {
   std::string seeds_dir;
@@ -16,4 +16,4 @@ struct join_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::apps
+} // namespace troupe::router

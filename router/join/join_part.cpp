@@ -5,7 +5,7 @@
 #include "router/join/parts.hpp"
 #include "router/join/seed_folder.hpp"
 #include "router/join/seed_writer_actor.hpp"
-#include "router/join/token_questions.hpp"
+#include "router/join/token_rpcs.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -32,12 +32,12 @@ void add_kept_seeds(parts::environment& in) {
   const auto kept = read_seed_folder(folder);
   if (kept && kept->empty())
     return;
-  auto founding = in.board->get<cluster::founding_config>();
-  auto seeds = in.board->get<cluster::seed_list>();
+  auto founding = in.locator->get<cluster::founding_config>();
+  auto seeds = in.locator->get<cluster::seed_list>();
   // The cluster that this node would create alone exists already, or that cannot be ruled out.
   if (founding.founders.size() == 1)
     founding.founders.clear();
-  const auto own = in.board->get<cluster::member>().endpoints.link;
+  const auto own = in.locator->get<cluster::member>().endpoints.link;
   if (!kept)
     in.context.log.error("the seeds cannot be read", "why", kept.error());
   for (const auto& x : kept ? *kept : std::vector<std::string>{})
@@ -45,8 +45,8 @@ void add_kept_seeds(parts::environment& in) {
       seeds.addresses.push_back(x);
       founding.seeds.push_back(x);
     }
-  in.board->put(std::move(founding));
-  in.board->put(std::move(seeds));
+  in.locator->put(std::move(founding));
+  in.locator->put(std::move(seeds));
 }
 
 std::vector<actors::child_spec> join_children(parts::environment& in) {
@@ -56,9 +56,10 @@ std::vector<actors::child_spec> join_children(parts::environment& in) {
   const auto start = [&in, folder](caf::actor_system&) {
     return expected<actors::child_handle>{in.spawn_blocking(
       make_seed_writer, &in.context,
-      std::shared_ptr<disk>{std::make_shared<storage::posix_disk>(folder)},
-      in.board->get<cluster::member>().node.id, in.board->get<cluster::charter>().cluster,
-      in.board->get<cluster::membership_actor>())};
+      std::shared_ptr<disk>{std::make_shared<actors::posix_disk>(folder)},
+      in.locator->get<cluster::member>().node.id,
+      in.locator->get<cluster::charter>().cluster,
+      in.locator->get<cluster::membership_actor>())};
   };
   return {{"seed-writer", start}};
 }
@@ -73,10 +74,10 @@ parts::part join_part() {
     .config = {schema_of<join_config>()},
     .prepare = add_kept_seeds,
     .children = join_children,
-    .questions = token_questions(),
+    .rpcs = token_rpcs(),
     .commands = {token_command()},
     .check_files = check_seed_folder,
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

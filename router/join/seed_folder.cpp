@@ -9,17 +9,17 @@
 #include <string_view>
 #include <system_error>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 expected<std::vector<std::string>> read_seed_folder(const std::string& folder) {
-  auto trouble = std::error_code{};
-  if (!std::filesystem::is_directory(folder, trouble))
+  auto failure = std::error_code{};
+  if (!std::filesystem::is_directory(folder, failure))
     return fail(
       ec::invalid_config,
       "join.seeds_dir is " + folder + ", which is no folder; create it");
   const auto path = folder + "/" + seed_file_name;
   auto result = std::vector<std::string>{};
-  const auto text = read_regular_file("the seeds in", path);
+  const auto text = actors::read_regular_file("the seeds in", path);
   if (!text && text.error() == ec::not_found)
     return result;
   if (!text)
@@ -47,4 +47,4 @@ std::string seed_file_text(const std::vector<std::string>& addresses) {
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

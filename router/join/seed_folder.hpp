@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 inline constexpr auto seed_file_name = "SEEDS";
 inline constexpr auto cluster_id_file_name = "CLUSTER_ID";
@@ -25,4 +25,4 @@ read_seed_folder(const std::string& folder);
 /// Returns the content of the file.
 [[nodiscard]] std::string seed_file_text(const std::vector<std::string>& addresses);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -9,7 +9,7 @@
 
 #include <caf/actor_cast.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -63,4 +63,4 @@ cluster::member_listener::behavior_type make_seed_writer(
   }};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -12,7 +12,7 @@
 
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Spawn function.
 /// @pre `context` outlives the actor.
@@ -21,4 +21,4 @@ cluster::member_listener::behavior_type make_seed_writer(
   const std::shared_ptr<disk>& folder, const node_id& own, const cluster_id& of,
   const cluster::membership_actor& membership);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 std::string as_shell_word(std::string_view text) {
   const auto is_plain = [](char x) {
@@ -26,4 +26,4 @@ token_line(std::string_view program, std::string_view token, std::string_view ad
     "echo {} | {} join {}", as_shell_word(token), program, as_shell_word(address));
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Returns `text` as one word of a POSIX shell, in quotes only if it needs them.
 [[nodiscard]] std::string as_shell_word(std::string_view text);
@@ -15,4 +15,4 @@ namespace troupe::apps {
 [[nodiscard]] std::string
 token_line(std::string_view program, std::string_view token, std::string_view address);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -19,7 +19,7 @@ app_listing
 rows_listing(const entity_name& of, std::string_view family, std::string_view prefix) {
   const auto before_key = row_key(of, family);
   auto result = app_listing{{}, before_key.size()};
-  result.rows.first = result.rows.what.last = key_slot(of.key);
+  result.rows.first = result.rows.what.last = storage::key_slot(of.key);
   result.rows.what.prefix = before_key + std::string{prefix};
   return result;
 }

@@ -100,7 +100,7 @@ view_one_or_page(const v1::StoredQuery::Reply& x, const parts::invocation& typed
 }
 
 error run_stored(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   if (!x.arguments.empty())
     return parts::showing(ask_stored<v1::StoredQuery::STATES>, view_listed)(in, x, done);
@@ -119,7 +119,7 @@ parts::part listing_part() {
   reading.print = nullptr; // The log would call it a change, and show keys of users.
   return {
     .name = "listing",
-    .questions = {std::move(reading)},
+    .rpcs = {std::move(reading)},
     .commands
     = {{.name = "stored",
         .parameters = {{"SERVICE", "entity"}},

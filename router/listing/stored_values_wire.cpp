@@ -51,7 +51,7 @@ error check_declared(const v1::StoredQuery& x, const v1::TypesQuery::Reply& decl
 class stored_reading : public std::enable_shared_from_this<stored_reading> {
 public:
   stored_reading(
-    const parts::asked& in, data_client_actor data, v1::StoredQuery what,
+    const parts::rpc_context& in, data_client_actor data, v1::StoredQuery what,
     parts::answer<v1::StoredQuery> to)
       : asked_{in}, clock_{in.node->context.clock}, data_{std::move(data)},
         what_{std::move(what)}, to_{std::move(to)},
@@ -73,7 +73,7 @@ private:
 
   void fetch_row() {
     auto request = data_read_request{};
-    request.in = key_slot(what_.key());
+    request.in = storage::key_slot(what_.key());
     request.keys
       = {is_table() ? table_key(what_.name(), what_.key()) : state_key(entity())};
     request.what = storage::row_fetch{storage::space::app, is_rows()};
@@ -186,7 +186,7 @@ private:
     return result;
   }
 
-  parts::asked asked_;
+  parts::rpc_context asked_;
   const actors::node_clock* clock_;
   data_client_actor data_;
   v1::StoredQuery what_;
@@ -220,17 +220,17 @@ expected<v1::StoredQuery> checked_query(v1::StoredQuery x) {
 } // namespace
 
 void read_stored(
-  const parts::asked& in, const v1::StoredQuery& x,
+  const parts::rpc_context& in, const v1::StoredQuery& x,
   const parts::answer<v1::StoredQuery>& to) {
   auto query = checked_query(x);
   if (!query)
     return to.fail(query.error());
   const auto name = (x.what() == v1::StoredQuery::TABLE ? "table:" : "") + query->name();
-  if (!permits(parts::rights_of(in.who, in.node->board), actors::right::read, name))
+  if (!permits(parts::rights_of(in.who, in.node->locator), actors::right::read, name))
     return to.fail(fail(
       ec::unauthorized,
       fmt::format("the rights of {} do not include read={}", in.who, name)));
-  auto data = in.node->board->get<data_client_actor>();
+  auto data = in.node->locator->get<data_client_actor>();
   if (!data)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   std::make_shared<stored_reading>(in, std::move(data), std::move(*query), to)->begin();

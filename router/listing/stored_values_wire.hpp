@@ -4,14 +4,14 @@
 /// bypasses the rules of the services. Therefore the question is for operators only.
 #pragma once
 
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "router/listing/listing.pb.h"
 
 namespace troupe::router {
 
 /// Needs the right `read` for the name of the service, or for `table:NAME`.
 void read_stored(
-  const parts::asked& in, const v1::StoredQuery& x,
+  const parts::rpc_context& in, const v1::StoredQuery& x,
   const parts::answer<v1::StoredQuery>& to);
 
 } // namespace troupe::router

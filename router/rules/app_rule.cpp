@@ -20,7 +20,7 @@ void add_rule_type(const std::string& name, app_rule_type keeps) {
 }
 
 expected<std::vector<bool>> run_app_rule(
-  const app_rule& what, const call_facts& call, const call_side& caller,
+  const app_rule& what, const call_info& call, const call_side& caller,
   const std::vector<route_provider>& providers) {
   const auto keeps = known_types().find(what.type);
   if (!keeps)

@@ -82,7 +82,7 @@ private:
     time_point until;
   };
 
-  struct open_question {
+  struct open_query {
     std::vector<continuation> waiting{};
     std::size_t bytes = 0;
   };
@@ -90,7 +90,7 @@ private:
   authorizer_config config_;
   std::map<question, known_answer> answers_;
   std::deque<question> order_; // Of `answers_`, oldest first. May name one twice.
-  std::map<question, open_question> open_;
+  std::map<question, open_query> open_;
   std::size_t held_bytes_ = 0;
 };
 

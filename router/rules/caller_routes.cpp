@@ -54,7 +54,7 @@ std::ptrdiff_t selectivity_of(const Term& x) {
 } // namespace
 
 caller_routes::route caller_routes::find(
-  const std::shared_ptr<const choice_table>& table, const call_facts& call,
+  const std::shared_ptr<const choice_table>& table, const call_info& call,
   explanation* steps, random_source* random) {
   if (table_ != table || steps || plans_.size() >= plans_max) {
     latest_ = nullptr;
@@ -201,7 +201,7 @@ void caller_routes::try_rule(const method_plan& plan, std::size_t i) {
     applies_[i / 64] |= bit;
 }
 
-void caller_routes::evaluate(const method_plan& plan, const call_facts& call) {
+void caller_routes::evaluate(const method_plan& plan, const call_info& call) {
   values_.assign(plan.fields.size(), {});
   attached_ = call.attached;
   for (auto i = std::size_t{0}; i < plan.fields.size(); ++i) {
@@ -239,7 +239,7 @@ bool caller_routes::applies(std::size_t rule) const {
 // meet a share within two calls, whereas random ones would miss it by six. Calls that must stay
 // together get their position from their key.
 void caller_routes::draw_share(
-  method_plan& plan, const call_facts& call, random_source* random) {
+  method_plan& plan, const call_info& call, random_source* random) {
   constexpr auto golden_ratio = std::uint64_t{0x9E37'79B9'7F4A'7C15};
   share_ = nullptr;
   const auto is_open = [this](std::size_t rule) { return applies(rule); };
@@ -267,7 +267,7 @@ void caller_routes::draw_share(
 }
 
 // A script that fails keeps none.
-void caller_routes::run_scripts(const method_plan& plan, const call_facts& call) {
+void caller_routes::run_scripts(const method_plan& plan, const call_info& call) {
   const auto& providers = table_->providers();
   kept_by_scripts_.clear();
   for (const auto& x : plan.rules) {

@@ -13,7 +13,7 @@
 
 #include "actors/base/random.hpp"
 #include "router/balance/balancer.hpp"
-#include "router/rules/call_facts.hpp"
+#include "router/rules/call_info.hpp"
 #include "router/rules/choice_table.hpp"
 #include "router/rules/condition.hpp"
 #include "router/rules/explanation.hpp"
@@ -55,7 +55,7 @@ public:
   /// The result is valid until the next call. `steps` may be null; otherwise the rules are
   /// applied anew and tell what they do. Without `random`, rules with a share do not apply.
   [[nodiscard]] route find(
-    const std::shared_ptr<const choice_table>& table, const call_facts& call,
+    const std::shared_ptr<const choice_table>& table, const call_info& call,
     explanation* steps, random_source* random = nullptr);
 
 private:
@@ -113,9 +113,9 @@ private:
   void index_attachments(method_plan& plan) const;
   [[nodiscard]] const condition_term* first_false(const open_rule& x) const;
   void try_rule(const method_plan& plan, std::size_t i);
-  void evaluate(const method_plan& plan, const call_facts& call);
-  void run_scripts(const method_plan& plan, const call_facts& call);
-  void draw_share(method_plan& plan, const call_facts& call, random_source* random);
+  void evaluate(const method_plan& plan, const call_info& call);
+  void run_scripts(const method_plan& plan, const call_info& call);
+  void draw_share(method_plan& plan, const call_info& call, random_source* random);
   [[nodiscard]] bool applies(std::size_t rule) const;
   [[nodiscard]] std::string why_not_applied(const open_rule& x) const;
   [[nodiscard]] lane make_lane(const method_plan& plan, explanation* steps) const;

@@ -14,13 +14,13 @@ constexpr auto lists_max = std::size_t{1'000};
 
 } // namespace
 
-choice_table::choice_table(route_facts facts) : facts_{std::move(facts)} {
-  TROUPE_ASSERT(facts_.retries && find_balancer(facts_.settings.all.balancer));
-  for (const auto& [method, of_method] : facts_.settings.methods)
+choice_table::choice_table(route_info info) : info_{std::move(info)} {
+  TROUPE_ASSERT(info_.retries && find_balancer(info_.settings.all.balancer));
+  for (const auto& [method, of_method] : info_.settings.methods)
     TROUPE_ASSERT(find_balancer(of_method.balancer));
-  facts_.rules = rules_for(facts_.service, std::move(facts_.rules));
-  access_ = take_access_rules(facts_.rules);
-  trims_replies_ = std::ranges::all_of(facts_.providers, &route_provider::trims_replies);
+  info_.rules = rules_for(info_.service, std::move(info_.rules));
+  access_ = take_access_rules(info_.rules);
+  trims_replies_ = std::ranges::all_of(info_.providers, &route_provider::trims_replies);
 }
 
 std::shared_ptr<const target_list>
@@ -31,12 +31,12 @@ choice_table::targets(const std::vector<bool>& kept) const {
   auto chosen = std::vector<target>{};
   for (auto i = std::size_t{0}; i < kept.size(); ++i)
     if (kept[i]) {
-      const auto& x = facts_.providers[i];
+      const auto& x = info_.providers[i];
       chosen.push_back({x.name, i, x.weight, x.last_resort, x.load});
     }
   if (lists_.size() >= lists_max)
     lists_.clear();
-  return lists_[kept] = std::make_shared<const target_list>(chosen, facts_.balancing);
+  return lists_[kept] = std::make_shared<const target_list>(chosen, info_.balancing);
 }
 
 } // namespace troupe::router

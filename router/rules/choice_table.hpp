@@ -61,7 +61,7 @@ struct service_traits {
 };
 
 /// What a table is made of.
-struct route_facts {
+struct route_info {
   std::string service; ///< group/interface:version
   std::vector<route_provider> providers{};
   std::vector<routing_rule> rules{}; ///< Those for other services are left out.
@@ -81,42 +81,42 @@ struct route_facts {
 class choice_table {
 public:
   /// @pre All names of balancers are known, and all pointers are set.
-  explicit choice_table(route_facts facts);
+  explicit choice_table(route_info info);
 
-  [[nodiscard]] const std::string& service() const { return facts_.service; }
+  [[nodiscard]] const std::string& service() const { return info_.service; }
   [[nodiscard]] const std::vector<route_provider>& providers() const {
-    return facts_.providers;
+    return info_.providers;
   }
-  [[nodiscard]] std::uint32_t entity_field() const { return facts_.entity_field; }
+  [[nodiscard]] std::uint32_t entity_field() const { return info_.entity_field; }
   /// Whether all providers do so. See `provider_entry`.
   [[nodiscard]] bool trims_replies() const { return trims_replies_; }
 
   [[nodiscard]] const std::vector<registry::routable_field>& routable() const {
-    return facts_.routable;
+    return info_.routable;
   }
 
-  [[nodiscard]] const service_traits& traits() const { return facts_.traits; }
+  [[nodiscard]] const service_traits& traits() const { return info_.traits; }
 
   /// Null for an unknown method.
   [[nodiscard]] const std::shared_ptr<call_statistics>&
   statistics_of(std::string_view method) const {
     static const auto none = std::shared_ptr<call_statistics>{};
-    const auto found = facts_.statistics.find(method);
-    return found == facts_.statistics.end() ? none : found->second;
+    const auto found = info_.statistics.find(method);
+    return found == info_.statistics.end() ? none : found->second;
   }
 
   /// Whether the node has never read the rules. Then the table has no providers, and the
   /// providers of the node execute no calls.
-  [[nodiscard]] bool lacks_rules() const { return facts_.lacks_rules; }
+  [[nodiscard]] bool lacks_rules() const { return info_.lacks_rules; }
 
   /// In the order in which they are applied.
-  [[nodiscard]] const std::vector<routing_rule>& rules() const { return facts_.rules; }
+  [[nodiscard]] const std::vector<routing_rule>& rules() const { return info_.rules; }
   /// Those that say who may call. They are not among `rules`.
   [[nodiscard]] const std::vector<routing_rule>& access_rules() const { return access_; }
-  [[nodiscard]] const script_limits& scripts() const { return facts_.scripts; }
-  [[nodiscard]] retry_budget& retries() const { return *facts_.retries; }
+  [[nodiscard]] const script_limits& scripts() const { return info_.scripts; }
+  [[nodiscard]] retry_budget& retries() const { return *info_.retries; }
   [[nodiscard]] const call_settings& settings_of(std::string_view method) const {
-    return facts_.settings.of(method);
+    return info_.settings.of(method);
   }
 
   /// The providers for which `kept` is true, ready for balancers. Callers share the lists.
@@ -124,7 +124,7 @@ public:
   targets(const std::vector<bool>& kept) const;
 
 private:
-  route_facts facts_;
+  route_info info_;
   std::vector<routing_rule> access_;
   bool trims_replies_ = false;
   mutable std::mutex mutex_; // Guards `lists_`.

@@ -91,7 +91,7 @@ choice use(const picked_target& x, time_point now) {
 } // namespace
 
 choice choose(
-  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const std::shared_ptr<const choice_table>& from, const call_info& call,
   caller_routes& caller, time_point now, random_source& random, explanation* steps) {
   if (call.costs_retry && !from->retries().allows(now))
     return {choice_result::no_retry, 0};
@@ -127,7 +127,7 @@ choice choose(
 }
 
 std::vector<choice> choose_all(
-  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const std::shared_ptr<const choice_table>& from, const call_info& call,
   caller_routes& caller, time_point now) {
   const auto* lane = caller.find(from, call, nullptr).where;
   auto result = std::vector<choice>{};
@@ -172,7 +172,7 @@ std::string without_rules(std::string_view node) {
 }
 
 std::string explain(
-  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const std::shared_ptr<const choice_table>& from, const call_info& call,
   const call_side& caller, time_point now, random_source& random) {
   auto steps = explanation{};
   for (const auto& x : call.fields)

@@ -7,7 +7,7 @@
 #include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
-#include "router/rules/call_facts.hpp"
+#include "router/rules/call_info.hpp"
 #include "router/rules/caller_routes.hpp"
 
 #include <cstddef>
@@ -36,7 +36,7 @@ struct choice {
 /// Cost: independent of the number of providers, except for the first call after a change.
 /// @param steps Receives what is done and why; null: nobody wants to know.
 [[nodiscard]] choice choose(
-  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const std::shared_ptr<const choice_table>& from, const call_info& call,
   caller_routes& caller, time_point now, random_source& random,
   explanation* steps = nullptr);
 
@@ -45,7 +45,7 @@ struct choice {
 /// takes calls, it chooses those that they allow. Empty only if `choose` finds none, either.
 /// Rules with a share do not apply.
 [[nodiscard]] std::vector<choice> choose_all(
-  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const std::shared_ptr<const choice_table>& from, const call_info& call,
   caller_routes& caller, time_point now);
 
 /// Why there is no provider, for the caller.
@@ -57,7 +57,7 @@ struct choice {
 
 /// The steps of a choice for a call that is not sent.
 [[nodiscard]] std::string explain(
-  const std::shared_ptr<const choice_table>& from, const call_facts& call,
+  const std::shared_ptr<const choice_table>& from, const call_info& call,
   const call_side& caller, time_point now, random_source& random);
 
 } // namespace troupe::router

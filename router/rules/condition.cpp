@@ -129,17 +129,17 @@ public:
   expected<condition> read() {
     auto result = condition{};
     result.when = read_side(side::left);
-    if (!trouble_ && !skip("=>"))
+    if (!failure_ && !skip("=>"))
       wrong("'=>' is missing: write CALLS => PROVIDERS");
-    if (!trouble_)
+    if (!failure_)
       result.then = read_side(side::right);
-    if (!trouble_ && at_ < text_.size())
+    if (!failure_ && at_ < text_.size())
       wrong(
         "expected '&', ',' or the end, not '"
         + std::string{rest().substr(0, std::max<std::size_t>(utf8_size(rest()), 1))}
         + "'");
-    if (trouble_)
-      return std::move(trouble_);
+    if (failure_)
+      return std::move(failure_);
     return result;
   }
 
@@ -151,14 +151,14 @@ private:
       return result;
     do
       result.push_back(read_term(where));
-    while (!trouble_ && skip("&"));
+    while (!failure_ && skip("&"));
     return result;
   }
 
   condition_term read_term(side where) {
     auto result = condition_term{};
     result.key = read_checked_key(where);
-    if (trouble_)
+    if (failure_)
       return result;
     result.negated = skip("!=");
     if (!result.negated && (rest().starts_with("=>") || !skip("="))) {
@@ -167,7 +167,7 @@ private:
     }
     do
       result.values.push_back(read_checked_value(result.key.field, where));
-    while (!trouble_ && skip(","));
+    while (!failure_ && skip(","));
     return result;
   }
 
@@ -241,7 +241,7 @@ private:
       const auto begin = at_++;
       if (where == side::left)
         wrong_at(begin, "'$' can be used only on the right side of '=>'");
-      auto key = trouble_ ? condition_key{} : read_checked_key(side::reference);
+      auto key = failure_ ? condition_key{} : read_checked_key(side::reference);
       return {condition_value::kind::reference, to_string(key), std::move(key)};
     }
     const auto word = read_word();
@@ -292,13 +292,13 @@ private:
 
   // Only the first mistake is reported.
   void wrong_at(std::size_t position, const std::string& what) {
-    if (trouble_)
+    if (failure_)
       return;
     const auto before = text_.substr(0, position);
     const auto lines = std::count(before.begin(), before.end(), '\n');
     const auto column
       = lines == 0 ? start_.column + position : position - before.rfind('\n');
-    trouble_ = fail(
+    failure_ = fail(
       ec::invalid_argument, std::to_string(start_.line + static_cast<std::size_t>(lines))
                               + ':' + std::to_string(column) + ": " + what);
   }
@@ -307,7 +307,7 @@ private:
   text_place start_;
   rule_syntax syntax_;
   std::size_t at_ = 0;
-  error trouble_;
+  error failure_;
 };
 
 bool value_matches(

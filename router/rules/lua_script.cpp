@@ -144,8 +144,8 @@ lua_script::load(const script_rule& what, script_limits limits) {
     return fail(
       ec::invalid_argument, "script_limits::bytes_max is too small for any script");
   auto job = load_job{what.source};
-  if (auto trouble = result->call_protected(load_chunk, &job))
-    return trouble;
+  if (auto failure = result->call_protected(load_chunk, &job))
+    return failure;
   return result;
 }
 
@@ -158,8 +158,8 @@ expected<std::vector<bool>> lua_script::run(
   std::string_view method, std::span<const request_field> fields, const call_side& caller,
   const std::vector<route_provider>& providers, const attached_texts* attached) {
   auto job = run_job{method, fields, caller, providers, attached};
-  if (auto trouble = call_protected(run_chunk, &job))
-    return trouble;
+  if (auto failure = call_protected(run_chunk, &job))
+    return failure;
   return std::move(job.kept);
 }
 

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -21,23 +21,23 @@ const auto rule_keys = std::vector<std::string>{
   "name",   "service", "instance", "priority", "force",   "enabled",  "condition", "tag",
   "script", "type",    "argument", "callers",  "methods", "attached", "percent"};
 
-std::string at_place(const std::string& path, router::text_place at) {
+std::string at_place(const std::string& path, text_place at) {
   return path + ':' + std::to_string(at.line) + ':' + std::to_string(at.column) + ": ";
 }
 
-router::text_place place_of(toml_place x) { return {x.line, x.column}; }
+text_place place_of(toml_place x) { return {x.line, x.column}; }
 
 void take_text(const toml_entry& rule, std::string_view key, std::string& result) {
   if (const auto x = rule.find(key))
     result = x->text();
 }
 
-router::access_rule read_access(const toml_entry& rule) {
-  auto result = router::access_rule{};
+access_rule read_access(const toml_entry& rule) {
+  auto result = access_rule{};
   const auto callers = rule.need("callers");
   result.callers = callers.texts();
   for (const auto& each : result.callers)
-    if (each == router::authorizer_mark || each.find_first_of(" ,") != each.npos)
+    if (each == authorizer_mark || each.find_first_of(" ,") != each.npos)
       callers.reject(
         "'" + each + "' names no caller; write a service, the name of a key, "
         + "user@issuer or ask:SERVICE, with * for any text");
@@ -46,25 +46,25 @@ router::access_rule read_access(const toml_entry& rule) {
   return result;
 }
 
-router::script_rule read_script(const toml_entry& x) {
-  auto result = router::script_rule{};
+script_rule read_script(const toml_entry& x) {
+  auto result = script_rule{};
   result.source = x.text();
   result.at = place_of(x.content_place());
-  if (const auto loaded = router::lua_script::load(result, {}); !loaded)
+  if (const auto loaded = lua_script::load(result, {}); !loaded)
     x.reject_content(loaded.error());
   return result;
 }
 
 void read_decision(const toml_entry& x, routing_rule& result, rule_syntax syntax) {
   if (const auto tag = x.find("tag"); tag && !tag->text().empty()) {
-    auto rule = router::tag_rule{tag->text()};
+    auto rule = tag_rule{tag->text()};
     take_text(x, "attached", rule.attached);
     result.what = std::move(rule);
   }
   if (const auto percent = x.find("percent"))
     result.percent = static_cast<std::uint32_t>(percent->whole_number(0, 100));
   if (x.has("type")) {
-    auto rule = router::app_rule{};
+    auto rule = app_rule{};
     take_text(x, "type", rule.type);
     take_text(x, "argument", rule.argument);
     result.what = std::move(rule);
@@ -75,8 +75,7 @@ void read_decision(const toml_entry& x, routing_rule& result, rule_syntax syntax
     result.what = read_access(x);
   if (const auto condition = x.find("condition")) {
     const auto text = condition->text();
-    auto parsed
-      = router::parse_condition(text, place_of(condition->content_place()), syntax);
+    auto parsed = parse_condition(text, place_of(condition->content_place()), syntax);
     if (!parsed)
       condition->reject_content(parsed.error());
     result.what = std::move(*parsed);
@@ -104,36 +103,36 @@ void check_combination(const toml_entry& x) {
     "belongs to a condition, in a rule without instance");
 }
 
-router::name_mistake caller_mistake(const std::string& x) {
-  if (x.starts_with(router::authorizer_mark)) {
-    const auto service = x.substr(router::authorizer_mark.size());
-    auto found = router::service_mistake(service);
-    return found ? found : router::word_mistake(service, "the service to ask");
+name_mistake caller_mistake(const std::string& x) {
+  if (x.starts_with(authorizer_mark)) {
+    const auto service = x.substr(authorizer_mark.size());
+    auto found = service_mistake(service);
+    return found ? found : word_mistake(service, "the service to ask");
   }
   if (x.empty())
     return "a caller is empty; for clients without a name, write anonymous";
   // Only the users of an issuer can have such signs in their names.
   if (x.find_first_of("@*") == x.npos && x.find_first_of(";|\"") != x.npos)
     return "'" + x + "' cannot be a caller; write each name by itself";
-  return router::punctuation_mistake(x);
+  return punctuation_mistake(x);
 }
 
 void check_names(const toml_entry& rule) {
-  const auto refuse = [](const toml_entry& at, const router::name_mistake& found) {
+  const auto refuse = [](const toml_entry& at, const name_mistake& found) {
     if (found)
       at.reject(*found);
   };
   if (const auto x = rule.find("service"))
-    refuse(*x, router::service_mistake(x->text()));
+    refuse(*x, service_mistake(x->text()));
   if (const auto x = rule.find("instance"); x && !x->text().empty())
-    refuse(*x, router::word_mistake(x->text(), "a node"));
+    refuse(*x, word_mistake(x->text(), "a node"));
   if (const auto x = rule.find("tag"))
-    refuse(*x, router::word_mistake(x->text(), "a tag"));
+    refuse(*x, word_mistake(x->text(), "a tag"));
   if (const auto x = rule.find("attached"))
-    refuse(*x, router::word_mistake(x->text(), "an attachment"));
+    refuse(*x, word_mistake(x->text(), "an attachment"));
   if (const auto x = rule.find("methods"))
     for (const auto& each : x->texts())
-      refuse(*x, router::method_mistake(each));
+      refuse(*x, method_mistake(each));
   if (const auto x = rule.find("callers"))
     for (const auto& each : x->texts())
       refuse(*x, caller_mistake(each));
@@ -193,8 +192,8 @@ parse_rule_file(std::string_view text, const std::string& path, rule_syntax synt
     = toml_report{.path = path, .code = ec::invalid_argument, .with_column = true};
   const auto read
     = [&](const toml_entry& root) { result = read_routing_rules(root, syntax); };
-  if (auto trouble = read_toml(text, report, read))
-    return trouble;
+  if (auto failure = read_toml(text, report, read))
+    return failure;
   return result;
 }
 
@@ -208,11 +207,11 @@ std::string
 rule_findings(const std::vector<routing_rule>& rules, const std::string& path) {
   auto result = std::string{};
   auto choosing = rules;
-  static_cast<void>(router::take_access_rules(choosing));
+  static_cast<void>(take_access_rules(choosing));
   for (const auto& x : router::check_rules(choosing))
     result += at_place(path, x.at) + "rule '" + x.rule + "' is "
               + std::string{to_string(x.fault)} + ": " + x.why + '\n';
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

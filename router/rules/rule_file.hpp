@@ -24,20 +24,20 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// @param path Of the file, for messages.
 /// Fails with ec::invalid_argument. The text names file, line and column of the first
 /// mistake: "gray.toml:4:14: ...".
-[[nodiscard]] expected<std::vector<router::routing_rule>> parse_rule_file(
+[[nodiscard]] expected<std::vector<routing_rule>> parse_rule_file(
   std::string_view text, const std::string& path,
-  router::rule_syntax syntax = router::rule_syntax::checked);
+  rule_syntax syntax = rule_syntax::checked);
 
 /// Whether the text is `rule = []`. Unlike an empty file, that is no accident.
 [[nodiscard]] bool says_no_rules(std::string_view text);
 
 /// One line for each finding of `router::check_rules`, with its place; empty if all is well.
 [[nodiscard]] std::string
-rule_findings(const std::vector<router::routing_rule>& rules, const std::string& path);
+rule_findings(const std::vector<routing_rule>& rules, const std::string& path);
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 namespace {
 
@@ -27,7 +27,7 @@ std::string why_outdated(const std::string& text) {
   const auto rules = parse_rule_file(text, "line");
   if (!rules)
     return sentence_of(rules.error());
-  const auto changed = std::ranges::find_if(*rules, router::needs_second_syntax);
+  const auto changed = std::ranges::find_if(*rules, needs_second_syntax);
   if (changed == rules->end())
     return {};
   return fmt::format(
@@ -43,7 +43,7 @@ expected<std::string> rules_to_store(const std::string& text) {
   if (!rules)
     return rules.error();
   auto hides = says_no_rules(written); // Releases refuse an empty list.
-  if (!hides && std::ranges::none_of(*rules, router::needs_second_syntax))
+  if (!hides && std::ranges::none_of(*rules, needs_second_syntax))
     return written;
   auto result = std::string{second_syntax_mark};
   auto next = rules->begin();
@@ -55,7 +55,7 @@ expected<std::string> rules_to_store(const std::string& text) {
         return fail(
           ec::invalid_argument,
           fmt::format("line:{}:1: begin each rule with a line [[rule]]", number));
-      hides = router::needs_second_syntax(*next++);
+      hides = needs_second_syntax(*next++);
     }
     if (number > 1)
       result += '\n';
@@ -82,10 +82,10 @@ expected<loaded_rules> load_rules(const std::string& stored) {
   const auto is_second = stored.starts_with(second_syntax_mark);
   auto rules = parse_rule_file(
     rules_as_written(stored), "line",
-    is_second ? router::rule_syntax::second : router::rule_syntax::first);
+    is_second ? rule_syntax::second : rule_syntax::first);
   if (!rules)
     return std::move(rules.error());
   return loaded_rules{std::move(*rules), is_second ? "" : why_outdated(stored)};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router

@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router {
 
 /// Fails as `parse_rule_file` does with the path "line".
 [[nodiscard]] expected<std::string> rules_to_store(const std::string& text);
@@ -30,7 +30,7 @@ namespace troupe::apps {
 [[nodiscard]] std::string rules_as_written(const std::string& stored);
 
 struct loaded_rules {
-  std::vector<router::routing_rule> rules;
+  std::vector<routing_rule> rules;
   /// Why `rules set` would refuse the text, or give it another meaning. Empty: it would not.
   std::string outdated;
 };
@@ -38,4 +38,4 @@ struct loaded_rules {
 /// Makes none of the checks of `rule_syntax::checked`. Fails with ec::invalid_argument.
 [[nodiscard]] expected<loaded_rules> load_rules(const std::string& stored);
 
-} // namespace troupe::apps
+} // namespace troupe::router

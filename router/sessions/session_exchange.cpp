@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 namespace fields = troupe_session;
 
 // The version of an attribute is that of its own row.
-static_assert(fields::times_field == versioned_hash_field);
+static_assert(fields::times_field == redis::versioned_hash_field);
 
 // Long enough for an election.
 constexpr auto step_deadline = duration{5s};
@@ -78,12 +78,12 @@ void session_exchange::read_session() {
     auto request = data_read_request{};
     request.keys = {self->order_.key};
     request.what
-      = encode_request(std::vector<std::string_view>{"hkeys", self->order_.key});
+      = redis::encode_request(std::vector<std::string_view>{"hkeys", self->order_.key});
     self->read(std::move(request), [self](const expected<data_reply>& reply) {
       if (!reply)
         return self->fail(reply.error());
-      const auto value = read_reply(reply->reply);
-      const auto* names = value ? std::get_if<resp_array>(&*value) : nullptr;
+      const auto value = redis::read_reply(reply->reply);
+      const auto* names = value ? std::get_if<redis::resp_array>(&*value) : nullptr;
       if (names == nullptr)
         return self->begin_again();
       auto found = std::vector<session_attribute>{};
@@ -116,20 +116,20 @@ void session_exchange::open_session() {
 
 void session_exchange::create_session() {
   const auto times = fields::times{in_.wall_ms(), order_.idle_s};
-  auto writer = dump_writer{};
-  writer.add({item_kind::field, fields::times_field, fields::to_text(times)});
-  writer.add({item_kind::field, fields::version_field, "new"});
+  auto writer = redis::dump_writer{};
+  writer.add({redis::item_kind::field, fields::times_field, fields::to_text(times)});
+  writer.add({redis::item_kind::field, fields::version_field, "new"});
   const auto hash = writer.finish();
   const auto life = std::to_string(times.life_ms());
   auto request = data_write_request{};
   // The only command that creates a hash together with its expiry.
-  request.what
-    = encode_request(std::vector<std::string_view>{"restore", order_.key, life, hash});
+  request.what = redis::encode_request(
+    std::vector<std::string_view>{"restore", order_.key, life, hash});
   write(
     std::move(request), [self = shared_from_this()](const expected<data_reply>& reply) {
       if (!reply)
         self->fail(reply.error());
-      else if (reply->reply == simple_reply("OK"))
+      else if (reply->reply == redis::simple_reply("OK"))
         self->in_.respond({.status = 201});
       else
         self->find([self] { self->begin_again(); }, [self] { self->clear_key(); });
@@ -137,7 +137,7 @@ void session_exchange::create_session() {
 }
 
 void session_exchange::clear_key() {
-  if (owner_ && !is_hash(storage::ref_to(*owner_)))
+  if (owner_ && !redis::is_hash(storage::ref_to(*owner_)))
     return in_.respond(refused(409, "the key of this session holds something else"));
   if (!owner_)
     return begin_again();
@@ -178,14 +178,14 @@ void session_exchange::renew_session() {
   change.when = {unchanged(key, times_row_)};
   change.effects = {effect_on(key, times_row_, fields::to_text(times_))};
   change.owner = order_.key;
-  change.reply = integer_reply(1);
-  change.refusal = integer_reply(0);
+  change.reply = redis::integer_reply(1);
+  change.refusal = redis::integer_reply(0);
   auto request = data_write_request{};
   request.what = std::move(change);
   write(std::move(request), [self, renew](const expected<data_reply>& reply) {
     if (!reply)
       self->fail(reply.error());
-    else if (reply->reply == integer_reply(0))
+    else if (reply->reply == redis::integer_reply(0))
       self->begin_again();
     else
       self->change_version(renew);
@@ -230,15 +230,15 @@ void session_exchange::replace_attribute(const storage::row& present) {
   if (version_row_)
     change.effects.push_back(effect_on(
       part_of(fields::version_field), *version_row_, version_after(present, field)));
-  change.reply = integer_reply(1);
-  change.refusal = integer_reply(0);
+  change.reply = redis::integer_reply(1);
+  change.refusal = redis::integer_reply(0);
   auto request = data_write_request{};
   request.what = std::move(change);
   write(
     std::move(request), [self = shared_from_this()](const expected<data_reply>& reply) {
       if (!reply)
         self->fail(reply.error());
-      else if (reply->reply == integer_reply(0))
+      else if (reply->reply == redis::integer_reply(0))
         self->begin_again();
       else
         self->in_.respond(response_with_version(reply->version, false));
@@ -275,14 +275,14 @@ void session_exchange::remove_attribute() {
 
 void session_exchange::read(
   data_read_request x, session_exchange_environment::answered then) {
-  x.in = key_slot(order_.key);
+  x.in = storage::key_slot(order_.key);
   x.time_left = step_deadline;
   in_.read(std::move(x), std::move(then));
 }
 
 void session_exchange::write(
   data_write_request x, session_exchange_environment::answered then) {
-  x.in = key_slot(order_.key);
+  x.in = storage::key_slot(order_.key);
   x.time_left = step_deadline;
   in_.write(std::move(x), std::move(then));
 }
@@ -344,14 +344,14 @@ void session_exchange::run(
   std::function<void(std::int64_t, std::uint64_t)> then) {
   auto request = data_write_request{};
   request.what
-    = encode_request(std::vector<std::string_view>{words.begin(), words.end()});
+    = redis::encode_request(std::vector<std::string_view>{words.begin(), words.end()});
   write(
     std::move(request), [self = shared_from_this(),
                          then = std::move(then)](const expected<data_reply>& reply) {
       if (!reply)
         return self->fail(reply.error());
-      const auto value = read_reply(reply->reply);
-      const auto* scalar = value ? std::get_if<resp_scalar>(&*value) : nullptr;
+      const auto value = redis::read_reply(reply->reply);
+      const auto* scalar = value ? std::get_if<redis::resp_scalar>(&*value) : nullptr;
       const auto* count = scalar ? std::get_if<std::int64_t>(scalar) : nullptr;
       if (count != nullptr)
         then(*count, reply->version);

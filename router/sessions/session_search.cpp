@@ -43,7 +43,7 @@ std::size_t session_search::visit(
     from = next;
   }
   for (const auto& [form, key] : found) { // A scan must not read other rows.
-    auto live = live_rows{rows, in, wall_ms};
+    auto live = redis::live_rows{rows, in, wall_ms};
     auto session = read_web_session(live, key, form, user_attributes_);
     if (session && matches(*session))
       out.push_back(*std::move(session));

@@ -4,14 +4,14 @@ namespace troupe::router {
 
 session_search_actor::behavior_type make_session_search(
   session_search_actor::stateful_pointer<session_search_state> self,
-  const actors::actor_context* context, const data_board* board,
+  const actors::actor_context* context, const snapshot_cell* locator,
   const session_stores* stores, const web_sessions_config& config) {
   actors::install_defaults(self, context);
   return {
     [=](const session_filter& wanted) {
       const auto search = session_search{config, wanted};
       const auto wall_ms = storage::to_wall_ms(context->clock->wall_time());
-      const auto now = board->read();
+      const auto now = locator->read();
       auto result = sessions_found{};
       for (const auto& [shard, route] : now->map->shards()) {
         const auto rows = route.master == now->self ? stores->find(shard) : nullptr;

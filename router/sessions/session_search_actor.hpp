@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
-#include "router/data/board.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/sessions/session_search.hpp"
 #include "router/sessions/session_stores.hpp"
 
@@ -34,7 +34,7 @@ struct session_search_state {
 /// @pre the pointers outlive the actor.
 session_search_actor::behavior_type make_session_search(
   session_search_actor::stateful_pointer<session_search_state> self,
-  const actors::actor_context* context, const data_board* board,
+  const actors::actor_context* context, const snapshot_cell* locator,
   const session_stores* stores, const web_sessions_config& config);
 
 } // namespace troupe::router

@@ -84,7 +84,8 @@ std::optional<std::uint64_t> number_in(const std::optional<std::string>& text) {
 }
 
 bool read_hash(
-  const stored_hash& hash, const std::vector<std::string>& names, web_session& out) {
+  const redis::stored_hash& hash, const std::vector<std::string>& names,
+  web_session& out) {
   const auto is_spring = out.form == session_form::spring;
   const auto text = [&hash](std::string_view field) {
     return std::optional<std::string>{hash.find(field)};
@@ -111,7 +112,7 @@ bool read_hash(
 } // namespace
 
 std::optional<web_session> read_web_session(
-  live_rows& rows, std::string_view key, session_form form,
+  redis::live_rows& rows, std::string_view key, session_form form,
   const std::vector<std::string>& user_attributes) {
   const auto row = rows.find(key);
   if (!row)
@@ -119,11 +120,11 @@ std::optional<web_session> read_web_session(
   auto result = web_session{std::string{key}, form, {}, {}, row->expire_at_ms};
   const auto has_hash = form == session_form::tomcat || form == session_form::spring;
   if (has_hash) {
-    if (!is_hash(*row) || !read_hash({rows, key}, user_attributes, result))
+    if (!redis::is_hash(*row) || !read_hash({rows, key}, user_attributes, result))
       return std::nullopt;
     return result;
   }
-  if (!is_string(*row))
+  if (!redis::is_string(*row))
     return std::nullopt;
   result.user = first_value(user_attributes, [&](const std::string& name) {
     return form == session_form::php ? php_value(row->bytes, name)

@@ -58,7 +58,7 @@ struct web_session {
 /// Returns none if the key has no session of that form.
 /// @param user_attributes the first one that exists has the user's name
 [[nodiscard]] std::optional<web_session> read_web_session(
-  live_rows& rows, std::string_view key, session_form form,
+  redis::live_rows& rows, std::string_view key, session_form form,
   const std::vector<std::string>& user_attributes);
 
 } // namespace troupe::router

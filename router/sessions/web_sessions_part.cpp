@@ -28,7 +28,7 @@ constexpr auto listed_max = std::size_t{1'000};
 constexpr auto search_deadline = duration{20s};
 
 /// Leaves time to report which nodes are silent.
-duration answer_deadline(const parts::asked& in) {
+duration answer_deadline(const parts::rpc_context& in) {
   return std::min(search_deadline, in.deadline * 3 / 4);
 }
 
@@ -40,26 +40,26 @@ constexpr auto deletions_at_once = std::size_t{64};
 
 void prepare_sessions(parts::environment& in) {
   auto* stores = in.make<session_stores>();
-  in.board->put(stores);
-  auto tools = in.board->get<storage::shards_tools>();
+  in.locator->put(stores);
+  auto tools = in.locator->get<storage::shards_tools>();
   tools.open_store = stores->watch(std::move(tools.open_store));
-  in.board->put(std::move(tools));
+  in.locator->put(std::move(tools));
 }
 
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start_search = [&in](auto&) -> expected<actors::child_handle> {
     const auto search = in.spawn_blocking(
-      make_session_search, &in.context, in.board->get<const data_board*>(),
-      static_cast<const session_stores*>(in.board->get<session_stores*>()),
+      make_session_search, &in.context, in.locator->get<const snapshot_cell*>(),
+      static_cast<const session_stores*>(in.locator->get<session_stores*>()),
       in.config_of<web_sessions_config>());
-    in.board->put(search);
+    in.locator->put(search);
     return actors::child_handle{search};
   };
   const auto start_http
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto sessions
-      = engine.spawn(make_web_sessions, &in.context, in.board->get<data_client_actor>());
-    in.board->put(sessions);
+    const auto sessions = engine.spawn(
+      make_web_sessions, &in.context, in.locator->get<data_client_actor>());
+    in.locator->put(sessions);
     return actors::child_handle{sessions};
   };
   return {{"session-search", start_search}, {"web-sessions", start_http}};
@@ -70,10 +70,10 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 /// Searches the shards of this node.
 template <class Query>
 void search(
-  const parts::asked& in, const v1::SessionFilter& wanted, std::size_t kept_max,
+  const parts::rpc_context& in, const v1::SessionFilter& wanted, std::size_t kept_max,
   const parts::answer<Query>& to,
   const std::function<void(const sessions_found&, std::uint64_t wall_ms)>& done) {
-  const auto actor = in.node->board->get<session_search_actor>();
+  const auto actor = in.node->locator->get<session_search_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;
@@ -115,7 +115,7 @@ void fill(const web_session& x, std::uint64_t wall_ms, v1::SessionRow& out) {
 }
 
 void list_own(
-  const parts::asked& in, const v1::OwnSessionsQuery& x,
+  const parts::rpc_context& in, const v1::OwnSessionsQuery& x,
   const parts::answer<v1::OwnSessionsQuery>& to) {
   // With longer ones, a viewer could find out whole keys, one character after the other.
   auto wanted = x.wanted();
@@ -131,7 +131,7 @@ void list_own(
 }
 
 void list(
-  const parts::asked& in, const v1::SessionsQuery& x,
+  const parts::rpc_context& in, const v1::SessionsQuery& x,
   const parts::answer<v1::SessionsQuery>& to) {
   auto question = v1::OwnSessionsQuery{};
   *question.mutable_wanted() = x.wanted();
@@ -161,7 +161,7 @@ struct deletions {
 
 /// Deletes the sessions that are left, one after the other.
 void delete_sessions(
-  const parts::asked& in, const std::shared_ptr<parts::gathering<deletions>>& all) {
+  const parts::rpc_context& in, const std::shared_ptr<parts::gathering<deletions>>& all) {
   auto& left = all->state.left;
   if (left.empty()) {
     all->one_less();
@@ -171,12 +171,12 @@ void delete_sessions(
   left.pop_back();
   const auto words = std::vector<std::string_view>{"del", key};
   auto request = data_write_request{};
-  request.in = key_slot(key);
-  request.what = encode_request(words);
+  request.in = storage::key_slot(key);
+  request.what = redis::encode_request(words);
   request.time_left = write_deadline;
   in.self
     ->request(
-      in.node->board->get<data_client_actor>(), 2 * write_deadline, std::move(request))
+      in.node->locator->get<data_client_actor>(), 2 * write_deadline, std::move(request))
     .then(
       [in, all](const data_reply&) { delete_sessions(in, all); },
       [all](const error& why) {
@@ -187,7 +187,7 @@ void delete_sessions(
 }
 
 void end_own(
-  const parts::asked& in, const v1::EndOwnSessions& x,
+  const parts::rpc_context& in, const v1::EndOwnSessions& x,
   const parts::answer<v1::EndOwnSessions>& to) {
   const auto end = [in, to](const sessions_found& found, std::uint64_t) {
     const auto count = found.count;
@@ -224,7 +224,7 @@ std::string text_of(const v1::SessionFilter& x) {
 }
 
 void end_all(
-  const parts::asked& in, const v1::EndSessions& x,
+  const parts::rpc_context& in, const v1::EndSessions& x,
   const parts::answer<v1::EndSessions>& to) {
   auto question = v1::EndOwnSessions{};
   *question.mutable_wanted() = x.wanted();
@@ -364,8 +364,8 @@ parts::part web_sessions_part() {
     .config = {schema_of<web_sessions_config>()},
     .prepare = prepare_sessions,
     .children = children,
-    .questions
-    = {parts::seeing(parts::answering(list)), parts::seeing(parts::answering(list_own)), parts::answering(end_all), parts::answering(end_own)},
+    .rpcs
+    = {parts::for_viewers(parts::answering(list)), parts::for_viewers(parts::answering(list_own)), parts::answering(end_all), parts::answering(end_own)},
     .commands = commands(),
   };
 }

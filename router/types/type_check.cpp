@@ -23,11 +23,11 @@ constexpr auto refused_pause = duration{2s};
 constexpr auto repeat_pause = duration{1min};
 
 // A cluster that is being founded has no catalog for a moment.
-constexpr auto trouble_after = duration{10s};
+constexpr auto failure_after = duration{10s};
 
-constexpr auto unchecked_trouble = "types_unchecked";
-constexpr auto differ_trouble = "types_differ";
-constexpr auto unrecorded_trouble = "types_unrecorded";
+constexpr auto unchecked_failure = "types_unchecked";
+constexpr auto differ_failure = "types_differ";
+constexpr auto unrecorded_failure = "types_unrecorded";
 
 std::string name_in(const std::string& key) { return key.substr(types_prefix.size()); }
 
@@ -130,7 +130,7 @@ private:
         "types.allow_change lets this program misread data", "what",
         misreading(key, verdict));
     }
-    node_.troubles_->end(differ_trouble, service_);
+    node_.troubles_->end(differ_failure, service_);
     write_from(0);
   }
 
@@ -159,10 +159,10 @@ private:
   void written(std::size_t index, const expected<storage::catalog_reply>& x) {
     const auto name = name_in(declared_[index].key);
     if (x)
-      node_.troubles_->end(unrecorded_trouble, name);
+      node_.troubles_->end(unrecorded_failure, name);
     else if (x.error() == ec::invalid_argument) // No retry would help.
       node_.troubles_->raise(
-        {unrecorded_trouble, name,
+        {unrecorded_failure, name,
          fmt::format(
            "the catalog cannot store the types of {}, so no upgrade is checked against "
            "them: {}; 'types forget' makes room",
@@ -183,7 +183,7 @@ private:
   void admit() {
     if (std::exchange(is_admitted_, true))
       return;
-    node_.troubles_->end(unchecked_trouble, service_);
+    node_.troubles_->end(unchecked_failure, service_);
     runtime_.resume();
     node_.dismiss(service_);
   }
@@ -193,9 +193,9 @@ private:
       return node_.refuse_.because(refusal_of(key, x));
     if (is_admitted_)
       return report(misreading(key, x));
-    node_.troubles_->end(unchecked_trouble, service_);
+    node_.troubles_->end(unchecked_failure, service_);
     node_.troubles_->raise(
-      {differ_trouble, service_,
+      {differ_failure, service_,
        fmt::format(
          "{} gets no calls, because it would misread {}. Leave each stored field as it is, "
          "and add one with an unused number. If no data has the former type, stop the former "
@@ -207,7 +207,7 @@ private:
 
   void report(const std::string& what) {
     node_.troubles_->raise(
-      {differ_trouble, service_,
+      {differ_failure, service_,
        fmt::format(
          "{} misreads {}; a restore or types.allow_change has replaced the types, so run "
          "the program that belongs to them",
@@ -217,9 +217,9 @@ private:
   }
 
   void try_again(const error& why, bool has_master = false) {
-    if (!is_admitted_ && runtime_.now() - since_ >= trouble_after)
+    if (!is_admitted_ && runtime_.now() - since_ >= failure_after)
       node_.troubles_->raise(
-        {unchecked_trouble, service_,
+        {unchecked_failure, service_,
          fmt::format(
            "{} is not provided until the catalog has confirmed its stored types ({}); "
            "start the nodes of shard 0",
@@ -289,8 +289,8 @@ void type_checks::check_server(
 }
 
 void type_checks::forget_server(const std::string& service) {
-  troubles_->end(differ_trouble, service);
-  troubles_->end(unchecked_trouble, service);
+  troubles_->end(differ_failure, service);
+  troubles_->end(unchecked_failure, service);
 }
 
 } // namespace troupe::router

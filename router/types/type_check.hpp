@@ -10,7 +10,7 @@
 #pragma once
 
 #include "actors/base/log.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/calls/service.hpp"
 #include "router/types/types_config.hpp"
 
@@ -25,7 +25,7 @@
 
 namespace troupe::router {
 
-/// The node publishes this on its board.
+/// The node publishes this on its locator.
 struct refuse_program {
   /// Lets the node leave its cluster, and end with this error. Safe from any thread.
   std::function<void(const error&)> because;
@@ -49,7 +49,7 @@ struct known_types {
 class type_checks {
 public:
   type_checks(
-    types_config config, logger log, std::shared_ptr<parts::troubles> troubles,
+    types_config config, logger log, std::shared_ptr<parts::alerts> troubles,
     refuse_program refuse, known_types known = {})
       : config_{std::move(config)}, log_{std::move(log)}, troubles_{std::move(troubles)},
         refuse_{std::move(refuse)}, known_{std::move(known)} {}
@@ -77,7 +77,7 @@ private:
 
   const types_config config_;
   const logger log_;
-  const std::shared_ptr<parts::troubles> troubles_;
+  const std::shared_ptr<parts::alerts> troubles_;
   const refuse_program refuse_;
   mutable std::mutex mutex_;
   std::set<std::string> unchecked_;

@@ -27,11 +27,11 @@ known_types known_types_of(parts::environment& in) {
   auto result = known_types{};
   auto file = v1::KnownTypes{};
   const auto bytes
-    = read_file(*in.board->get<disk*>(), known_types_path, known_types_bytes_max);
+    = read_file(*in.locator->get<disk*>(), known_types_path, known_types_bytes_max);
   if (bytes && file.ParseFromString(std::string{as_text(*bytes)}))
     for (const auto& x : file.entries())
       result.records.emplace(x.key(), x.record());
-  result.store = [board = in.board](const known_types::by_key& records) {
+  result.store = [locator = in.locator](const known_types::by_key& records) {
     auto all = v1::KnownTypes{};
     for (const auto& [key, record] : records) {
       auto& entry = *all.add_entries();
@@ -39,25 +39,25 @@ known_types known_types_of(parts::environment& in) {
       entry.set_record(record);
     }
     caf::anon_send(
-      board->get<apps::policy_file_actor>(),
-      apps::store_policy{all.SerializeAsString(), {}, known_types_path});
+      locator->get<policy_file_actor>(),
+      store_policy{all.SerializeAsString(), {}, known_types_path});
   };
   return result;
 }
 
 void publish_checks(parts::environment& in) {
-  in.board->put(std::make_shared<type_checks>(
-    in.config_of<types_config>(), in.context.log, parts::troubles_of(*in.board),
-    in.board->get<refuse_program>(), known_types_of(in)));
+  in.locator->put(std::make_shared<type_checks>(
+    in.config_of<types_config>(), in.context.log, parts::alerts_of(*in.locator),
+    in.locator->get<refuse_program>(), known_types_of(in)));
 }
 
 // -- questions
 
 template <class Request>
 void ask_for_types(
-  const parts::asked& in, Request x,
+  const parts::rpc_context& in, Request x,
   const parts::receiver<storage::catalog_reply>& done) {
-  const auto data = in.node->board->get<data_client_actor>();
+  const auto data = in.node->locator->get<data_client_actor>();
   if (!data)
     return done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   ask_data(in.self, data, std::move(x), [done](const expected<data_reply>& y) {
@@ -85,7 +85,7 @@ void add_type_rows(const storage::catalog_entry& x, v1::TypesQuery::Reply& to) {
 }
 
 void list_types_from(
-  const parts::asked& in, std::string from, v1::TypesQuery::Reply so_far,
+  const parts::rpc_context& in, std::string from, v1::TypesQuery::Reply so_far,
   const parts::answer<v1::TypesQuery>& to) {
   ask_for_types(
     in,
@@ -105,22 +105,22 @@ void list_types_from(
 }
 
 void list_types(
-  const parts::asked& in, const v1::TypesQuery&,
+  const parts::rpc_context& in, const v1::TypesQuery&,
   const parts::answer<v1::TypesQuery>& to) {
   list_types_from(in, {}, {}, to);
 }
 
 void list_unchecked(
-  const parts::asked& in, const v1::UncheckedTypesQuery&,
+  const parts::rpc_context& in, const v1::UncheckedTypesQuery&,
   const parts::answer<v1::UncheckedTypesQuery>& to) {
   auto reply = v1::UncheckedTypesQuery::Reply{};
-  for (const auto& x : in.node->board->get<std::shared_ptr<type_checks>>()->unchecked())
+  for (const auto& x : in.node->locator->get<std::shared_ptr<type_checks>>()->unchecked())
     reply.add_services(x);
   to(std::move(reply));
 }
 
 void forget_types(
-  const parts::asked& in, const v1::ForgetTypes& x,
+  const parts::rpc_context& in, const v1::ForgetTypes& x,
   const parts::answer<v1::ForgetTypes>& to) {
   const auto key = std::string{types_prefix} + x.name();
   ask_for_types(
@@ -152,7 +152,7 @@ parts::shown view_types(const v1::TypesQuery::Reply& x) {
 }
 
 error run_types(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   if (x.arguments.empty()) {
     in.ask(v1::TypesQuery{}, [done](const expected<v1::TypesQuery::Reply>& y) {
@@ -185,9 +185,9 @@ parts::part types_part() {
     .name = "types",
     .config = {schema_of<types_config>()},
     .prepare = publish_checks,
-    .questions
-    = {parts::seeing(parts::answering(list_types)),
-       parts::seeing(parts::answering(list_unchecked)), parts::answering(forget_types)},
+    .rpcs
+    = {parts::for_viewers(parts::answering(list_types)),
+       parts::for_viewers(parts::answering(list_unchecked)), parts::answering(forget_types)},
     .commands
     = {{.name = "types",
         .parameters = {{"ACTION"}, {"NAME"}},

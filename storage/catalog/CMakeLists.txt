@@ -5,7 +5,7 @@ troupe_library(NAME storage_catalog
     evaluator.cpp
     feed.cpp
     placement.cpp
-    placement_facts.cpp
+    placement_info.cpp
     placement_plan.cpp
     placer.cpp
     rows.cpp

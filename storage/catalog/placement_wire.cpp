@@ -151,7 +151,7 @@ std::string encode(const slot_plan& x) {
     to.set_stage(static_cast<std::uint32_t>(x.move->stage));
     to.set_version_base(x.move->version_base);
   }
-  out.set_trouble(x.trouble);
+  out.set_trouble(x.failure);
   return out.SerializeAsString();
 }
 
@@ -163,7 +163,7 @@ expected<slot_plan> decode_slot_plan(byte_view bytes) {
     || (in.has_move() && !from_wire(in.move(), result.move.emplace())))
     return unparsed("a slot map");
   result.move_count = in.move_count();
-  result.trouble = in.trouble();
+  result.failure = in.trouble();
   return result;
 }
 

@@ -29,7 +29,7 @@ std::string text_of(const std::vector<obstacle>& xs) {
 placer::placer(
   const storage_genesis& genesis, founding catalog, const placer_config& config)
     : genesis_{genesis}, catalog_{std::move(catalog)}, config_{config},
-      facts_{genesis.replica_count, config.replace_after} {}
+      info_{genesis.replica_count, config.replace_after} {}
 
 // -- events
 
@@ -54,7 +54,7 @@ placer::output placer::mastership(bool held, time_point now) {
 }
 
 placer::output placer::member(const cluster::member_news& x, time_point now) {
-  facts_.member(x, now);
+  info_.member(x, now);
   if (disturbs(x.what))
     balance_at_ = now + config_.balance_after;
   return changed(now);
@@ -62,10 +62,10 @@ placer::output placer::member(const cluster::member_news& x, time_point now) {
 
 placer::output placer::entries(
   const registry::push& x, time_point now, wall_point wall, std::vector<error>& unread) {
-  unread = facts_.entries(x, now, wall);
+  unread = info_.entries(x, now, wall);
   if (
-    std::exchange(balance_asked_ms_, facts_.orders().balance_asked_ms)
-    < facts_.orders().balance_asked_ms)
+    std::exchange(balance_asked_ms_, info_.orders().balance_asked_ms)
+    < info_.orders().balance_asked_ms)
     balance_at_ = now;
   return changed(now);
 }
@@ -78,11 +78,11 @@ placer::output placer::written(
   for (auto i = std::size_t{0}; i < versions.size(); ++i) {
     auto& put = writing_[i];
     if (versions[i] && put.what)
-      facts_.placed(*put.what, *versions[i]);
+      info_.placed(*put.what, *versions[i]);
     else if (versions[i] && put.names)
-      facts_.names_written(std::move(*put.names));
+      info_.names_written(std::move(*put.names));
     else if (versions[i])
-      facts_.slot_map_written();
+      info_.slot_map_written();
     // Only a written repair starts the pause between repairs; a failed one is retried.
     if (versions[i] && put.is_repair)
       note_repair(put.what->shard, now);
@@ -157,20 +157,20 @@ void placer::place_new(output& out, time_point now) {
       look_at_ = now < founders_until_ ? founders_until_ : time_point::max();
       return;
     }
-    for (const auto& x : first_placements(genesis_, candidates(), facts_.placements()))
+    for (const auto& x : first_placements(genesis_, candidates(), info_.placements()))
       put(x);
-  } else if (!facts_.has_slot_map()) {
+  } else if (!info_.has_slot_map()) {
     // Clients use the map to find shards, so the shards must be placed before it.
     out.puts.push_back(
       {slot_map_key, encode(initial_slots(genesis_.shard_count)), is_absent{}});
     writing_.push_back({});
   }
-  if (!facts_.is_placed(catalog_shard))
+  if (!info_.is_placed(catalog_shard))
     put(new_placement(catalog_shard, catalog_));
 }
 
 plan_input placer::present_input(time_point now) {
-  auto result = facts_.input(now);
+  auto result = info_.input(now);
   for (const auto& [shard, x] : repairs_)
     if (const auto found = result.shards.find(shard); found != result.shards.end())
       found->second.repairs_pause = now < x.at + x.pause;
@@ -201,7 +201,7 @@ void placer::improve(output& out, time_point now) {
     out.handover = std::move(plan.masterships.front());
   }
   tell(out, text_of(plan.obstacles));
-  look_at_ = facts_.next_change(now);
+  look_at_ = info_.next_change(now);
   const auto look_at = [&](time_point x) {
     if (x > now)
       look_at_ = std::min(look_at_, x);
@@ -214,7 +214,7 @@ void placer::improve(output& out, time_point now) {
 
 // A put that overwrites that of another placer does no harm: what it lacks is written again.
 void placer::store_names(output& out) {
-  if (auto names = facts_.names_to_write()) {
+  if (auto names = info_.names_to_write()) {
     out.puts.push_back({node_names_key, encode(*names), is_anything{}});
     writing_.push_back({.what = std::nullopt, .names = std::move(names)});
   }
@@ -226,14 +226,14 @@ std::string placer::waiting(bool for_founders) const {
         return "shards wait for " + what + ": " + std::to_string(alive) + " of "
                + std::to_string(needed) + " alive; " + outlook;
       };
-  const auto alive = facts_.data_nodes().size();
+  const auto alive = info_.data_nodes().size();
   if (alive < genesis_.replica_count)
     return text(
       "nodes", alive, genesis_.replica_count,
       "start another node, or found the cluster with fewer replicas");
   const auto& founders = catalog_.config.members;
   const auto there = std::ranges::count_if(
-    founders, [&](const storage::member& x) { return facts_.is_alive(x.node); });
+    founders, [&](const storage::member& x) { return info_.is_alive(x.node); });
   if (for_founders && static_cast<std::size_t>(there) < founders.size())
     return text(
       "founders", there, founders.size(),
@@ -242,7 +242,7 @@ std::string placer::waiting(bool for_founders) const {
 }
 
 std::vector<node_id> placer::candidates() const {
-  auto nodes = facts_.data_nodes();
+  auto nodes = info_.data_nodes();
   auto result = std::vector<node_id>{};
   for (const auto& founder : catalog_.config.members)
     if (nodes.erase(founder.node) > 0)
@@ -257,33 +257,33 @@ std::vector<node_id> placer::candidates() const {
 
 bool placer::all_placed() const {
   for (auto number = std::uint32_t{1}; number <= genesis_.shard_count; ++number)
-    if (!facts_.is_placed(shard_id{number}))
+    if (!info_.is_placed(shard_id{number}))
       return false;
   return true;
 }
 
-void placer::tell(output& out, std::string trouble) {
-  if (trouble == trouble_)
+void placer::tell(output& out, std::string failure) {
+  if (failure == failure_)
     return;
-  trouble_ = std::move(trouble);
-  out.trouble = trouble_;
+  failure_ = std::move(failure);
+  out.failure = failure_;
 }
 
 // -- for people
 
 placing_report placer::report(
   const std::optional<node_orders>& orders, time_point now, wall_point wall) const {
-  auto facts = facts_;
+  auto info = info_;
   if (orders)
-    facts.try_orders(*orders, now, wall);
-  auto in = facts.input(now);
+    info.try_orders(*orders, now, wall);
+  auto in = info.input(now);
   auto result = placing_report{};
   if (!all_placed())
     result.waiting = waiting(true);
   result.under_way = moves_under_way(in);
   for (const auto& [id, node] : in.nodes)
     result.names.emplace(id, node.name);
-  result.retired = facts.retired_nodes();
+  result.retired = info.retired_nodes();
   result.next = forecast(std::move(in));
   return result;
 }
@@ -291,12 +291,12 @@ placing_report placer::report(
 expected<placement> placer::additional_shard(time_point now) const {
   if (!all_placed())
     return fail(ec::wrong_state, "the first shards are not placed yet; see 'status'");
-  const auto placed = facts_.placements();
+  const auto placed = info_.placements();
   if (placed.rbegin()->first >= shard_id{shard_count_max})
     return fail(
       ec::wrong_state,
       "a cluster has at most " + std::to_string(shard_count_max) + " shards");
-  const auto nodes = placement_facts{facts_}.input(now).nodes;
+  const auto nodes = placement_info{info_}.input(now).nodes;
   auto usable = candidates();
   std::erase_if(usable, [&](const node_id& x) {
     const auto& node = nodes.at(x);
@@ -311,8 +311,8 @@ expected<placement> placer::additional_shard(time_point now) const {
 }
 
 std::size_t placer::replicas_on(const node_id& node, time_point now) const {
-  auto facts = facts_;
-  const auto in = facts.input(now);
+  auto info = info_;
+  const auto in = info.input(now);
   const auto is_there = [&](const std::vector<storage::member>& members) {
     return std::ranges::find(members, node, &storage::member::node) != members.end();
   };

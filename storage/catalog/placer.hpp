@@ -15,7 +15,7 @@
 
 #include "actors/base/time.hpp"
 #include "storage/catalog/catalog.hpp"
-#include "storage/catalog/placement_facts.hpp"
+#include "storage/catalog/placement_info.hpp"
 #include "storage/catalog/placer_config.hpp"
 
 #include <chrono>
@@ -46,7 +46,7 @@ public:
     /// Ask the master to hand over. Report with `handed_over`.
     std::optional<mastership_move> handover;
     /// What cannot be done and why, if that has changed; empty if nothing is in the way.
-    std::optional<std::string> trouble;
+    std::optional<std::string> failure;
     time_point wake_at = time_point::max(); ///< Call `tick` then.
   };
 
@@ -61,7 +61,7 @@ public:
 
   [[nodiscard]] output member(const cluster::member_news& x, time_point now);
 
-  /// See `placement_facts::entries`. Adds the errors to `unread`.
+  /// See `placement_info::entries`. Adds the errors to `unread`.
   [[nodiscard]] output entries(
     const registry::push& x, time_point now, wall_point wall, std::vector<error>& unread);
 
@@ -83,7 +83,7 @@ public:
   /// Returns where one more shard should be. Fails with ec::wrong_state if there is no room.
   [[nodiscard]] expected<placement> additional_shard(time_point now) const;
 
-  [[nodiscard]] const placement_facts& facts() const { return facts_; }
+  [[nodiscard]] const placement_info& info() const { return info_; }
 
   /// The number of replicas that a node has or should get.
   [[nodiscard]] std::size_t replicas_on(const node_id& node, time_point now) const;
@@ -97,7 +97,7 @@ private:
   void note_repair(shard_id shard, time_point now);
   void improve(output& out, time_point now);
   void store_names(output& out);
-  void tell(output& out, std::string trouble);
+  void tell(output& out, std::string failure);
   /// Why shards cannot be placed yet; or empty.
   [[nodiscard]] std::string waiting(bool for_founders) const;
   [[nodiscard]] bool all_placed() const;
@@ -107,7 +107,7 @@ private:
   storage_genesis genesis_;
   founding catalog_;
   placer_config config_;
-  placement_facts facts_;
+  placement_info info_;
   bool is_master_ = false;
   struct pending_put {
     std::optional<placement> what; ///< None: the names, or else the slot map.
@@ -131,7 +131,7 @@ private:
   };
   std::map<shard_id, repair> repairs_; ///< The latest replacement of a damaged replica.
   std::chrono::milliseconds retry_after_{0};
-  std::string trouble_;
+  std::string failure_;
 };
 
 } // namespace troupe::storage

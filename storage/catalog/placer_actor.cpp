@@ -109,7 +109,7 @@ caf::result<std::size_t> placer_state::on(const await_emptied& x) {
 }
 
 caf::result<shard_role_entry> placer_state::on(const await_master& x) {
-  if (x.shard != catalog_shard && !core_->facts().is_placed(x.shard))
+  if (x.shard != catalog_shard && !core_->info().is_placed(x.shard))
     return fail(
       ec::not_found,
       "there is no shard " + to_string(x.shard) + "; 'shards' lists the shards");
@@ -131,7 +131,7 @@ time_point placer_state::answer_waiters() {
     return !waits;
   });
   std::erase_if(for_masters_, [&](auto& x) {
-    const auto master = core_->facts().master_of(x.what.shard);
+    const auto master = core_->info().master_of(x.what.shard);
     const auto is_there = master && master->at > x.what.after;
     if (is_there)
       x.promise.deliver(*master);
@@ -151,7 +151,7 @@ time_point placer_state::answer_waiters() {
 // Answers to earlier requests are ignored from here on.
 void placer_state::put(const std::vector<catalog_put>& puts) {
   first_open_ = last_request_ + 1;
-  trouble_.clear();
+  failure_.clear();
   versions_.assign(puts.size(), std::nullopt);
   unanswered_ = puts.size();
   auto requests = std::vector<data_request>{};
@@ -176,14 +176,14 @@ void placer_state::on(const placer_answers& x) {
 
 std::optional<std::uint64_t> placer_state::version_in(const data_answer& x) {
   if (x.status != answer_status::ok) {
-    trouble_ = to_string(x.status);
+    failure_ = to_string(x.status);
     return std::nullopt;
   }
   const auto reply = decode_catalog_reply(x.reply);
   if (!reply)
-    trouble_ = render(reply.error());
+    failure_ = render(reply.error());
   else if (reply->status == catalog_status::refused)
-    trouble_ = reply->why;
+    failure_ = reply->why;
   else if (reply->status == catalog_status::ok)
     return x.at.seq.value();
   return std::nullopt;
@@ -191,11 +191,11 @@ std::optional<std::uint64_t> placer_state::version_in(const data_answer& x) {
 
 void placer_state::finish() {
   first_open_ = last_request_ + 1;
-  if (trouble_.empty()) {
+  if (failure_.empty()) {
     perform(core_->written(versions_, now()));
     return;
   }
-  in_.context->log.info("placements cannot be written; trying again", "why", trouble_);
+  in_.context->log.info("placements cannot be written; trying again", "why", failure_);
   perform(core_->failed(now()));
 }
 
@@ -215,8 +215,8 @@ void placer_state::perform(placer::output out) {
           "a mastership stays where it is", "shard", what.shard, "why", render(why));
       perform(core_->handed_over(now()));
     });
-  if (out.trouble && !out.trouble->empty())
-    in_.context->log.warn("shards cannot be placed as they should", "why", *out.trouble);
+  if (out.failure && !out.failure->empty())
+    in_.context->log.warn("shards cannot be placed as they should", "why", *out.failure);
   alarm_.plan(self_, *in_.context->clock, std::min(out.wake_at, answer_waiters()));
 }
 

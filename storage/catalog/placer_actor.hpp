@@ -142,7 +142,7 @@ private:
   std::uint64_t first_open_ = 1; ///< All requests below are answered or given up.
   std::vector<std::optional<std::uint64_t>> versions_; ///< Of the requests from there on.
   std::size_t unanswered_ = 0;
-  std::string trouble_; ///< What has failed, for people.
+  std::string failure_; ///< What has failed, for people.
   std::vector<waiter<await_emptied, std::size_t>> for_emptied_;
   std::vector<waiter<await_master, shard_role_entry>> for_masters_;
   actors::wake_timer alarm_;

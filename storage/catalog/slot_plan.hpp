@@ -48,7 +48,7 @@ struct slot_plan {
   slot_map owners;
   std::uint64_t move_count = 0;    ///< Also the number of `move`.
   std::optional<slot_move> move{}; ///< None: both shards know how the last one has ended.
-  std::string trouble{};           ///< Why the last attempt has failed, for people.
+  std::string failure{};           ///< Why the last attempt has failed, for people.
 
   friend bool operator==(const slot_plan&, const slot_plan&) = default;
 };

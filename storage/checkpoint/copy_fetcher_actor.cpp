@@ -60,7 +60,7 @@ void copy_fetcher_state::begin_next() {
   perform(under_way_->core.tick(now()));
 }
 
-void copy_fetcher_state::ask(const copy_question& x) {
+void copy_fetcher_state::ask(const copy_query& x) {
   self_->send(
     in_.links,
     cluster::post{under_way_->wanted.source, copy_source_name, caf::make_message(x)});
@@ -163,8 +163,8 @@ expected<copy_arrived> copy_fetcher_state::open_copy() {
   auto result = open(wanted.directory, *number);
   if (result)
     result->of_source = listed.of_source;
-  else if (auto trouble = in_.files->remove(store_path(wanted.directory, *number)))
-    return trouble;
+  else if (auto failure = in_.files->remove(store_path(wanted.directory, *number)))
+    return failure;
   return result;
 }
 
@@ -187,8 +187,8 @@ void copy_fetcher_state::give_up(const std::string& why, bool keeps_files) {
     "no copy of another replica", "shard", ended.wanted.shard, "from",
     ended.wanted.source, "why", why);
   if (!keeps_files)
-    if (auto trouble = ended.files.remove())
-      in_.context->log.warn("a copy cannot be removed", "why", render(trouble));
+    if (auto failure = ended.files.remove())
+      in_.context->log.warn("a copy cannot be removed", "why", render(failure));
   in_.context->clock->schedule(
     caf::actor_cast<caf::strong_actor_ptr>(ended.wanted.to), failure_pause,
     caf::make_message(copy_failed{}));

@@ -115,7 +115,7 @@ private:
   open(const std::string& directory, store_number number) const;
   void give_up(const std::string& why, bool keeps_files);
   void remove_retired();
-  void ask(const copy_question& x);
+  void ask(const copy_query& x);
   [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
 
   pointer self_;

@@ -46,7 +46,7 @@ void copy_source_state::on(const forget_replica& x) {
       remove(receiver{to});
 }
 
-void copy_source_state::on(const cluster::peer_identity& from, const copy_question& x) {
+void copy_source_state::on(const cluster::peer_identity& from, const copy_query& x) {
   const auto send = [this, node = from.id](copy_answer answer) {
     self_->send(
       in_.links,
@@ -55,7 +55,7 @@ void copy_source_state::on(const cluster::peer_identity& from, const copy_questi
   take({{x.shard, from.id}, x.copy, send}, x);
 }
 
-caf::result<copy_answer> copy_source_state::on(const copy_question& x) {
+caf::result<copy_answer> copy_source_state::on(const copy_query& x) {
   auto promise = self_->make_response_promise<copy_answer>();
   const auto deliver
     = [promise](copy_answer answer) mutable { promise.deliver(std::move(answer)); };
@@ -70,7 +70,7 @@ caf::result<located_copy> copy_source_state::on(const locate_copy& x) {
     ec::not_found, fmt::format("the copy of shard {} is gone", x.shard.value()));
 }
 
-void copy_source_state::take(const asked_copy& in, const copy_question& x) {
+void copy_source_state::take(const asked_copy& in, const copy_query& x) {
   std::visit([&](const auto& what) { on(in, what); }, x.what);
   plan_removal();
 }
@@ -98,8 +98,8 @@ void copy_source_state::on(const asked_copy& in, const copy_wanted&) {
   made.path = found->second.directory + "/copy-" + std::to_string(in.copy);
   if (const auto why = make(made, found->second)) {
     in_.context->log.warn("a store cannot be copied", "shard", shard, "why", render(why));
-    if (auto trouble = in_.files->remove(made.path))
-      in_.context->log.warn("a copy cannot be removed", "why", render(trouble));
+    if (auto failure = in_.files->remove(made.path))
+      in_.context->log.warn("a copy cannot be removed", "why", render(failure));
     return in.answer(copy_refused{sentence_of(why)});
   }
   in_.context->log.info("a store was copied", "shard", shard, "at", made.list.at);
@@ -223,10 +223,10 @@ copy_source_actor::behavior_type make_copy_source(
   return {
     [state](serve_copies& x) { state->on(x); },
     [state](const forget_replica& x) { state->on(x); },
-    [state](const cluster::peer_identity& from, const copy_question& x) {
+    [state](const cluster::peer_identity& from, const copy_query& x) {
       state->on(from, x);
     },
-    [state](const copy_question& x) { return state->on(x); },
+    [state](const copy_query& x) { return state->on(x); },
     [state](const locate_copy& x) { return state->on(x); },
     [](const digest_job& x) { return rows_digest{x.digest()}; },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },

@@ -63,9 +63,9 @@ using copy_source_actor = caf::typed_actor<
   // From the shards actor: a replica has ended.
   caf::reacts_to<forget_replica>,
   // From other nodes. The fetcher of the sender is sent a `copy_answer`.
-  caf::reacts_to<cluster::peer_identity, copy_question>,
+  caf::reacts_to<cluster::peer_identity, copy_query>,
   // For backups.
-  caf::replies_to<copy_question>::with<copy_answer>,
+  caf::replies_to<copy_query>::with<copy_answer>,
   // For a backup that this node uploads. Fails with ec::not_found if the copy is gone.
   caf::replies_to<locate_copy>::with<located_copy>,
   // From a replica.
@@ -95,8 +95,8 @@ public:
 
   void on(serve_copies& x) { stores_.insert_or_assign(x.shard, std::move(x)); }
   void on(const forget_replica& x);
-  void on(const cluster::peer_identity& from, const copy_question& x);
-  caf::result<copy_answer> on(const copy_question& x);
+  void on(const cluster::peer_identity& from, const copy_query& x);
+  caf::result<copy_answer> on(const copy_query& x);
   caf::result<located_copy> on(const locate_copy& x);
   void tick(std::uint64_t number);
 
@@ -129,7 +129,7 @@ private:
     }
   };
 
-  void take(const asked_copy& in, const copy_question& x);
+  void take(const asked_copy& in, const copy_query& x);
   void on(const asked_copy& in, const copy_wanted& x);
   void on(const asked_copy& in, const piece_wanted& x);
   void on(const asked_copy& in, const copy_done& x);

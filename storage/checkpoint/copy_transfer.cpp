@@ -13,7 +13,7 @@ copy_transfer::copy_transfer(
     : config_{config}, shard_{shard}, copy_{copy}, next_at_{now}, progress_at_{now},
       listed_at_{now} {}
 
-copy_question copy_transfer::question() const {
+copy_query copy_transfer::question() const {
   if (!is_listed())
     return {shard_, copy_, copy_wanted{}};
   return {shard_, copy_, piece_wanted{missing_.back(), offset_}};
@@ -21,7 +21,7 @@ copy_question copy_transfer::question() const {
 
 copy_transfer::output copy_transfer::tick(time_point now) {
   auto out = output{};
-  if (now >= progress_at_ + config_.patience) {
+  if (now >= progress_at_ + config_.timeout) {
     out.failed = "the other replica does not answer";
     return out;
   }

@@ -27,7 +27,7 @@ struct copy_transfer_config {
   duration list_after = std::chrono::seconds{5};
 
   /// A transfer fails when nothing has arrived for so long.
-  duration patience = std::chrono::seconds{30};
+  duration timeout = std::chrono::seconds{30};
 
   /// A copy that took longer is followed by a newer one, at most `renewal_count_max` times.
   duration renew_after = std::chrono::seconds{10};
@@ -38,7 +38,7 @@ class copy_transfer {
 public:
   /// The fields are in the order in which the caller must perform them.
   struct output {
-    std::optional<copy_question> ask;
+    std::optional<copy_query> ask;
     bool complete = false;             ///< All files are there.
     std::optional<std::string> failed; ///< Why the transfer ends without a copy.
     time_point wake_at = time_point::max();
@@ -76,7 +76,7 @@ private:
   void ask_for_copy();
   [[nodiscard]] output go_on(time_point now);
   [[nodiscard]] bool is_listed() const { return !list_.files.empty(); }
-  [[nodiscard]] copy_question question() const;
+  [[nodiscard]] copy_query question() const;
 
   copy_transfer_config config_;
   shard_id shard_;

@@ -77,7 +77,7 @@ bool read(v1::CopyAnswer::List& in, copy_list& out) {
 
 } // namespace
 
-void to_wire(const copy_question& x, v1::CopyQuestion& out) {
+void to_wire(const copy_query& x, v1::CopyQuestion& out) {
   out.set_shard(x.shard.value());
   out.set_copy(x.copy);
   std::visit(question_writer{out}, x.what);
@@ -89,7 +89,7 @@ void to_wire(const copy_answer& x, v1::CopyAnswer& out) {
   std::visit(answer_writer{out}, x.what);
 }
 
-bool from_wire(v1::CopyQuestion& in, copy_question& out) {
+bool from_wire(v1::CopyQuestion& in, copy_query& out) {
   out.shard = shard_id{in.shard()};
   out.copy = in.copy();
   switch (in.what_case()) {
@@ -133,9 +133,9 @@ bool from_wire(v1::CopyAnswer& in, copy_answer& out) {
 }
 
 void register_copy_codecs(actors::message_codecs& codecs) {
-  using question_reader = bool (*)(v1::CopyQuestion&, copy_question&);
+  using question_reader = bool (*)(v1::CopyQuestion&, copy_query&);
   using answer_reader = bool (*)(v1::CopyAnswer&, copy_answer&);
-  actors::add_codec<copy_question, v1::CopyQuestion>(
+  actors::add_codec<copy_query, v1::CopyQuestion>(
     codecs, actors::lane::control, to_wire, question_reader{from_wire});
   actors::add_codec<copy_answer, v1::CopyAnswer>(
     codecs, actors::lane::bulk, to_wire, answer_reader{from_wire});

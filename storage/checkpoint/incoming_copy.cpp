@@ -46,8 +46,8 @@ incoming_copy::incoming_copy(disk& files, std::string replica_directory)
 expected<std::vector<std::uint32_t>> incoming_copy::begin(const copy_list& x) {
   open_.reset();
   list_ = x;
-  if (auto trouble = make_directory(x.database))
-    return trouble;
+  if (auto failure = make_directory(x.database))
+    return failure;
   const auto names = files_->list(path_);
   if (!names)
     return names.error();
@@ -64,8 +64,8 @@ expected<std::vector<std::uint32_t>> incoming_copy::begin(const copy_list& x) {
       if (*same)
         continue;
     }
-    if (auto trouble = files_->remove(path_ + "/" + name))
-      return trouble;
+    if (auto failure = files_->remove(path_ + "/" + name))
+      return failure;
   }
   auto missing = std::vector<std::uint32_t>{};
   for (std::uint32_t i = 0; i < present.size(); ++i) {
@@ -84,10 +84,10 @@ error incoming_copy::make_directory(const std::string& database) {
   const auto source = path_ + "/" + source_name;
   if (read_source(*files_, source) == database)
     return {};
-  if (auto trouble = files_->remove(path_))
-    return trouble;
-  if (auto trouble = files_->make_directory(path_))
-    return trouble;
+  if (auto failure = files_->remove(path_))
+    return failure;
+  if (auto failure = files_->make_directory(path_))
+    return failure;
   return replace_file(*files_, source, seal(as_bytes(database)));
 }
 
@@ -100,14 +100,14 @@ error incoming_copy::write(const copy_piece& x) {
     open_ = std::move(*made);
     open_name_ = file.name;
   }
-  if (auto trouble = open_->write(x.offset, as_bytes(x.bytes)))
-    return trouble;
+  if (auto failure = open_->write(x.offset, as_bytes(x.bytes)))
+    return failure;
   return x.offset + x.bytes.size() == file.bytes ? finish_file() : error{};
 }
 
 error incoming_copy::finish_file() {
-  if (auto trouble = open_->sync())
-    return trouble;
+  if (auto failure = open_->sync())
+    return failure;
   open_.reset();
   const auto name = path_ + "/" + open_name_;
   return files_->rename(name + unfinished, name);
@@ -117,14 +117,14 @@ expected<store_number> incoming_copy::adopt() {
   auto number = next_store(*files_, directory_);
   if (!number)
     return number;
-  if (auto trouble = files_->remove(path_ + "/" + source_name))
-    return trouble;
-  if (auto trouble = files_->sync_directory(path_))
-    return trouble;
-  if (auto trouble = files_->rename(path_, store_path(directory_, *number)))
-    return trouble;
-  if (auto trouble = files_->sync_directory(directory_))
-    return trouble;
+  if (auto failure = files_->remove(path_ + "/" + source_name))
+    return failure;
+  if (auto failure = files_->sync_directory(path_))
+    return failure;
+  if (auto failure = files_->rename(path_, store_path(directory_, *number)))
+    return failure;
+  if (auto failure = files_->sync_directory(directory_))
+    return failure;
   return number;
 }
 

@@ -5,5 +5,5 @@
 
 #include <caf/allowed_unsafe_message_type.hpp>
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_answer)

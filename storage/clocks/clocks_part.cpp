@@ -1,6 +1,6 @@
 #include "cluster/founding/founding.hpp"
 #include "cluster/membership/parts.hpp"
-#include "cluster/membership/seed_keeper_actor.hpp"
+#include "cluster/membership/seed_store_actor.hpp"
 #include "storage/clocks/clocks_config.hpp"
 #include "storage/clocks/comparison_actor.hpp"
 #include "storage/clocks/parts.hpp"
@@ -14,7 +14,7 @@ namespace troupe::clocks {
 
 namespace {
 
-bool expects_peers(const parts::board& values) {
+bool expects_peers(const parts::locator& values) {
   return !values.get<cluster::seed_list>().addresses.empty()
          || values.get<cluster::charter>().founders.size() > 1
          || !cluster::read_seeds(*values.get<disk*>()).empty();
@@ -25,13 +25,14 @@ std::vector<actors::child_spec> clocks_children(parts::environment& in) {
     const auto& config = in.config_of<clocks_config>();
     auto environment = comparison_environment{
       .context = &in.context,
-      .clock = in.board->get<guarded_clock*>(),
-      .self = in.board->get<cluster::member>().node,
-      .links = in.board->get<cluster::links_actor>(),
-      .membership = in.board->get<cluster::membership_actor>(),
-      .troubles = parts::troubles_of(*in.board),
-      .replicas = storage::reluctance_of(*in.board),
-      .settings = {config.offset_max, config.compare_interval, expects_peers(*in.board)}};
+      .clock = in.locator->get<guarded_clock*>(),
+      .self = in.locator->get<cluster::member>().node,
+      .links = in.locator->get<cluster::links_actor>(),
+      .membership = in.locator->get<cluster::membership_actor>(),
+      .troubles = parts::alerts_of(*in.locator),
+      .replicas = storage::reluctance_of(*in.locator),
+      .settings
+      = {config.offset_max, config.compare_interval, expects_peers(*in.locator)}};
     // The replicas may run before the actor does.
     if (environment.settings.expects_peers)
       environment.clock->use(

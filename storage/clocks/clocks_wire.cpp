@@ -11,12 +11,12 @@ namespace {
 // The year 2200. Differences of times from 1970 to then do not overflow.
 constexpr auto wall_ns_max = std::int64_t{7'258'118'400} * 1'000'000'000;
 
-void to_wire(const clock_question& x, v1::ClockQuestion& out) {
+void to_wire(const clock_query& x, v1::ClockQuestion& out) {
   out.set_round(x.round);
   out.set_has_jumped(x.has_jumped);
 }
 
-bool from_wire(const v1::ClockQuestion& in, clock_question& out) {
+bool from_wire(const v1::ClockQuestion& in, clock_query& out) {
   out = {in.round(), in.has_jumped()};
   return true;
 }
@@ -39,7 +39,7 @@ bool from_wire(const v1::ClockAnswer& in, clock_answer& out) {
 } // namespace
 
 void register_codecs(actors::message_codecs& codecs) {
-  add_codec<clock_question, v1::ClockQuestion>(
+  add_codec<clock_query, v1::ClockQuestion>(
     codecs, actors::lane::control, to_wire, from_wire);
   add_codec<clock_answer, v1::ClockAnswer>(
     codecs, actors::lane::control, to_wire, from_wire);

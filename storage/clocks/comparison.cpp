@@ -26,7 +26,7 @@ constexpr auto lone_look_interval = duration{5s};
 constexpr auto news_delay = duration{5ms};
 
 // A node that has started waits so long for other nodes, and then for a majority.
-constexpr auto startup_patience = duration{3s};
+constexpr auto startup_timeout = duration{3s};
 
 duration median_of(std::vector<duration> all) {
   std::ranges::sort(all);
@@ -41,7 +41,7 @@ comparison::comparison(const settings& config, const node_id& self, reading at)
       is_only_node_{!config.expects_peers}, system_{at.skew()}, used_{system_},
       reference_{system_}, confirmed_{!config.expects_peers},
       state_{config.expects_peers ? startup::waiting : startup::done},
-      alone_at_{at.now + startup_patience}, round_at_{at.now + config.interval} {}
+      alone_at_{at.now + startup_timeout}, round_at_{at.now + config.interval} {}
 
 // -- events
 
@@ -63,14 +63,14 @@ comparison::output comparison::member(const node_id& id, peer_kind kind, reading
   return finish(std::move(out), at.now);
 }
 
-comparison::output comparison::asked(const clock_question& x, reading at) {
+comparison::output comparison::asked(const clock_query& x, reading at) {
   auto out = observe(at);
   if (x.has_jumped)
     round_at_ = std::min(round_at_, at.now + news_delay);
   return finish(std::move(out), at.now);
 }
 
-clock_answer comparison::answer_to(const clock_question& x, reading at) const {
+clock_answer comparison::answer_to(const clock_query& x, reading at) const {
   return clock_answer{
     x.round, at.wall, wall_point{at.now.time_since_epoch() + used_}, confirmed_};
 }
@@ -134,7 +134,7 @@ void comparison::begin_round(output& out, time_point now) {
       next = peers_.begin();
     out.ask.push_back(*next);
   }
-  out.question = clock_question{++round_number_, std::exchange(has_jumped_, false)};
+  out.question = clock_query{++round_number_, std::exchange(has_jumped_, false)};
   round_ = open_round{
     .began = now,
     .asked_count = count,
@@ -214,7 +214,7 @@ void comparison::judge_without_majority(time_point now) {
     confirmed_ = true;
     used_ = is_far(system_, witness->used) ? witness->used : system_;
   }
-  if (confirmed_ || (first_answer_at_ && now >= *first_answer_at_ + startup_patience))
+  if (confirmed_ || (first_answer_at_ && now >= *first_answer_at_ + startup_timeout))
     state_ = startup::done;
   // A majority may come in a moment, and would make this a false alarm.
   if (state_ == startup::waiting)

@@ -63,7 +63,7 @@ public:
   /// What the caller must do. It also reads `skew`, `state` and `result` after each event.
   struct output {
     std::vector<node_id> ask; ///< Send `question` to each.
-    clock_question question{};
+    clock_query question{};
     std::optional<duration> jump{}; ///< The system's clock has jumped by so much.
     time_point wake_at;
   };
@@ -71,11 +71,11 @@ public:
   comparison(const settings& config, const node_id& self, reading at);
 
   [[nodiscard]] output member(const node_id& id, peer_kind kind, reading at);
-  [[nodiscard]] output asked(const clock_question& x, reading at);
+  [[nodiscard]] output asked(const clock_query& x, reading at);
   [[nodiscard]] output answered(const node_id& from, const clock_answer& x, reading at);
   [[nodiscard]] output tick(reading at);
 
-  [[nodiscard]] clock_answer answer_to(const clock_question& x, reading at) const;
+  [[nodiscard]] clock_answer answer_to(const clock_query& x, reading at) const;
 
   /// Of the time that the node uses.
   [[nodiscard]] duration skew() const { return used_; }

@@ -51,7 +51,7 @@ void comparison_state::on(const cluster::member_news& x) {
   perform(core_->member(x.about.node.id, kind_of(x), in_.clock->read_system()));
 }
 
-void comparison_state::on(const cluster::peer_identity& from, const clock_question& x) {
+void comparison_state::on(const cluster::peer_identity& from, const clock_query& x) {
   if (from.role != cluster::link_role::node)
     return;
   const auto at = in_.clock->read_system();
@@ -104,12 +104,12 @@ void comparison_state::tell_result() {
     in_.context->log.info("the wall clock agrees with the others again");
     return;
   }
-  const auto text = trouble_text();
+  const auto text = failure_text();
   in_.troubles->raise({condition, subject, text});
   in_.context->log.error("the wall clock differs", "what", text);
 }
 
-std::string comparison_state::trouble_text() const {
+std::string comparison_state::failure_text() const {
   const auto offset = core_->offset();
   const auto head = fmt::format(
     "The clock of {} is {} {}", in_.self.name.value(),
@@ -131,7 +131,7 @@ comparison_actor::behavior_type make_comparison(
   auto* state = &self->state;
   state->start(std::move(environment));
   return {
-    [state](const cluster::peer_identity& from, const clock_question& x) {
+    [state](const cluster::peer_identity& from, const clock_query& x) {
       state->on(from, x);
     },
     [state](const cluster::peer_identity& from, const clock_answer& x) {

@@ -4,7 +4,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
 #include "storage/clocks/comparison.hpp"
@@ -29,7 +29,7 @@ struct comparison_environment {
   cluster::node_identity self;
   cluster::links_actor links;
   cluster::membership_actor membership;
-  std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<parts::alerts> troubles;
   std::shared_ptr<storage::reluctance> replicas;
   comparison::settings settings;
 };
@@ -43,14 +43,14 @@ public:
 
   void start(comparison_environment environment);
   void on(const cluster::member_news& x);
-  void on(const cluster::peer_identity& from, const clock_question& x);
+  void on(const cluster::peer_identity& from, const clock_query& x);
   void on(const cluster::peer_identity& from, const clock_answer& x);
   void tick(std::uint64_t number);
 
 private:
   void perform(const comparison::output& out);
   void tell_result();
-  [[nodiscard]] std::string trouble_text() const;
+  [[nodiscard]] std::string failure_text() const;
 
   pointer self_;
   comparison_environment in_;

@@ -17,7 +17,7 @@ inline constexpr auto comparison_name = "clocks";
 
 using comparison_actor = caf::typed_actor<
   // From the same actor on another node.
-  caf::reacts_to<cluster::peer_identity, clock_question>,
+  caf::reacts_to<cluster::peer_identity, clock_query>,
   caf::reacts_to<cluster::peer_identity, clock_answer>,
   // From membership.
   caf::reacts_to<cluster::member_news>,
@@ -28,5 +28,5 @@ void register_codecs(actors::message_codecs& codecs);
 
 } // namespace troupe::clocks
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::clocks::clock_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::clocks::clock_query)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::clocks::clock_answer)

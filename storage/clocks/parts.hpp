@@ -5,7 +5,7 @@
 
 namespace troupe::clocks {
 
-/// Compares wall clocks. Needs the `guarded_clock*` that all parts read on the board. Must
+/// Compares wall clocks. Needs the `guarded_clock*` that all parts read in the locator. Must
 /// start before the shards.
 [[nodiscard]] parts::part clocks_part();
 

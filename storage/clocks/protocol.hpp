@@ -7,12 +7,12 @@
 
 namespace troupe::clocks {
 
-struct clock_question {
+struct clock_query {
   std::uint64_t round = 0;
   /// The asker's clock has just jumped, so the majority may be another one now.
   bool has_jumped = false;
 
-  friend bool operator==(const clock_question&, const clock_question&) = default;
+  friend bool operator==(const clock_query&, const clock_query&) = default;
 };
 
 struct clock_answer {

@@ -78,10 +78,10 @@ error write_whole(disk& files, const std::string& path, byte_view bytes) {
   auto file = files.create(beside);
   if (!file)
     return std::move(file.error());
-  if (auto trouble = (*file)->write(0, seal(bytes)))
-    return trouble;
-  if (auto trouble = (*file)->sync())
-    return trouble;
+  if (auto failure = (*file)->write(0, seal(bytes)))
+    return failure;
+  if (auto failure = (*file)->sync())
+    return failure;
   return files.rename(beside, path);
 }
 
@@ -136,16 +136,16 @@ std::optional<log_key> replica_of_directory(std::string_view name) {
 error save_lost_records(
   disk& files, const std::string& directory, std::span<const record_ptr> records) {
   if (!files.list(lost_path(directory))) { // Somebody has removed it.
-    if (auto trouble = files.make_directory(lost_path(directory)))
-      return trouble;
-    if (auto trouble = files.sync_directory(directory))
-      return trouble;
+    if (auto failure = files.make_directory(lost_path(directory)))
+      return failure;
+    if (auto failure = files.sync_directory(directory))
+      return failure;
   }
   for (const auto& x : records)
     if (
-      auto trouble = write_whole(
+      auto failure = write_whole(
         files, lost_path(directory) + "/" + lost_name(x->at, record_ending), encoded(*x)))
-      return trouble;
+      return failure;
   return {};
 }
 
@@ -154,8 +154,8 @@ error note_lost_records(
   const auto lost = lost_path(directory);
   auto time = std::array<std::byte, sizeof(std::uint64_t)>{};
   store_u64(time.data(), to_wall_ms(now));
-  if (auto trouble = write_whole(files, lost + "/" + lost_name(last, note_ending), time))
-    return trouble;
+  if (auto failure = write_whole(files, lost + "/" + lost_name(last, note_ending), time))
+    return failure;
   return files.sync_directory(lost);
 }
 
@@ -188,9 +188,9 @@ list_lost_records(disk& files, const std::string& shards_folder) {
     if (!of)
       continue;
     if (
-      auto trouble = add_ranges(
+      auto failure = add_ranges(
         files, lost_path(fmt::format("{}/{}", shards_folder, name)), *of, result))
-      return trouble;
+      return failure;
   }
   std::ranges::stable_sort(result, {}, &lost_range::cut_ms);
   return result;
@@ -252,8 +252,8 @@ error remove_lost_record(
   const auto directory = lost_path_of(shards_folder, of);
   // The note of a range goes with its last record.
   for (const auto ending : {dismissal_ending, note_ending, record_ending})
-    if (auto trouble = files.remove(directory + "/" + lost_name(which, ending)))
-      return trouble;
+    if (auto failure = files.remove(directory + "/" + lost_name(which, ending)))
+      return failure;
   return {};
 }
 

@@ -204,11 +204,11 @@ error node_log::sync() {
 }
 
 error node_log::write_and_sync() {
-  if (auto trouble = write())
-    return trouble;
+  if (auto failure = write())
+    return failure;
   for (const auto& x : open_)
-    if (auto trouble = x.file().sync())
-      return trouble;
+    if (auto failure = x.file().sync())
+      return failure;
   while (open_.size() > 1)
     open_.pop_front();
   has_unsynced_ = false;
@@ -272,8 +272,8 @@ node_log::read(const log_key& of, lsn first, std::size_t bytes_max) {
     const auto is_written
       = from.where.in < open_.front().number()
         || (open_.size() == 1 && from.where.end <= open_.back().written());
-    if (auto trouble = is_written ? error{} : write())
-      return trouble;
+    if (auto failure = is_written ? error{} : write())
+      return failure;
     const auto some = read_stretch(of, from, next);
     if (!some && drop_unreadable(of, from, some.error()))
       return fail(ec::not_found, sentence_of(some.error()));

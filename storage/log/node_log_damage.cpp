@@ -53,8 +53,8 @@ expected<position> node_log::salvage(
     if (x.last <= end.seq)
       continue;
     const auto records = read_stretch(of, x, std::max(x.first, end.seq.next()));
-    if (auto trouble = records ? behind_gap(*records) : records.error())
-      return trouble;
+    if (auto failure = records ? behind_gap(*records) : records.error())
+      return failure;
     latest = std::max(latest, x.at);
   }
   // The numbers of lost records are given to others, which must have another epoch.

@@ -91,8 +91,8 @@ void node_log::drop_records_in(segment_number number) {
 }
 
 error node_log::move_records(const log_key& of, replica_log& log, const stretch& from) {
-  if (auto trouble = from.where.in < open_.front().number() ? error{} : write())
-    return trouble;
+  if (auto failure = from.where.in < open_.front().number() ? error{} : write())
+    return failure;
   const auto found = read_stretch(of, from, from.first);
   if (!found && drop_unreadable(of, from, found.error()))
     return fail(ec::not_found, sentence_of(found.error()));
@@ -165,10 +165,10 @@ error node_log::finish(const segment_job& job) {
 
 error node_log::finish_jobs() {
   while (auto job = next_job()) {
-    if (auto trouble = perform(*files_, directory_, *job, config_.segment_bytes))
-      return trouble;
-    if (auto trouble = finish(*job))
-      return trouble;
+    if (auto failure = perform(*files_, directory_, *job, config_.segment_bytes))
+      return failure;
+    if (auto failure = finish(*job))
+      return failure;
   }
   return {};
 }

@@ -11,8 +11,8 @@ namespace troupe::storage {
 expected<node_log_ptr>
 node_log::open(disk& files, std::string directory, const node_log_config& config) {
   auto result = node_log_ptr{new node_log{files, std::move(directory), config}};
-  if (auto trouble = result->recover())
-    return trouble;
+  if (auto failure = result->recover())
+    return failure;
   return result;
 }
 
@@ -28,27 +28,27 @@ error node_log::recover() {
       return end.error();
     old_.push_back({number, *end});
   }
-  if (auto trouble = find_lost_end(found, std::move(cut)))
-    return trouble;
+  if (auto failure = find_lost_end(found, std::move(cut)))
+    return failure;
   const auto first = log_place{old_.front().number, 0, segment_header_bytes};
-  if (auto trouble = open_end(found.last_place().value_or(first)))
-    return trouble;
+  if (auto failure = open_end(found.last_place().value_or(first)))
+    return failure;
   adopt(found);
   put_states();
   return sync();
 }
 
 expected<std::vector<segment_number>> node_log::segments_on_disk() {
-  if (auto trouble = files_->make_directory(directory_))
-    return trouble;
-  if (auto trouble = files_->sync_directory(parent_of(directory_)))
-    return trouble;
+  if (auto failure = files_->make_directory(directory_))
+    return failure;
+  if (auto failure = files_->sync_directory(parent_of(directory_)))
+    return failure;
   auto result = list_segments(*files_, directory_);
   if (!result || !result->empty())
     return result;
   const auto first = segment_number{1};
-  if (auto trouble = perform(*files_, directory_, {first, {}}, config_.segment_bytes))
-    return trouble;
+  if (auto failure = perform(*files_, directory_, {first, {}}, config_.segment_bytes))
+    return failure;
   result->push_back(first);
   return result;
 }
@@ -59,8 +59,8 @@ expected<std::uint64_t> node_log::recover_segment(
   const auto bytes = read_file(*files_, path, std::numeric_limits<std::size_t>::max());
   if (!bytes)
     return bytes.error();
-  if (auto trouble = check_segment_header(*bytes, path))
-    return trouble;
+  if (auto failure = check_segment_header(*bytes, path))
+    return failure;
   auto result = std::uint64_t{segment_header_bytes};
   auto last = std::uint64_t{0};
   found.begin(number);
@@ -88,19 +88,19 @@ error node_log::find_lost_end(log_recovery& found, short_segments cut) {
   // A segment is made only after the one before it has frames on disk.
   if (const auto& last = found.last_place(); last && old_.back().number > last->in.next())
     cut.synced = std::max(cut.synced, found.next_number());
-  if (auto trouble = mark_.load())
-    return trouble;
+  if (auto failure = mark_.load())
+    return failure;
   lost_end_ = found.finish(std::max(cut.synced, mark_.number()));
   // First the mark, because the start repairs the other evidence.
   if (lost_end_)
-    if (auto trouble = mark_.raise_durably(cut.synced))
-      return trouble;
+    if (auto failure = mark_.raise_durably(cut.synced))
+      return failure;
   for (const auto& [number, length] : cut.lengths) {
     auto file = files_->open(path_of(number));
     if (!file)
       return std::move(file.error());
-    if (auto trouble = (*file)->truncate(length))
-      return trouble;
+    if (auto failure = (*file)->truncate(length))
+      return failure;
   }
   return {};
 }
@@ -109,12 +109,12 @@ error node_log::find_lost_end(log_recovery& found, short_segments cut) {
 // it for a part of the log.
 error node_log::open_end(const log_place& last) {
   while (old_.back().number > last.in) {
-    if (auto trouble = files_->remove(path_of(old_.back().number)))
-      return trouble;
+    if (auto failure = files_->remove(path_of(old_.back().number)))
+      return failure;
     old_.pop_back();
   }
-  if (auto trouble = files_->sync_directory(directory_))
-    return trouble;
+  if (auto failure = files_->sync_directory(directory_))
+    return failure;
   // If only the process had died, the cache of the operating system may have data that is
   // not on disk. So all segments are synced.
   for (const auto& x : old_) {
@@ -123,11 +123,11 @@ error node_log::open_end(const log_place& last) {
       return std::move(file.error());
     if (x.number == last.in && x.bytes > last.end) {
       const auto zeros = byte_buffer(static_cast<std::size_t>(x.bytes - last.end));
-      if (auto trouble = (*file)->write(last.end, zeros))
-        return trouble;
+      if (auto failure = (*file)->write(last.end, zeros))
+        return failure;
     }
-    if (auto trouble = (*file)->sync())
-      return trouble;
+    if (auto failure = (*file)->sync())
+      return failure;
     if (x.number != last.in)
       continue;
     auto newest = open_segment::at(x.number, std::move(*file), last.end);

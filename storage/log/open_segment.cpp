@@ -23,8 +23,8 @@ error open_segment::write() {
     return {};
   const auto frames
     = byte_view{buffer_}.subspan(static_cast<std::size_t>(written_ - begin_));
-  if (auto trouble = file_->write(written_, frames))
-    return trouble;
+  if (auto failure = file_->write(written_, frames))
+    return failure;
   note_written();
   return {};
 }

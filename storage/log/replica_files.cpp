@@ -51,14 +51,14 @@ error create_file(disk& files, const std::string& path, byte_view bytes) {
   auto file = files.create(path);
   if (!file)
     return std::move(file.error());
-  if (auto trouble = (*file)->write(0, bytes))
-    return trouble;
+  if (auto failure = (*file)->write(0, bytes))
+    return failure;
   return (*file)->sync();
 }
 
 error check_founding(const node_id& node, const identity& who, const founding& with) {
-  if (auto trouble = validate(with.config))
-    return trouble;
+  if (auto failure = validate(with.config))
+    return failure;
   const auto* self = with.config.find(who.replica);
   if (self == nullptr || self->node != node)
     return fail(
@@ -88,26 +88,26 @@ error create_directory(
   const auto directory = replica_directory(shards_folder, who);
   const auto unfinished = directory + ".tmp";
   for (const auto& leftover : {unfinished, directory})
-    if (auto trouble = files.remove(leftover))
-      return trouble;
+    if (auto failure = files.remove(leftover))
+      return failure;
   for (const auto& made : {unfinished, join(unfinished, lost_directory)})
-    if (auto trouble = files.make_directory(made))
-      return trouble;
-  if (auto trouble = create_file(files, join(unfinished, "IDENT"), seal(encode(who))))
-    return trouble;
-  if (auto trouble = files.sync_directory(unfinished))
-    return trouble;
-  if (auto trouble = files.rename(unfinished, directory))
-    return trouble;
+    if (auto failure = files.make_directory(made))
+      return failure;
+  if (auto failure = create_file(files, join(unfinished, "IDENT"), seal(encode(who))))
+    return failure;
+  if (auto failure = files.sync_directory(unfinished))
+    return failure;
+  if (auto failure = files.rename(unfinished, directory))
+    return failure;
   return files.sync_directory(shards_folder);
 }
 
 /// In a directory that was created, what is missing is as bad as what is damaged. Trouble
 /// of the operating system stays what it is: it may pass.
-error as_damage(const error& trouble) {
-  if (code_of(trouble) == ec::system)
-    return trouble;
-  return fail(ec::corrupt, sentence_of(trouble));
+error as_damage(const error& failure) {
+  if (code_of(failure) == ec::system)
+    return failure;
+  return fail(ec::corrupt, sentence_of(failure));
 }
 
 /// The entry of `who`, or one that says it was not begun.
@@ -140,8 +140,8 @@ list_replicas(disk& files, const std::string& shards_folder) {
 error create_replica(
   disk& files, const node_log_ptr& log, const std::string& shards_folder,
   const node_id& node, const identity& who, const std::optional<founding>& with) {
-  if (auto trouble = with ? check_founding(node, who, *with) : error{})
-    return trouble;
+  if (auto failure = with ? check_founding(node, who, *with) : error{})
+    return failure;
   auto all = list_replicas(files, shards_folder);
   if (!all)
     return std::move(all.error());
@@ -169,21 +169,21 @@ error create_replica(
     auto there = replica_files::open(files, log, shards_folder, who);
     return there ? error{} : std::move(there.error());
   }
-  if (auto trouble = write_replicas(files, shards_folder, *all, entry))
-    return trouble;
-  if (auto trouble = create_directory(files, shards_folder, who))
-    return trouble;
+  if (auto failure = write_replicas(files, shards_folder, *all, entry))
+    return failure;
+  if (auto failure = create_directory(files, shards_folder, who))
+    return failure;
   const auto key = log_key{who.shard, who.replica};
   log->create(key, {epoch{1}, std::nullopt});
   if (with)
     log->append(key, founding_records(*with));
   // With a statement of all states behind it, so that damage of the first records is
   // recognised.
-  if (auto trouble = log->sync())
-    return trouble;
+  if (auto failure = log->sync())
+    return failure;
   log->state_all();
-  if (auto trouble = log->sync())
-    return trouble;
+  if (auto failure = log->sync())
+    return failure;
   entry.stage = replica_stage::created;
   return write_replicas(files, shards_folder, *all, entry);
 }
@@ -197,8 +197,8 @@ error remove_replica(
   auto entry = entry_of(*all, who);
   // First of all, so that nothing that is left of it is ever used.
   if (std::exchange(entry.stage, replica_stage::removed) != replica_stage::removed)
-    if (auto trouble = write_replicas(files, shards_folder, *all, entry))
-      return trouble;
+    if (auto failure = write_replicas(files, shards_folder, *all, entry))
+      return failure;
   const auto key = log_key{who.shard, who.replica};
   log->forget_damaged(key);
   if (!log->find(key))
@@ -218,8 +218,8 @@ error remove_directory(disk& files, const std::string& replica_directory) {
     return set_stores_aside(files, replica_directory);
   for (const auto& name : *names)
     if (name != lost_directory)
-      if (auto trouble = files.remove(join(replica_directory, name)))
-        return trouble;
+      if (auto failure = files.remove(join(replica_directory, name)))
+        return failure;
   return {};
 }
 
@@ -229,8 +229,8 @@ error restore_identity(
   if (!all)
     return all.error();
   const auto path = join(replica_directory(shards_folder, who), "IDENT");
-  if (auto trouble = replace_file(files, path, seal(encode(who))))
-    return trouble;
+  if (auto failure = replace_file(files, path, seal(encode(who))))
+    return failure;
   return write_replicas(
     files, shards_folder, *all, {who.shard, who.replica, replica_stage::created});
 }
@@ -275,8 +275,8 @@ expected<std::unique_ptr<replica_files>> replica_files::open(
     return std::move(all.error());
   // A killed process may have left them in the page cache only.
   for (const auto& names : {parent_of(shards_folder), shards_folder})
-    if (auto trouble = files.sync_directory(names))
-      return trouble;
+    if (auto failure = files.sync_directory(names))
+      return failure;
   if (entry_of(*all, who).stage != replica_stage::created)
     return fail(
       ec::not_found, "replica " + to_string(who.replica) + " of shard "
@@ -284,8 +284,8 @@ expected<std::unique_ptr<replica_files>> replica_files::open(
   auto directory = replica_directory(shards_folder, who);
   if (auto damage = check_mark(files, directory))
     return damage;
-  if (auto trouble = check_identity(files, directory, who))
-    return trouble;
+  if (auto failure = check_identity(files, directory, who))
+    return failure;
   const auto key = log_key{who.shard, who.replica};
   const auto found = log->find(key);
   if (!found)
@@ -303,8 +303,8 @@ error replica_files::save_lost(lsn first, wall_point now) {
     auto records = read(first, small_file_bytes_max);
     if (!records)
       return std::move(records.error());
-    if (auto trouble = save_lost_records(*files_, directory_, *records))
-      return trouble;
+    if (auto failure = save_lost_records(*files_, directory_, *records))
+      return failure;
     first = records->back()->at.seq.next();
   }
   return note_lost_records(*files_, directory_, records().end(), now);
@@ -321,22 +321,22 @@ error replica_files::save_diverged(lsn common, wall_point now) {
   if (why || common >= base)
     return why;
   const auto lost = join(directory_, lost_directory);
-  if (auto trouble = files_->make_directory(lost))
-    return trouble;
+  if (auto failure = files_->make_directory(lost))
+    return failure;
   return replace_file(*files_, join(lost, keep_store_name), {});
 }
 
 error replica_files::truncate_after(lsn last, wall_point now) {
-  if (auto trouble = save_lost(last.next(), now))
-    return trouble;
+  if (auto failure = save_lost(last.next(), now))
+    return failure;
   log_->truncate_after(key_, last);
   return {};
 }
 
 error replica_files::install(
   store_number store, const position& at, lsn common, wall_point now) {
-  if (auto trouble = save_lost(std::max(common, records().base().seq).next(), now))
-    return trouble;
+  if (auto failure = save_lost(std::max(common, records().base().seq).next(), now))
+    return failure;
   log_->reset(key_, at, store);
   return {};
 }

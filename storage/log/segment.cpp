@@ -52,15 +52,15 @@ error fill_up(disk_file& file, std::uint64_t size) {
   for (auto at = *present; at < size;) {
     const auto length = std::min<std::uint64_t>(zeros.size(), size - at);
     if (
-      auto trouble
+      auto failure
       = file.write(at, byte_view{zeros}.first(static_cast<std::size_t>(length))))
-      return trouble;
+      return failure;
     at += length;
     if (
       file.direct_descriptor() < 0 && at < size
       && (at - *present) % unsynced_bytes_max == 0)
-      if (auto trouble = file.sync())
-        return trouble;
+      if (auto failure = file.sync())
+        return failure;
   }
   return {};
 }
@@ -70,8 +70,8 @@ expected<std::unique_ptr<disk_file>> make_segment(
   disk& files, const std::string& path, const std::optional<std::string>& old) {
   if (!old)
     return files.create(path);
-  if (auto trouble = files.rename(*old, path))
-    return trouble;
+  if (auto failure = files.rename(*old, path))
+    return failure;
   return files.open(path);
 }
 
@@ -91,8 +91,8 @@ std::optional<segment_number> number_of(const std::string& name) {
     return std::nullopt;
   auto number = std::uint64_t{0};
   const auto* end = name.data() + number_digits;
-  const auto [read_to, trouble] = std::from_chars(name.data(), end, number);
-  if (trouble != std::errc{} || read_to != end)
+  const auto [read_to, failure] = std::from_chars(name.data(), end, number);
+  if (failure != std::errc{} || read_to != end)
     return std::nullopt;
   return segment_number{number};
 }
@@ -165,19 +165,19 @@ error perform(
       return std::move(file.error());
     if (job.bypasses_cache)
       (*file)->bypass_cache();
-    if (auto trouble = fill_up(**file, bytes))
-      return trouble;
-    if (auto trouble = (*file)->write(0, encode_segment_header(bytes)))
-      return trouble;
-    if (auto trouble = (*file)->sync())
-      return trouble;
+    if (auto failure = fill_up(**file, bytes))
+      return failure;
+    if (auto failure = (*file)->write(0, encode_segment_header(bytes)))
+      return failure;
+    if (auto failure = (*file)->sync())
+      return failure;
   }
   for (auto number : old)
-    if (auto trouble = files.remove(path_of(number)))
-      return trouble;
+    if (auto failure = files.remove(path_of(number)))
+      return failure;
   for (auto number : job.keep)
-    if (auto trouble = files.rename(path_of(number), path_of(number) + ".kept"))
-      return trouble;
+    if (auto failure = files.rename(path_of(number), path_of(number) + ".kept"))
+      return failure;
   return files.sync_directory(directory);
 }
 

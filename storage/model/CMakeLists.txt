@@ -19,7 +19,7 @@ troupe_library(NAME storage_model
     row_iterator.cpp
     row_scan.cpp
     shard_config.cpp
-    slot_book.cpp
+    slot_ownership.cpp
     slot_request.cpp
     storage.proto
     storage_wire.cpp

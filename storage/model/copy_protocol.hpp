@@ -40,12 +40,12 @@ struct copy_done {
   friend bool operator==(const copy_done&, const copy_done&) = default;
 };
 
-struct copy_question {
+struct copy_query {
   shard_id shard;
   std::uint64_t copy = 0; ///< Chosen by the receiver; another one for each copy.
   std::variant<copy_wanted, piece_wanted, copy_done> what;
 
-  friend bool operator==(const copy_question&, const copy_question&) = default;
+  friend bool operator==(const copy_query&, const copy_query&) = default;
 };
 
 struct copied_file {

@@ -35,12 +35,12 @@ struct data_read {
 };
 
 /// Waits until `replica_count` slaves have the log on disk up to `at`, or until
-/// `patience` has passed. The answer is `ok`, and its reply the number of slaves that
-/// have it, in decimal digits. The asker must wait longer than `patience`.
+/// `timeout` has passed. The answer is `ok`, and its reply the number of slaves that
+/// have it, in decimal digits. The asker must wait longer than `timeout`.
 struct data_wait {
   position at;
   std::uint32_t replica_count = 0;
-  duration patience{};
+  duration timeout{};
 };
 
 struct data_request {

@@ -3,7 +3,7 @@
 #include <array>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::storage {
 
 namespace {
 
@@ -50,7 +50,7 @@ std::uint16_t crc16(std::string_view bytes) {
 }
 
 slot key_slot(std::string_view key) {
-  return slot{static_cast<std::uint16_t>(crc16(hashed_part(key)) % storage::slot_count)};
+  return slot{static_cast<std::uint16_t>(crc16(hashed_part(key)) % slot_count)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::storage

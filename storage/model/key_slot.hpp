@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::storage {
 
 /// CRC-16 with polynomial 0x1021 and initial value 0, not reflected (XMODEM).
 [[nodiscard]] std::uint16_t crc16(std::string_view bytes);
@@ -17,4 +17,4 @@ namespace troupe::router {
 /// tag, or if it is empty, hashes the whole key. So keys with the same tag share a slot.
 [[nodiscard]] slot key_slot(std::string_view key);
 
-} // namespace troupe::router
+} // namespace troupe::storage

@@ -226,7 +226,7 @@ struct slot_data {
   friend bool operator==(const slot_data&, const slot_data&) = default;
 };
 
-/// The numbers are on disk and in messages. `storage/model/slot_book.hpp` has their order.
+/// The numbers are on disk and in messages. `storage/model/slot_ownership.hpp` has their order.
 enum class move_step : std::uint8_t {
   none = 0,    ///< In no record: the shard has never taken part in a move.
   receive = 1, ///< The target stores a page of data.

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/parts/command.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 
 #include <cstdint>
 #include <string>
@@ -21,15 +21,15 @@ struct shard_action {
 
 /// Lets a former master rejoin that waits for an operator (`storage.rejoin`).
 [[nodiscard]] shard_action rejoin_action();
-[[nodiscard]] parts::question rejoin_question();
+[[nodiscard]] parts::rpc rejoin_query();
 
 /// Compares the rows of all replicas.
 [[nodiscard]] shard_action digest_action();
-[[nodiscard]] std::vector<parts::question> digest_questions();
+[[nodiscard]] std::vector<parts::rpc> digest_rpcs();
 
 /// Frees the space of deleted and overwritten rows on all nodes.
 [[nodiscard]] shard_action compact_action();
-[[nodiscard]] std::vector<parts::question> compact_questions();
+[[nodiscard]] std::vector<parts::rpc> compact_rpcs();
 
 /// Lists, shows and replays the records that were removed from the log of a replica. The part
 /// `lost-records` of the router answers its questions.

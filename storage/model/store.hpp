@@ -12,7 +12,7 @@
 #include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/receipt_keys.hpp"
-#include "storage/model/slot_book.hpp"
+#include "storage/model/slot_ownership.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -50,7 +50,7 @@ struct apply_batch {
 struct applied_state {
   position at;         ///< {0, 0} if nothing was applied.
   shard_config config; ///< The last CONFIG up to `at`.
-  slot_book slots;
+  slot_ownership slots;
   dedup_table dedup;
 
   /// The first record of each epoch up to `at`, ascending. The oldest ones may be missing.

@@ -22,7 +22,7 @@ namespace fs = std::filesystem;
 
 /// Is never ec::not_found, which says that an object does not exist.
 error folder_failure(const std::string& what, int number) {
-  return fail(ec::system, sentence_of(apps::system_error(what, number)));
+  return fail(ec::system, sentence_of(actors::system_error(what, number)));
 }
 
 class folder_store final : public object_store {
@@ -84,13 +84,13 @@ public:
 
   expected<std::vector<std::string>> top_folders() override {
     auto result = std::vector<std::string>{};
-    auto trouble = std::error_code{};
-    for (auto i = fs::directory_iterator{root_, trouble};
-         !trouble && i != fs::directory_iterator{}; i.increment(trouble))
+    auto failure = std::error_code{};
+    for (auto i = fs::directory_iterator{root_, failure};
+         !failure && i != fs::directory_iterator{}; i.increment(failure))
       if (auto ignored = std::error_code{}; i->is_directory(ignored))
         result.push_back(i->path().filename());
-    if (trouble)
-      return apps::system_error("cannot read " + root_, trouble.value());
+    if (failure)
+      return actors::system_error("cannot read " + root_, failure.value());
     std::ranges::sort(result);
     return result;
   }
@@ -134,9 +134,9 @@ private:
 
   /// What disappears meanwhile is left out.
   error add_files(const std::string& folder, std::vector<listed_object>& out) const {
-    auto trouble = std::error_code{};
-    for (auto i = fs::directory_iterator{path_of(folder), trouble};
-         !trouble && i != fs::directory_iterator{}; i.increment(trouble)) {
+    auto failure = std::error_code{};
+    for (auto i = fs::directory_iterator{path_of(folder), failure};
+         !failure && i != fs::directory_iterator{}; i.increment(failure)) {
       const auto name = folder + "/" + i->path().filename().string();
       struct stat found = {};
       if (::lstat(i->path().c_str(), &found) != 0) {
@@ -151,8 +151,8 @@ private:
         out.push_back({name, static_cast<std::uint64_t>(found.st_size)});
       }
     }
-    return trouble && trouble.value() != ENOENT
-             ? folder_failure("cannot read " + path_of(folder), trouble.value())
+    return failure && failure.value() != ENOENT
+             ? folder_failure("cannot read " + path_of(folder), failure.value())
              : error{};
   }
 
@@ -196,7 +196,7 @@ expected<std::string> read_at_most(const std::string& path, std::size_t bytes_ma
   if (descriptor >= 0)
     ::close(descriptor);
   if (number != 0)
-    return apps::system_error("cannot read " + path, number);
+    return actors::system_error("cannot read " + path, number);
   if (result.size() > bytes_max)
     return fail(ec::too_large, fmt::format("{} has more than {} bytes", path, bytes_max));
   return result;

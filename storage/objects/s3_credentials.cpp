@@ -61,11 +61,10 @@ expected<s3_credentials> parse_s3_credentials(
         ec::invalid_config,
         fmt::format("{}:{}: expected a line like aws_access_key_id = ...", path, number));
     if (section == profile)
-      values[router::lower_case(bare_value(line.substr(0, equals)))]
-        = line.substr(equals + 1);
+      values[lower_case(bare_value(line.substr(0, equals)))] = line.substr(equals + 1);
   }
   return checked_credentials(
-    [&](const char* name) { return values[router::lower_case(name)]; },
+    [&](const char* name) { return values[lower_case(name)]; },
     fmt::format("the profile '{}' in {}", profile, path));
 }
 

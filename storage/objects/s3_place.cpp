@@ -45,7 +45,7 @@ std::string first_given(std::initializer_list<std::string> values) {
 error read_location(const std::string& location, s3_place& out) {
   constexpr auto scheme = std::string_view{"s3://"};
   const auto text = bare_value(location);
-  if (router::lower_case(text.substr(0, scheme.size())) != scheme)
+  if (lower_case(text.substr(0, scheme.size())) != scheme)
     return misconfigured(
       "the place of backups must be s3://BUCKET/PREFIX or a folder; the URL of a server is "
       "the endpoint");
@@ -71,7 +71,7 @@ error read_endpoint(std::string url, const std::string& addressing, s3_place& ou
     url = fmt::format(
       "https://s3.{}.amazonaws.com{}", out.region,
       out.region.starts_with("cn-") ? ".cn" : "");
-  url = router::lower_case(is_url(url) ? url : "https://" + url);
+  url = lower_case(is_url(url) ? url : "https://" + url);
   while (url.ends_with('/'))
     url.pop_back();
   const auto scheme = std::string{url.starts_with("http://") ? "http://" : "https://"};
@@ -83,7 +83,7 @@ error read_endpoint(std::string url, const std::string& addressing, s3_place& ou
   // The certificate of AWS does not cover a name with more dots.
   const auto suits_host = host.find(".amazonaws.com") != std::string::npos
                           && has_only(out.bucket, "-")
-                          && out.bucket == router::lower_case(out.bucket);
+                          && out.bucket == lower_case(out.bucket);
   out.has_bucket_in_path = addressing == "path" || (addressing == "auto" && !suits_host);
   out.origin = scheme + (out.has_bucket_in_path ? "" : out.bucket + ".") + host;
   return {};
@@ -149,7 +149,7 @@ bool is_url(std::string_view location) {
 error check_form(const object_store_settings& x) {
   if (x.location.empty())
     return misconfigured("name the place of backups: s3://BUCKET/PREFIX or a folder");
-  if (!is_url(x.location) && !router::lower_case(x.location).starts_with("s3:"))
+  if (!is_url(x.location) && !lower_case(x.location).starts_with("s3:"))
     return {};
   const auto place = s3_place_of(x, [](const char*) { return std::string{}; });
   return place ? error{} : place.error();

@@ -1,7 +1,7 @@
 /// What other threads know of a master that serves reads (`direct_reads.hpp`).
 #pragma once
 
-#include "storage/model/slot_book.hpp"
+#include "storage/model/slot_ownership.hpp"
 #include "storage/replica/reader.hpp"
 
 #include <atomic>
@@ -17,7 +17,7 @@ struct read_permit {
   std::shared_ptr<const row_index> rows{};
   epoch at{};
   shard_id shard{};
-  slot_book slots{};
+  slot_ownership slots{};
   std::optional<slot_range> moving{}; ///< Of a step that is appended and not applied.
   actors::wall_trust trust_min{};
   counter* reads = nullptr; ///< May be null.

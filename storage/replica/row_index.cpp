@@ -104,8 +104,7 @@ struct row_index::sweep {
   std::size_t kept_count = 0;
 };
 
-row_index::row_index(const router::sip_key& seed)
-    : seed_{seed}, directory_{new directory{1}} {
+row_index::row_index(const sip_key& seed) : seed_{seed}, directory_{new directory{1}} {
   static_assert(sizeof(cell) == 16);
   directory_.load()->segments[0]
     = segments_.emplace_back(std::make_unique<segment>()).get();
@@ -124,8 +123,7 @@ row_index::~row_index() {
 std::uint32_t row_index::hash_of(slot_space in, std::string_view key) const {
   const auto place
     = std::uint64_t{in.slot.value()} << 8U | static_cast<unsigned>(in.space);
-  return static_cast<std::uint32_t>(
-    router::sip_hash_1_3({seed_[0], seed_[1] ^ place}, key));
+  return static_cast<std::uint32_t>(sip_hash_1_3({seed_[0], seed_[1] ^ place}, key));
 }
 
 row_index::segment& row_index::segment_of(std::uint32_t hash) const {

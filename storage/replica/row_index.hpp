@@ -42,7 +42,7 @@ public:
   static constexpr auto row_overhead_bytes = std::size_t{40};
 
   /// Clients must not know `seed`, or they could choose keys that collide.
-  explicit row_index(const router::sip_key& seed);
+  explicit row_index(const sip_key& seed);
   row_index(const row_index&) = delete;
   row_index& operator=(const row_index&) = delete;
   ~row_index();
@@ -106,7 +106,7 @@ private:
   void retire(row_block* x);
 
   // Readers use these, and the owner changes them rarely.
-  alignas(64) const router::sip_key seed_;
+  alignas(64) const sip_key seed_;
   std::atomic<directory*> directory_;
 
   alignas(64) std::vector<std::unique_ptr<segment>> segments_;

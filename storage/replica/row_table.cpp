@@ -23,7 +23,7 @@ bool is_last_family(slot_space in, std::string_view key) {
   return in.space == space::fields && key == last_family_key;
 }
 
-router::sip_key hash_key_from(std::uint64_t seed) {
+sip_key hash_key_from(std::uint64_t seed) {
   auto random = random_source{seed};
   const auto first = random();
   return {first, random()};

@@ -16,7 +16,7 @@ namespace {
 
 /// How many beats a read waits for a slave that is behind. Within one, the slave hears what
 /// is committed.
-constexpr auto patience_beats = 3;
+constexpr auto timeout_beats = 3;
 
 /// Rows that a read may get before other requests get their turn.
 constexpr auto rows_at_once_max = std::size_t{1'000};
@@ -163,7 +163,7 @@ void take_slave_read(turn& t, read_request&& request) {
     acknowledge(t, true); // Else it would wait for the next Beat.
   }
   const auto until
-    = std::min(request.deadline, t.now + patience_beats * t.s.timing().beat);
+    = std::min(request.deadline, t.now + timeout_beats * t.s.timing().beat);
   late.wake_at = std::min(late.wake_at, until);
   late.waiting.emplace_back(std::move(request), until);
 }

@@ -17,7 +17,7 @@ namespace troupe::storage {
 namespace {
 
 /// For how many election timeouts records are kept for a mover that has stopped asking.
-constexpr auto export_patience = 10;
+constexpr auto export_timeout = 10;
 
 void reply_to(turn& t, ticket to, const slot_reply& x) {
   t.out.answers.push_back(
@@ -25,8 +25,7 @@ void reply_to(turn& t, ticket to, const slot_reply& x) {
 }
 
 void keep_changes(turn& t, lsn after) {
-  t.s.master->exporting
-    = {after, t.now + export_patience * t.s.timing().election_timeout};
+  t.s.master->exporting = {after, t.now + export_timeout * t.s.timing().election_timeout};
 }
 
 void take_export(turn& t, move_request&& request) {
@@ -63,11 +62,11 @@ void confirm_step(turn& t, ticket to, const slot_range& slots) {
 
 void take_step(turn& t, ticket from, slot_move_record&& x) {
   switch (t.s.slots.judge(x)) {
-    case slot_book::verdict::refused:
+    case slot_ownership::verdict::refused:
       return reply_to(t, from, {.status = slot_status::refused});
-    case slot_book::verdict::repeated:
+    case slot_ownership::verdict::repeated:
       return confirm_step(t, from, x.slots);
-    case slot_book::verdict::next:
+    case slot_ownership::verdict::next:
       if (
         x.step == move_step::receive
         && std::max(t.s.disk, level_of_majority(t)) != disk_level::ample)

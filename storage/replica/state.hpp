@@ -90,7 +90,7 @@ struct replica_state {
   time_point apply_at = time_point::max(); ///< When committed records have waited enough.
   std::uint32_t apply_intervals = 0;       ///< How many will have passed at `apply_at`.
   std::optional<lsn> apply_until;          ///< Hands nothing behind it to the store.
-  slot_book slots;
+  slot_ownership slots;
   dedup_table dedup;
 
   // The state of the protocol. At most one of `candidate` and `master` is set.

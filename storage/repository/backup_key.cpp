@@ -37,7 +37,7 @@ expected<backup_key> parse_backup_key(std::string_view text) {
   auto lines = std::vector<std::string>{};
   for (const auto& raw : split(*clean, '\n'))
     if (const auto line = bare_value(raw); !line.empty() && !line.starts_with('#'))
-      lines.push_back(router::lower_case(line));
+      lines.push_back(lower_case(line));
   if (lines.size() != 1 || !lines.front().starts_with(backup_key_mark))
     return fail(
       ec::invalid_config,

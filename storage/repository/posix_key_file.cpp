@@ -45,7 +45,7 @@ error write_backup_key(const std::string& path, const backup_key& x) {
     ::unlink(path.c_str());
   if (number == 0)
     number = sync_folder(std::filesystem::path{path}.parent_path() / ".");
-  return number == 0 ? error{} : apps::system_error("cannot write " + path, number);
+  return number == 0 ? error{} : actors::system_error("cannot write " + path, number);
 }
 
 } // namespace troupe::storage

@@ -65,7 +65,7 @@ error add_backups_of(
     auto found = found_backup{name.text, cluster_id, key_id};
     found.is_damaged = has_name(names->damaged, name.text);
     if (key_id != in.key.id())
-      found.trouble = fail(
+      found.failure = fail(
         ec::unauthorized,
         fmt::format(
           "the backup {} was encrypted with the key {}, but this key is {}", name.text,
@@ -73,7 +73,7 @@ error add_backups_of(
     else if (auto list = each.read_list(name.text))
       found.list = std::move(*list);
     else if (is_damage(list.error()))
-      found.trouble = list.error();
+      found.failure = list.error();
     else
       return list.error();
     out.push_back(std::move(found));

@@ -101,7 +101,7 @@ struct found_backup {
   std::string cluster_id;
   std::string key_id;
   std::optional<backup_list> list{};
-  error trouble{}; ///< Why there is no `list`: ec::unauthorized if it has another key.
+  error failure{}; ///< Why there is no `list`: ec::unauthorized if it has another key.
   bool is_damaged = false; ///< As `verify_series` has found.
 };
 

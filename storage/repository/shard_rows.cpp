@@ -219,7 +219,7 @@ private:
     if (auto why = delete_before(key))
       return why;
     auto digest = std::array<std::byte, 8>{};
-    store_u64(digest.data(), router::sip_hash(digest_key_, value));
+    store_u64(digest.data(), sip_hash(digest_key_, value));
     const auto is_known = old_.row() != nullptr && old_.row()->key() == key;
     if (!is_known || old_.row()->value() != as_text(digest))
       if (auto why = add(key, value, as_text(digest)))
@@ -252,7 +252,7 @@ private:
   merged_layers old_;
   entry_writer rows_;
   entry_writer digests_;
-  router::sip_key digest_key_{};
+  sip_key digest_key_{};
   object_sizes present_;
   rows_summary summary_;
   std::size_t checkpoint_at_ = checkpoint_pieces;

@@ -23,7 +23,7 @@ public:
       return lists.error();
     const auto& listed = lists->complete;
     if (!listed.empty()) { // A name has a random part.
-      const auto& sample = listed[router::sip_hash({}, new_.name) % listed.size()].text;
+      const auto& sample = listed[sip_hash({}, new_.name) % listed.size()].text;
       if (auto why = note(sample, check_listed(sample)))
         return why;
     }

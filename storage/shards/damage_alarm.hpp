@@ -5,7 +5,7 @@
 
 #include "actors/base/disk.hpp"
 #include "actors/base/ids.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 
 #include <map>
 #include <memory>
@@ -20,7 +20,7 @@ class damage_alarm {
 public:
   /// @pre `files` outlives the alarm.
   damage_alarm(
-    std::shared_ptr<parts::troubles> to, std::string node, disk& files,
+    std::shared_ptr<parts::alerts> to, std::string node, disk& files,
     std::string shards_folder)
       : troubles_{std::move(to)}, node_{std::move(node)}, files_{&files},
         shards_folder_{std::move(shards_folder)} {}
@@ -33,7 +33,7 @@ public:
   void look_for_lost_records();
 
 private:
-  std::shared_ptr<parts::troubles> troubles_;
+  std::shared_ptr<parts::alerts> troubles_;
   std::string node_;
   disk* files_;
   std::string shards_folder_;

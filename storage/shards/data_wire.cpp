@@ -83,7 +83,7 @@ struct request_writer {
     auto& out = *request.mutable_wait();
     storage::put(x.at, *out.mutable_at());
     out.set_replica_count(x.replica_count);
-    out.set_patience_ns(x.patience.count());
+    out.set_patience_ns(x.timeout.count());
   }
   void operator()(const dedup_trim_record& x) const {
     storage::put(x, *request.mutable_closed());

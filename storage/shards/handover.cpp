@@ -11,14 +11,14 @@ namespace {
 /// Counts the masterships that are being handed over. The last one completes the answer.
 struct handovers {
   caf::typed_response_promise<caf::ok_atom> promise;
-  error trouble;
+  error failure;
   std::size_t missing = 0;
 
   void one_less() {
     if (--missing > 0)
       return;
-    if (trouble)
-      promise.deliver(std::move(trouble));
+    if (failure)
+      promise.deliver(std::move(failure));
     else
       promise.deliver(caf::ok_atom_v);
   }
@@ -38,7 +38,7 @@ caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
       .then(
         [all](caf::ok_atom) { all->one_less(); },
         [all](error& why) {
-          all->trouble = std::move(why);
+          all->failure = std::move(why);
           all->one_less();
         });
   }

@@ -16,7 +16,7 @@ log_io::~log_io() = default;
 expected<std::shared_ptr<log_io>> log_io::on_this_loop(handler done) {
   if (actors::event_loop::current() == nullptr)
     return std::shared_ptr<log_io>{};
-  auto made = write_thread::make();
+  auto made = actors::write_thread::make();
   if (!made)
     return std::move(made.error());
   auto result = std::shared_ptr<log_io>{new log_io{std::move(done)}};
@@ -28,7 +28,7 @@ expected<std::shared_ptr<log_io>> log_io::on_this_loop(handler done) {
 }
 
 error log_io::open_ring() {
-  auto made = write_ring::make();
+  auto made = actors::write_ring::make();
   if (!made)
     return std::move(made.error());
   ring_watch_ = watch((*made)->descriptor());
@@ -38,8 +38,8 @@ error log_io::open_ring() {
   return {};
 }
 
-std::unique_ptr<router::input_watch> log_io::watch(int descriptor) {
-  return router::input_watch::of(
+std::unique_ptr<actors::input_watch> log_io::watch(int descriptor) {
+  return actors::input_watch::of(
     actors::event_loop::current()->sockets(), descriptor, [this] { take_results(); });
 }
 

@@ -9,14 +9,13 @@
 #include <functional>
 #include <memory>
 
-namespace troupe::router {
+namespace troupe::actors {
 class input_watch;
-} // namespace troupe::router
-
-namespace troupe::storage {
-
 class write_ring;
 class write_thread;
+} // namespace troupe::actors
+
+namespace troupe::storage {
 
 class log_io {
 public:
@@ -45,15 +44,15 @@ public:
 private:
   explicit log_io(handler done);
 
-  [[nodiscard]] std::unique_ptr<router::input_watch> watch(int descriptor);
+  [[nodiscard]] std::unique_ptr<actors::input_watch> watch(int descriptor);
   void take_results();
 
   handler done_;
   block_write under_way_;
-  std::unique_ptr<write_thread> thread_;
-  std::unique_ptr<write_ring> ring_; // May be null.
-  std::unique_ptr<router::input_watch> thread_watch_;
-  std::unique_ptr<router::input_watch> ring_watch_;
+  std::unique_ptr<actors::write_thread> thread_;
+  std::unique_ptr<actors::write_ring> ring_; // May be null.
+  std::unique_ptr<actors::input_watch> thread_watch_;
+  std::unique_ptr<actors::input_watch> ring_watch_;
 };
 
 } // namespace troupe::storage

@@ -115,8 +115,8 @@ void log_rounds::go_on() {
 void log_rounds::plan_round() {
   if (is_busy_ || is_round_sent_)
     return;
-  const auto patience = io_ && !wants_round_ ? pacer_.patience(now()) : duration{0};
-  if (patience == duration{0})
+  const auto timeout = io_ && !wants_round_ ? pacer_.timeout(now()) : duration{0};
+  if (timeout == duration{0})
     return send_round();
   if (std::exchange(awaits_idle_, true))
     return;
@@ -129,7 +129,7 @@ void log_rounds::plan_round() {
   };
   actors::send_when_idle(
     caf::actor_cast<caf::strong_actor_ptr>(self_),
-    caf::make_message(log_work_done{then, {}}), patience);
+    caf::make_message(log_work_done{then, {}}), timeout);
 }
 
 // All replicas that have work in this turn of the loop join the round.

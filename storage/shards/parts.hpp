@@ -17,7 +17,7 @@ struct shards_tools {
   double long_ratio = 0; ///< See `replica_config`.
 };
 
-/// The node's replicas of shards. Needs `shards_tools` and `cluster::charter` on the board;
+/// The node's replicas of shards. Needs `shards_tools` and `cluster::charter` in the locator;
 /// publishes `shards_actor`.
 [[nodiscard]] parts::part shards_part();
 

@@ -54,36 +54,36 @@ void order_handover(
     });
 }
 
-void note_change(const parts::board& board, const std::string& text) {
-  if (const auto write = board.get<parts::journal_writer>())
+void note_change(const parts::locator& locator, const std::string& text) {
+  if (const auto write = locator.get<parts::journal_writer>())
     write({.kind = "placement", .text = text, .author = {}});
 }
 
 expected<actors::child_handle> start_placer(parts::environment& in) {
-  const auto charter = in.board->get<cluster::charter>();
+  const auto charter = in.locator->get<cluster::charter>();
   const auto genesis = genesis_of(charter);
   auto catalog = founding_of(charter);
   if (!genesis || !catalog)
     return genesis ? catalog.error() : genesis.error();
-  const auto self = in.board->get<cluster::stored_identity>();
+  const auto self = in.locator->get<cluster::stored_identity>();
   const auto actor = in.engine->spawn(
     make_placer,
     placer_environment{
       .context = &in.context,
       .self = self.id,
       .incarnation = self.incarnation,
-      .membership = in.board->get<cluster::membership_actor>(),
-      .registry = in.board->get<registry::registry_actor>(),
+      .membership = in.locator->get<cluster::membership_actor>(),
+      .registry = in.locator->get<registry::registry_actor>(),
       .hand_over =
         [names = in.names](auto* of, const auto& what, const auto& done) {
           order_handover(of, *names, what, done);
         },
-      .note = [board = in.board](const auto& text) { note_change(*board, text); }},
+      .note = [locator = in.locator](const auto& text) { note_change(*locator, text); }},
     placer{*genesis, std::move(*catalog), in.config_of<placer_config>()});
   caf::anon_send(
-    in.board->get<shards_actor>(),
+    in.locator->get<shards_actor>(),
     subscribe_shards{caf::actor_cast<shard_listener>(actor)});
-  in.board->put(actor);
+  in.locator->put(actor);
   return actors::child_handle{actor};
 }
 
@@ -133,9 +133,9 @@ v1::PlanQuery::Reply reply_of(const placing_report& x) {
 }
 
 void plan(
-  const parts::asked& in, const v1::PlanQuery& x,
+  const parts::rpc_context& in, const v1::PlanQuery& x,
   const parts::answer<v1::PlanQuery>& to) {
-  const auto placer = in.node->board->get<placer_actor>();
+  const auto placer = in.node->locator->get<placer_actor>();
   if (!placer)
     return to.fail(node_not_joined());
   auto query = placing_query{};
@@ -150,9 +150,9 @@ void plan(
 }
 
 void await(
-  const parts::asked& in, const v1::AwaitEmptied& x,
+  const parts::rpc_context& in, const v1::AwaitEmptied& x,
   const parts::answer<v1::AwaitEmptied>& to) {
-  const auto placer = in.node->board->get<placer_actor>();
+  const auto placer = in.node->locator->get<placer_actor>();
   auto query = await_emptied{};
   if (!placer)
     return to.fail(node_not_joined());
@@ -200,20 +200,20 @@ expected<replica_id> successor_of(
 
 /// Calls `done` with the master of a later epoch than `after`, as soon as there is one.
 void with_master(
-  const parts::asked& in, shard_id shard, epoch after,
+  const parts::rpc_context& in, shard_id shard, epoch after,
   const parts::answer<v1::TransferMastership>& to,
   std::function<void(const shard_role_entry&)> done) {
-  const auto placer = in.node->board->get<placer_actor>();
+  const auto placer = in.node->locator->get<placer_actor>();
   if (!placer)
     return to.fail(node_not_joined());
-  const auto patience = std::min(in.deadline, handover_deadline);
-  in.self->request(placer, patience + answer_margin, await_master{shard, after, patience})
+  const auto timeout = std::min(in.deadline, handover_deadline);
+  in.self->request(placer, timeout + answer_margin, await_master{shard, after, timeout})
     .then(std::move(done), to.failed());
 }
 
 /// Asks the node of the master, and waits for its successor.
 void transfer_from(
-  const parts::asked& in, const shard_role_entry& master,
+  const parts::rpc_context& in, const shard_role_entry& master,
   const std::vector<cluster::member>& all, replica_id successor,
   const parts::answer<v1::TransferMastership>& to) {
   auto result = v1::TransferMastership::Reply{};
@@ -244,12 +244,12 @@ void transfer_from(
 }
 
 void transfer(
-  const parts::asked& in, const v1::TransferMastership& x,
+  const parts::rpc_context& in, const v1::TransferMastership& x,
   const parts::answer<v1::TransferMastership>& to) {
   with_master(in, shard_id{x.shard()}, {}, to, [=](const shard_role_entry& master) {
     in.self
       ->request(
-        in.node->board->get<cluster::membership_actor>(), in.deadline,
+        in.node->locator->get<cluster::membership_actor>(), in.deadline,
         cluster::atom::members_v)
       .then(
         [=](const std::vector<cluster::member>& all) {
@@ -264,7 +264,7 @@ void transfer(
 }
 
 void transfer_own(
-  const parts::asked& in, const v1::TransferOwnMastership& x,
+  const parts::rpc_context& in, const v1::TransferOwnMastership& x,
   const parts::answer<v1::TransferOwnMastership>& to) {
   const auto replica = caf::actor_cast<replica_actor>(
     in.node->names->find(shard_name(shard_id{x.shard()})));
@@ -333,7 +333,7 @@ const std::vector<shard_action>& shard_actions() {
 }
 
 error run_shard_action(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto name = call.first_argument();
   auto usages = std::string{};
@@ -346,14 +346,14 @@ error run_shard_action(
     ec::invalid_argument, "unknown action '" + name + "'; there are: " + usages);
 }
 
-std::vector<parts::question> placement_questions() {
-  auto result = digest_questions();
-  for (auto& x : compact_questions())
+std::vector<parts::rpc> placement_rpcs() {
+  auto result = digest_rpcs();
+  for (auto& x : compact_rpcs())
     result.push_back(std::move(x));
   for (auto& x :
-       {parts::seeing(parts::answering(plan)), parts::seeing(parts::answering(await)),
-        parts::answering(transfer), parts::among_nodes(parts::answering(transfer_own)),
-        rejoin_question()})
+       {parts::for_viewers(parts::answering(plan)),
+        parts::for_viewers(parts::answering(await)), parts::answering(transfer),
+        parts::among_nodes(parts::answering(transfer_own)), rejoin_query()})
     result.push_back(x);
   return result;
 }
@@ -367,7 +367,7 @@ parts::part placement_part() {
     .needs = {"shards"},
     .config = {schema_of<placer_config>()},
     .children = placer_children,
-    .questions = placement_questions(),
+    .rpcs = placement_rpcs(),
     .commands
     = {{.name = "shard",
         .parameters

@@ -17,7 +17,7 @@ namespace {
 constexpr auto rejoin_usage = "shard rejoin SHARD NODE";
 
 void answer_rejoin(
-  const parts::asked& in, const v1::RejoinShard& x,
+  const parts::rpc_context& in, const v1::RejoinShard& x,
   const parts::answer<v1::RejoinShard>& to) {
   if (!x.node().empty()) {
     auto own = x;
@@ -35,7 +35,7 @@ void answer_rejoin(
 }
 
 error run_rejoin(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   const parts::receiver<parts::shown>& done) {
   const auto usage = std::string{"write '"} + rejoin_usage + "'";
   if (call.arguments.size() != 3)
@@ -63,6 +63,6 @@ error run_rejoin(
 
 shard_action rejoin_action() { return {"rejoin", rejoin_usage, run_rejoin}; }
 
-parts::question rejoin_question() { return parts::answering(answer_rejoin); }
+parts::rpc rejoin_query() { return parts::answering(answer_rejoin); }
 
 } // namespace troupe::storage

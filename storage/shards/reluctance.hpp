@@ -4,7 +4,7 @@
 /// replica that is not. They notice a change with their next Beat. Thread-safe.
 #pragma once
 
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 
 #include <atomic>
 #include <memory>
@@ -34,7 +34,7 @@ private:
 };
 
 /// Returns that of the node that `values` belongs to, never null.
-[[nodiscard]] inline std::shared_ptr<reluctance> reluctance_of(parts::board& values) {
+[[nodiscard]] inline std::shared_ptr<reluctance> reluctance_of(parts::locator& values) {
   static auto creation = std::mutex{};
   const auto guard = std::lock_guard{creation};
   auto result = values.get<std::shared_ptr<reluctance>>();

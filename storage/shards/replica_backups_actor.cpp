@@ -136,7 +136,7 @@ void replica_shell::copy_cut() {
   };
   self_
     ->request(
-      environment_.copies, cut_copy_max, copy_question{who_.shard, number, copy_wanted{}})
+      environment_.copies, cut_copy_max, copy_query{who_.shard, number, copy_wanted{}})
     .then(
       [done, at, shard = who_.shard.value()](copy_answer& x) {
         auto* list = std::get_if<copy_list>(&x.what);

@@ -119,7 +119,7 @@ void replica_shell::take_read(
 }
 
 void replica_shell::take_wait(const waiting_client& from, const data_wait& what) {
-  auto until = now() + std::clamp(what.patience, duration{0}, limits_.deadline_max);
+  auto until = now() + std::clamp(what.timeout, duration{0}, limits_.deadline_max);
   waits_.add(clients_.add(from), {what.at, what.replica_count, until});
   enqueue(core_->slaves_awaited(what.replica_count, now()));
 }

@@ -55,7 +55,7 @@ void replica_reconciler::removed(const log_key& which) {
 }
 
 /// Returns the latest member that this node should have; null if it should have none.
-const member* replica_reconciler::own(const shard_facts& x) const {
+const member* replica_reconciler::own(const shard_info& x) const {
   const member* result = nullptr;
   for (const auto& each : x.wanted.members)
     if (each.node == self_)
@@ -63,7 +63,7 @@ const member* replica_reconciler::own(const shard_facts& x) const {
   return result;
 }
 
-bool replica_reconciler::must_go(const shard_facts& x) const {
+bool replica_reconciler::must_go(const shard_info& x) const {
   if (!x.with || x.wanted.find(x.here->replica) != nullptr)
     return false;
   if (!x.master)

@@ -75,19 +75,19 @@ private:
     bool damaged = false;
     position end;
   };
-  struct shard_facts {
+  struct shard_info {
     std::optional<founding> with;
     wanted_members wanted;
     std::optional<shard_role_entry> master; // The latest one that lists members.
     std::optional<local> here;
   };
 
-  [[nodiscard]] const member* own(const shard_facts& x) const;
-  [[nodiscard]] bool must_go(const shard_facts& x) const;
+  [[nodiscard]] const member* own(const shard_info& x) const;
+  [[nodiscard]] bool must_go(const shard_info& x) const;
   [[nodiscard]] std::optional<log_key> abandoned() const;
 
   node_id self_;
-  std::map<shard_id, shard_facts> shards_;
+  std::map<shard_id, shard_info> shards_;
   std::set<log_key> removed_;
   std::set<log_key> unfinished_; // Their creation was interrupted.
 };

@@ -79,7 +79,8 @@ conditional_write restoring_write(std::uint64_t number, std::vector<effect> effe
     {}, std::move(effects), {}, std::string{restore_prefix} + std::to_string(number)};
 }
 
-std::optional<std::uint64_t> restore_in(const row_view& rows, const slot_book& slots) {
+std::optional<std::uint64_t>
+restore_in(const row_view& rows, const slot_ownership& slots) {
   if (slots.owned.empty())
     return std::nullopt;
   const auto mark = rows.get({slots.owned.front().first, space::app}, restore_mark_key);
@@ -119,7 +120,7 @@ std::optional<lsn> restore_gate::opens_at(lsn applied) const {
 }
 
 answer_status
-restore_gate::admit(const data_request& x, const replica_facts& replica) const {
+restore_gate::admit(const data_request& x, const replica_info& replica) const {
   const auto* write = conditional_write_in(x);
   if (write != nullptr && write->refusal.starts_with(restore_prefix))
     return admit_restore(
@@ -131,7 +132,7 @@ restore_gate::admit(const data_request& x, const replica_facts& replica) const {
 
 answer_status restore_gate::admit_restore(
   std::uint64_t number, const conditional_write& x, slot in,
-  const replica_facts& replica) const {
+  const replica_info& replica) const {
   const auto last = changes_.empty() ? change{} : changes_.back();
   const auto is_under_way = last.closes && last.restore == number;
   if (!changes_mark(x.effects))

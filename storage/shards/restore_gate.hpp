@@ -31,15 +31,15 @@ restoring_write(std::uint64_t number, std::vector<effect> effects);
 
 /// Returns the number of the restore that has closed the shard with these rows, if one has.
 [[nodiscard]] std::optional<std::uint64_t>
-restore_in(const row_view& rows, const slot_book& slots);
+restore_in(const row_view& rows, const slot_ownership& slots);
 
 class restore_gate {
 public:
   /// What `admit` must know of the replica.
-  struct replica_facts {
+  struct replica_info {
     lsn applied;
-    const slot_book* slots = nullptr; ///< As of `applied`.
-    bool slots_are_current = false;   ///< No record behind `applied` can change them.
+    const slot_ownership* slots = nullptr; ///< As of `applied`.
+    bool slots_are_current = false; ///< No record behind `applied` can change them.
   };
 
   /// Begins anew with a store, in which `restore_in` has found `closed_by`.
@@ -60,7 +60,7 @@ public:
 
   /// Returns `ok` if the replica may handle the request, or else the answer to it.
   [[nodiscard]] answer_status
-  admit(const data_request& x, const replica_facts& replica) const;
+  admit(const data_request& x, const replica_info& replica) const;
 
 private:
   struct change {
@@ -71,7 +71,7 @@ private:
 
   [[nodiscard]] answer_status admit_restore(
     std::uint64_t number, const conditional_write& x, slot in,
-    const replica_facts& replica) const;
+    const replica_info& replica) const;
 
   std::vector<change> changes_; // Ascending.
 };

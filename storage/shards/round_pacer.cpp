@@ -31,7 +31,7 @@ void round_pacer::round_ended(time_point now) {
   waits_until_ = now + std::min(2 * (now - began_), wait_max_);
 }
 
-duration round_pacer::patience(time_point now) const {
+duration round_pacer::timeout(time_point now) const {
   if (
     is_urgent_ || waiting_count_ >= expected_count_
     || waiting_count_ >= records_of_large_job * job_count_)

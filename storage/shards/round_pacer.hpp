@@ -22,7 +22,7 @@ public:
   void round_ended(time_point now);
 
   /// How long the next round may still wait; 0 if it should begin.
-  [[nodiscard]] duration patience(time_point now) const;
+  [[nodiscard]] duration timeout(time_point now) const;
 
 private:
   duration wait_max_;

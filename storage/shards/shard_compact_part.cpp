@@ -21,10 +21,10 @@ namespace {
 constexpr auto compact_usage = "shard compact [SHARD]";
 
 void compact_own(
-  const parts::asked& in, const v1::CompactOwnShards& x,
+  const parts::rpc_context& in, const v1::CompactOwnShards& x,
   const parts::answer<v1::CompactOwnShards>& to) {
   auto reply = v1::CompactOwnShards::Reply{};
-  if (auto* room = in.node->board->get<disk_room*>())
+  if (auto* room = in.node->locator->get<disk_room*>())
     for (const auto shard : room->order_compaction(
            x.has_shard() ? std::optional{shard_id{x.shard()}} : std::nullopt))
       reply.add_shards(shard.value());
@@ -32,7 +32,7 @@ void compact_own(
 }
 
 void compact_all(
-  const parts::asked& in, const v1::CompactShards& x,
+  const parts::rpc_context& in, const v1::CompactShards& x,
   const parts::answer<v1::CompactShards>& to) {
   auto own = v1::CompactOwnShards{};
   if (x.has_shard())
@@ -93,7 +93,7 @@ shard_action compact_action() {
   return {"compact", compact_usage, parts::showing(ask_compaction, view_compaction)};
 }
 
-std::vector<parts::question> compact_questions() {
+std::vector<parts::rpc> compact_rpcs() {
   return {
     parts::answering(compact_all), parts::among_nodes(parts::answering(compact_own))};
 }

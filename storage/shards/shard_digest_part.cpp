@@ -28,7 +28,7 @@ using parts::tone;
 constexpr auto hold_deadline = duration{std::chrono::seconds{1}};
 
 void own_digest(
-  const parts::asked& in, const v1::OwnDigestQuery& x,
+  const parts::rpc_context& in, const v1::OwnDigestQuery& x,
   const parts::answer<v1::OwnDigestQuery>& to) {
   const auto replica = caf::actor_cast<replica_actor>(
     in.node->names->find(shard_name(shard_id{x.shard()})));
@@ -67,7 +67,7 @@ std::string hex_text(std::uint64_t x) {
 
 /// The comparison of several shards, one after the other.
 struct comparison {
-  parts::asked in;
+  parts::rpc_context in;
   parts::answer<v1::DigestQuery> to;
   std::vector<v1::ShardRow> left; ///< Shards still to compare, in reverse order.
   v1::DigestQuery::Reply reply;
@@ -157,7 +157,7 @@ void compare_next(const std::shared_ptr<comparison>& all) {
 }
 
 void compare(
-  const parts::asked& in, const v1::DigestQuery& x,
+  const parts::rpc_context& in, const v1::DigestQuery& x,
   const parts::answer<v1::DigestQuery>& to) {
   in.ask(v1::ShardsQuery{}, [in, x, to](expected<v1::ShardsQuery::Reply> found) {
     if (!found) {
@@ -214,9 +214,9 @@ parts::shown view_digests(const v1::DigestQuery::Reply& x, const parts::invocati
 
 } // namespace
 
-std::vector<parts::question> digest_questions() {
+std::vector<parts::rpc> digest_rpcs() {
   return {
-    parts::seeing(parts::answering(compare)),
+    parts::for_viewers(parts::answering(compare)),
     // Only nodes may ask this, because the replica stops applying records meanwhile.
     parts::among_nodes(parts::answering(own_digest))};
 }
@@ -224,8 +224,8 @@ std::vector<parts::question> digest_questions() {
 expected<std::uint32_t> shard_number(const std::string& text) {
   auto result = std::uint32_t{0};
   const auto* end = text.data() + text.size();
-  const auto [read_to, trouble] = std::from_chars(text.data(), end, result);
-  if (trouble != std::errc{} || read_to != end)
+  const auto [read_to, failure] = std::from_chars(text.data(), end, result);
+  if (failure != std::errc{} || read_to != end)
     return fail(ec::invalid_argument, "'" + text + "' is not the number of a shard");
   return result;
 }

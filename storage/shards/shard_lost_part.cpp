@@ -97,7 +97,7 @@ parts::shown view_dismissal(const v1::DismissLost::Reply& x) {
 
 template <class Query>
 void ask_and_show(
-  const parts::asked& in, const Query& query,
+  const parts::rpc_context& in, const Query& query,
   parts::shown (*view)(const typename Query::Reply&),
   parts::receiver<parts::shown> done) {
   in.ask(query, [view, done = std::move(done)](const expected<typename Query::Reply>& x) {
@@ -109,7 +109,7 @@ void ask_and_show(
 }
 
 error run_lost(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto& words = call.arguments; // They begin with "lost".
   const auto action = words.size() < 2 ? std::string{"list"} : words[1];

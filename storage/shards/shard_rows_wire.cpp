@@ -250,7 +250,7 @@ v1::ShardRow compose(
 
 } // namespace
 
-std::vector<v1::ShardRow> compose_shards(const shards_facts& x) {
+std::vector<v1::ShardRow> compose_shards(const shards_info& x) {
   auto by_shard = std::map<shard_id, reports_by_replica>{};
   auto placed = std::map<shard_id, const placement*>{};
   for (const auto& each : x.placed) {

@@ -24,7 +24,7 @@ struct node_shards {
 };
 
 /// All that is known about the shards.
-struct shards_facts {
+struct shards_info {
   std::vector<node_shards> reported;
   std::vector<placement> placed; ///< Each shard once.
   slot_map slots;
@@ -33,7 +33,7 @@ struct shards_facts {
 };
 
 /// Ascending by shard, and by replica.
-[[nodiscard]] std::vector<v1::ShardRow> compose_shards(const shards_facts& x);
+[[nodiscard]] std::vector<v1::ShardRow> compose_shards(const shards_info& x);
 
 /// Whether the node of this replica is gone, and another one has its name.
 [[nodiscard]] bool is_on_replaced_node(const v1::ReplicaRow& x);

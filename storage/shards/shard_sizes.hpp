@@ -8,7 +8,7 @@
 
 namespace troupe::storage {
 
-/// Measuring waits for the disk, so `monitor/health` does it, and publishes this on the board.
+/// Measuring waits for the disk, so `monitor/health` does it, and publishes this in the locator.
 struct shard_sizes {
   std::map<shard_id, std::uint64_t> bytes;
 };

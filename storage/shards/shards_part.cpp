@@ -25,31 +25,31 @@ using parts::tone;
 
 std::vector<actors::child_spec> children(parts::environment& in) {
   const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto self = in.board->get<cluster::stored_identity>();
-    const auto tools = in.board->get<shards_tools>();
+    const auto self = in.locator->get<cluster::stored_identity>();
+    const auto tools = in.locator->get<shards_tools>();
     auto environment = shards_environment{};
     environment.context = &in.context;
     environment.directory = in.names;
-    environment.links = in.board->get<cluster::links_actor>();
-    environment.membership = in.board->get<cluster::membership_actor>();
-    environment.registry = in.board->get<registry::registry_actor>();
-    environment.files = in.board->get<disk*>();
-    environment.room = in.board->get<disk_room*>();
+    environment.links = in.locator->get<cluster::links_actor>();
+    environment.membership = in.locator->get<cluster::membership_actor>();
+    environment.registry = in.locator->get<registry::registry_actor>();
+    environment.files = in.locator->get<disk*>();
+    environment.room = in.locator->get<disk_room*>();
     environment.open_store = tools.open_store;
     environment.check_copy = tools.check_copy;
-    environment.commands = in.board->get<const evaluator*>();
+    environment.commands = in.locator->get<const evaluator*>();
     environment.self = self.id;
     environment.incarnation = self.incarnation;
-    environment.charter = in.board->get<cluster::charter>();
+    environment.charter = in.locator->get<cluster::charter>();
     environment.loops = in.loops;
     environment.threads = in.loops != nullptr;
     environment.observer = tools.observer;
     environment.long_ratio = tools.long_ratio;
     environment.alarm = std::make_shared<damage_alarm>(
-      parts::troubles_of(*in.board), self.name.value(), *environment.files,
+      parts::alerts_of(*in.locator), self.name.value(), *environment.files,
       shards_directory);
-    in.board->put(environment.alarm);
-    environment.reluctant = reluctance_of(*in.board);
+    in.locator->put(environment.alarm);
+    environment.reluctant = reluctance_of(*in.locator);
     auto memory = tools.memory;
     memory.write_buffer_bytes
       = in.config_of<store_config>().following(memory).write_buffer_bytes;
@@ -60,7 +60,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
         config.log_keep_bytes = std::min<std::size_t>(config.log_keep_bytes, *most);
     const auto actor
       = in.spawn_blocking(make_shards, std::move(environment), config, in.random.fork());
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   // The actor waits for its own children, which wait for the disk.
@@ -80,16 +80,16 @@ error not_joined() {
 }
 
 void own_shards(
-  const parts::asked& in, const v1::OwnShardsQuery&,
+  const parts::rpc_context& in, const v1::OwnShardsQuery&,
   const parts::answer<v1::OwnShardsQuery>& to) {
-  const auto shards = in.node->board->get<shards_actor>();
+  const auto shards = in.node->locator->get<shards_actor>();
   if (!shards) {
     to.fail(not_joined());
     return;
   }
   in.self->request(shards, in.deadline, atom::list_shards_v)
     .then(
-      [to, sizes = in.node->board->get<shard_sizes>().bytes](const node_replicas& x) {
+      [to, sizes = in.node->locator->get<shard_sizes>().bytes](const node_replicas& x) {
         auto reply = v1::OwnShardsQuery::Reply{};
         for (const auto& each : x.replicas) {
           auto& row = *reply.add_replicas();
@@ -104,7 +104,7 @@ void own_shards(
 
 /// The collected replies of actors and other nodes.
 struct answers {
-  shards_facts facts;
+  shards_info info;
   v1::PlanQuery::Reply plan;
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t>
     bytes; // By shard and replica.
@@ -116,19 +116,19 @@ struct answers {
         continue;
       if (x.key.name == slot_map_key) {
         if (auto slots = decode_slot_map(x.value))
-          facts.slots = std::move(*slots);
+          info.slots = std::move(*slots);
       } else if (x.key.name == node_names_key) {
         if (auto names = decode_node_names(x.value))
-          facts.names = std::move(*names);
+          info.names = std::move(*names);
       } else if (shard_of_placement_key(x.key.name)) {
         if (auto placed = decode_placement(x.value))
-          facts.placed.push_back(std::move(*placed));
+          info.placed.push_back(std::move(*placed));
       }
     }
   }
 
   void take(const node_id& from, const v1::OwnShardsQuery::Reply& x) {
-    auto& reported = facts.reported.emplace_back(node_shards{from, {}});
+    auto& reported = info.reported.emplace_back(node_shards{from, {}});
     for (const auto& each : x.replicas()) {
       if (!from_wire(each, reported.replicas.emplace_back()))
         reported.replicas.pop_back();
@@ -154,16 +154,16 @@ struct answers {
 };
 
 void shards(
-  const parts::asked& in, const v1::ShardsQuery&,
+  const parts::rpc_context& in, const v1::ShardsQuery&,
   const parts::answer<v1::ShardsQuery>& to) {
-  const auto& board = *in.node->board;
-  if (!board.get<shards_actor>()) {
+  const auto& locator = *in.node->locator;
+  if (!locator.get<shards_actor>()) {
     to.fail(not_joined());
     return;
   }
   auto all = parts::gathering<answers>::make(3, [to](const answers& x) {
     auto reply = v1::ShardsQuery::Reply{};
-    for (auto& row : compose_shards(x.facts)) {
+    for (auto& row : compose_shards(x.info)) {
       x.add_sizes(row);
       *reply.add_shards() = std::move(row);
     }
@@ -173,8 +173,8 @@ void shards(
     to(std::move(reply));
   });
   // Until the catalog says where it is itself.
-  if (auto founded = founding_of(board.get<cluster::charter>()))
-    all->state.facts.placed.push_back(new_placement(catalog_shard, std::move(*founded)));
+  if (auto founded = founding_of(locator.get<cluster::charter>()))
+    all->state.info.placed.push_back(new_placement(catalog_shard, std::move(*founded)));
   in.ask(v1::PlanQuery{}, [all](expected<v1::PlanQuery::Reply> x) {
     if (x)
       all->state.plan = std::move(*x);
@@ -183,7 +183,7 @@ void shards(
   const auto omitted = [all](const error&) { all->one_less(); };
   in.self
     ->request(
-      board.get<registry::registry_actor>(), peer_deadline,
+      locator.get<registry::registry_actor>(), peer_deadline,
       registry::lookup{registry::entry_kind::config, {}})
     .then(
       [all](const std::vector<registry::view_entry>& x) {
@@ -193,10 +193,10 @@ void shards(
       omitted);
   in.self
     ->request(
-      board.get<cluster::membership_actor>(), peer_deadline, cluster::atom::members_v)
+      locator.get<cluster::membership_actor>(), peer_deadline, cluster::atom::members_v)
     .then(
       [in, all](const std::vector<cluster::member>& members) {
-        all->state.facts.members = members;
+        all->state.info.members = members;
         for (const auto& x : members)
           if (present(x.state)) {
             ++all->missing;
@@ -311,9 +311,10 @@ shard_numbers(const v1::ShardsQuery::Reply& x, std::string_view) {
   return result;
 }
 
-std::vector<parts::question> shard_questions() {
+std::vector<parts::rpc> shard_rpcs() {
   return {
-    parts::seeing(parts::answering(shards)), parts::seeing(parts::answering(own_shards))};
+    parts::for_viewers(parts::answering(shards)),
+    parts::for_viewers(parts::answering(own_shards))};
 }
 
 } // namespace
@@ -326,7 +327,7 @@ parts::part shards_part() {
     .config = {schema_of<storage_config>(), schema_of<store_config>()},
     .register_codecs = register_codecs,
     .children = children,
-    .questions = shard_questions(),
+    .rpcs = shard_rpcs(),
     .commands
     = {{.name = "shards",
         .parameters = {{"SHARD", "shard"}},

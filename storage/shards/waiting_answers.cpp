@@ -38,7 +38,7 @@ void waiting_answers::add(std::vector<data_answer> answers, time_point now) {
 
 void waiting_answers::tick(time_point now) {
   for (auto* list : {&small_, &large_})
-    while (!list->empty() && list->front().since + config_.patience <= now) {
+    while (!list->empty() && list->front().since + config_.timeout <= now) {
       ++given_up_count_;
       (void)pop(*list);
     }
@@ -48,7 +48,7 @@ time_point waiting_answers::wake_at() const {
   auto result = time_point::max();
   for (const auto* list : {&small_, &large_})
     if (!list->empty())
-      result = std::min(result, list->front().since + config_.patience);
+      result = std::min(result, list->front().since + config_.timeout);
   return result;
 }
 

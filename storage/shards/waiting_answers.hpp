@@ -6,7 +6,7 @@
 /// The bytes that wait are bounded. A reply to a read that finds no room is replaced by
 /// Busy, and the asker can repeat the read. The answer to a write is always kept, because
 /// nobody may believe that the write was not executed. Answers that have waited for
-/// `patience` are dropped: the asker no longer waits for them.
+/// `timeout` are dropped: the asker no longer waits for them.
 ///
 /// Does no I/O and is not thread-safe. Cost: O(answers in a message).
 #pragma once
@@ -34,7 +34,7 @@ struct waiting_answers_config {
   /// How long an answer waits: as long as ports wait. If it were as short as the time
   /// after which an asker repeats a request, the last of many answers would be dropped
   /// each time.
-  duration patience = std::chrono::seconds{5};
+  duration timeout = std::chrono::seconds{5};
 };
 
 class waiting_answers {

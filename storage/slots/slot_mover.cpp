@@ -63,7 +63,7 @@ slot_mover::output slot_mover::entries_read(slot_entries x) {
     moving_ = first_part(all[failure_count_ % all.size()], config_.slots_at_once);
     return ask(stage::preparing_catalog, catalog_shard, prepare_move{});
   }
-  if (!known_.plan.trouble.empty())
+  if (!known_.plan.failure.empty())
     return write({known_.plan.owners, known_.plan.move_count}, stage::reading);
   stage_ = stage::idle;
   auto out = may_have_changed_ ? read() : output{};
@@ -237,7 +237,7 @@ slot_mover::output slot_mover::commit() {
   next.owners = with_owner(std::move(next.owners), moving_.slots, moving_.to);
   next.owners.arrivals[moving_.to] = copied_.received_at;
   next.move = slot_move{moving_, move_stage::committed, copied_.version_max};
-  next.trouble.clear();
+  next.failure.clear();
   return write(std::move(next), stage::releasing);
 }
 
@@ -258,7 +258,7 @@ slot_mover::output slot_mover::close() {
 slot_mover::output slot_mover::give_up(const std::string& why, time_point now) {
   ++failure_count_;
   auto next = known_.plan;
-  next.trouble = to_string(moving_) + ": " + why;
+  next.failure = to_string(moving_) + ": " + why;
   if (next.move && next.move->stage == move_stage::copying) {
     next.move->stage = move_stage::aborted;
     return write(std::move(next), stage::releasing);

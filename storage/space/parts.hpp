@@ -6,7 +6,7 @@
 namespace troupe::storage {
 
 /// Watches the disk, and frees space when it is short. Publishes `disk_room*`. Refills the
-/// `ballast*` on the board, if there is one.
+/// `ballast*` in the locator, if there is one.
 [[nodiscard]] parts::part space_part();
 
 } // namespace troupe::storage

@@ -1,7 +1,7 @@
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/ticker_actor.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/own_name.hpp"
-#include "actors/parts/troubles.hpp"
 #include "storage/model/disk_room.hpp"
 #include "storage/shards/reluctance.hpp"
 #include "storage/space/parts.hpp"
@@ -34,10 +34,10 @@ std::uint64_t whole_mib(std::uint64_t bytes) { return bytes >> 20U; }
 class disk_watch {
 public:
   explicit disk_watch(parts::environment& in)
-      : context_{in.context}, files_{*in.board->get<disk*>()},
-        room_{*in.board->get<disk_room*>()}, ballast_{in.board->get<ballast*>()},
-        troubles_{parts::troubles_of(*in.board)}, reluctance_{reluctance_of(*in.board)},
-        node_{in.board->get<parts::own_name>().text},
+      : context_{in.context}, files_{*in.locator->get<disk*>()},
+        room_{*in.locator->get<disk_room*>()}, ballast_{in.locator->get<ballast*>()},
+        troubles_{parts::alerts_of(*in.locator)}, reluctance_{reluctance_of(*in.locator)},
+        node_{in.locator->get<parts::own_name>().text},
         size_{in.context.metrics->make_gauge(
           "troupe_limits_disk_bytes", "Size of the disk with the data directory.")},
         free_{in.context.metrics->make_gauge(
@@ -127,7 +127,7 @@ private:
   disk& files_;
   disk_room& room_;
   ballast* ballast_;
-  std::shared_ptr<parts::troubles> troubles_;
+  std::shared_ptr<parts::alerts> troubles_;
   std::shared_ptr<reluctance> reluctance_;
   std::string node_;
   gauge& size_;
@@ -142,7 +142,7 @@ private:
 class store_compactor {
 public:
   explicit store_compactor(parts::environment& in)
-      : context_{in.context}, room_{*in.board->get<disk_room*>()},
+      : context_{in.context}, room_{*in.locator->get<disk_room*>()},
         compactions_{in.context.metrics->make_counter(
           "troupe_limits_compactions_total",
           "Stores that were compacted to free disk space.")} {}
@@ -195,12 +195,12 @@ private:
 
 // Replicas must know the level before they take their first record.
 void prepare_space(parts::environment& in) {
-  const auto space = in.board->get<disk*>()->space();
+  const auto space = in.locator->get<disk*>()->space();
   auto* room = in.make<disk_room>(plan_disk(
     space ? space->bytes : 0, in.config_of<actors::limits_config>().disk_reserve.bytes));
   if (space && space->bytes > 0)
     room->measured(space->free_bytes, in.context.clock->now());
-  in.board->put(room);
+  in.locator->put(room);
 }
 
 std::vector<actors::child_spec> space_children(parts::environment& in) {

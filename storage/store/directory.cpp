@@ -72,11 +72,11 @@ error open_current_store(
     = is_new ? make_first_store(files, directory) : expected<std::string>{**current};
   if (!name)
     return std::move(name.error());
-  if (auto trouble = open(*name, is_new))
-    return trouble;
+  if (auto failure = open(*name, is_new))
+    return failure;
   if (is_new)
-    if (auto trouble = switch_store(files, directory, *name))
-      return trouble;
+    if (auto failure = switch_store(files, directory, *name))
+      return failure;
   return {};
 }
 
@@ -121,13 +121,13 @@ expected<store_number> next_store(disk& files, const std::string& directory) {
 }
 
 expected<std::string> make_first_store(disk& files, const std::string& directory) {
-  if (auto trouble = set_stores_aside(files, directory))
-    return trouble;
+  if (auto failure = set_stores_aside(files, directory))
+    return failure;
   auto result = store_name(first_store);
-  if (auto trouble = files.make_directory(in(directory, result)))
-    return trouble;
-  if (auto trouble = files.sync_directory(directory))
-    return trouble;
+  if (auto failure = files.make_directory(in(directory, result)))
+    return failure;
+  if (auto failure = files.sync_directory(directory))
+    return failure;
   return result;
 }
 
@@ -144,10 +144,10 @@ error set_stores_aside(disk& files, const std::string& directory) {
     const auto path = in(directory, name);
     const auto content = files.list(path);
     if (
-      auto trouble = content && content->empty()
+      auto failure = content && content->empty()
                        ? files.remove(path)
                        : files.rename(path, in(directory, aside)))
-      return trouble;
+      return failure;
   }
   return {};
 }
@@ -172,8 +172,8 @@ expected<bool> name_first_store(disk& files, const std::string& directory) {
   const auto name = store_name(first_store);
   if ((named && *named) || !files.list(in(directory, name)))
     return false;
-  if (auto trouble = switch_store(files, directory, name))
-    return trouble;
+  if (auto failure = switch_store(files, directory, name))
+    return failure;
   return true;
 }
 
@@ -189,8 +189,8 @@ error remove_other_stores(
   for (const auto& name : *names) {
     if ((!is_store(name) && !name.starts_with(copy_prefix)) || name == current)
       continue;
-    if (auto trouble = files.remove(in(directory, name)))
-      return trouble;
+    if (auto failure = files.remove(in(directory, name)))
+      return failure;
   }
   return {};
 }
@@ -206,8 +206,8 @@ error mark_damaged(disk& files, const std::string& directory, const std::string&
 }
 
 error remove_mark(disk& files, const std::string& directory) {
-  if (auto trouble = files.remove(in(directory, "DAMAGED")))
-    return trouble;
+  if (auto failure = files.remove(in(directory, "DAMAGED")))
+    return failure;
   return files.sync_directory(directory);
 }
 

@@ -35,9 +35,9 @@ posix_table_file::~posix_table_file() {
 }
 
 std::size_t posix_table_file::read(
-  std::uint64_t offset, std::span<char> out, std::error_code& trouble) const {
+  std::uint64_t offset, std::span<char> out, std::error_code& failure) const {
   auto done = std::size_t{0};
-  while (done < out.size() && !trouble) {
+  while (done < out.size() && !failure) {
     const auto count = pread(
       descriptor_, out.data() + done, out.size() - done,
       static_cast<off_t>(offset + done));
@@ -46,7 +46,7 @@ std::size_t posix_table_file::read(
     if (count > 0)
       done += static_cast<std::size_t>(count);
     else if (errno != EINTR)
-      trouble = {errno, std::generic_category()};
+      failure = {errno, std::generic_category()};
   }
   return done;
 }

@@ -22,9 +22,9 @@ public:
   ~posix_table_file();
 
   /// Returns the number of bytes read. It is less than asked for at the end of the file, or if
-  /// `trouble` is set.
+  /// `failure` is set.
   [[nodiscard]] std::size_t
-  read(std::uint64_t offset, std::span<char> out, std::error_code& trouble) const;
+  read(std::uint64_t offset, std::span<char> out, std::error_code& failure) const;
 
   /// Fills `out` from the page cache, or returns false. Never waits for the disk.
   [[nodiscard]] bool read_cached(std::uint64_t offset, std::span<char> out) const;

@@ -13,11 +13,11 @@
 namespace troupe::storage {
 
 error rocksdb_store::apply(const apply_batch& batch) {
-  if (auto trouble = make_room())
-    return trouble;
+  if (auto failure = make_room())
+    return failure;
   const auto lock = std::scoped_lock{change_mutex_};
-  if (auto trouble = failure_->first())
-    return trouble;
+  if (auto failure = failure_->first())
+    return failure;
   // After an error, nobody sees the changes: they are never published or flushed.
   return unless_unreadable([&] {
     for (const auto& x : batch.records)
@@ -124,11 +124,11 @@ void rocksdb_store::publish() {
 
 expected<expired_rows>
 rocksdb_store::find_expired(std::uint64_t wall_ms, std::size_t count_max) {
-  if (auto trouble = make_room())
-    return trouble;
+  if (auto failure = make_room())
+    return failure;
   const auto lock = std::scoped_lock{change_mutex_};
-  if (auto trouble = failure_->first())
-    return trouble;
+  if (auto failure = failure_->first())
+    return failure;
   return unless_unreadable([&]() -> expected<expired_rows> {
     auto result
       = expiries_.find(published_rows(), *open_, flushing_.get(), wall_ms, count_max);

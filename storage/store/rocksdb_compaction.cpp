@@ -45,8 +45,8 @@ void rocksdb_store::delete_replaced_files() {
 // its reserve, where the applier flushes every second anyway.
 expected<std::string> rocksdb_store::compact(const std::string& from) {
   const auto compacting = std::scoped_lock{compaction_mutex_};
-  if (auto trouble = failure_->first())
-    return trouble;
+  if (auto failure = failure_->first())
+    return failure;
   run_in_background();
   auto free_bytes = std::uint64_t{0}; // If it stays unknown, the pieces are the smallest.
   env_->GetFreeSpace(rows_->GetName(), &free_bytes).PermitUncheckedError();
@@ -58,8 +58,8 @@ expected<std::string> rocksdb_store::compact(const std::string& from) {
     deleted_bytes_ = 0;
   }
   auto merged = merge_pieces(*rows_, from, free_bytes);
-  if (auto trouble = failure_->note(merged.status, "compacting"))
-    return trouble;
+  if (auto failure = failure_->note(merged.status, "compacting"))
+    return failure;
   // Otherwise the flush does this.
   if (const auto alone = std::unique_lock{flush_mutex_, std::try_to_lock}) {
     if (!failure_->first())

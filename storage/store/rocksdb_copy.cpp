@@ -20,8 +20,8 @@ expected<std::unique_ptr<rocksdb::DB>> open_copy(const std::string& path) {
   auto options = rocksdb::Options{};
   options.max_open_files = 256;
   rocksdb::DB* opened = nullptr;
-  if (auto trouble = to_error(rocksdb::DB::OpenForReadOnly(options, path, &opened), path))
-    return trouble;
+  if (auto failure = to_error(rocksdb::DB::OpenForReadOnly(options, path, &opened), path))
+    return failure;
   return std::unique_ptr<rocksdb::DB>{opened};
 }
 
@@ -30,17 +30,17 @@ expected<position> position_of(rocksdb::DB& copy, const std::string& path) {
   const auto status = copy.Get({}, own_key(own_row::applied), &bytes);
   if (status.IsNotFound())
     return position{}; // Nothing was applied.
-  if (auto trouble = to_error(status, path))
-    return trouble;
+  if (auto failure = to_error(status, path))
+    return failure;
   const auto found = decode_applied(bytes);
   return found ? expected<position>{found->at} : found.error();
 }
 
-expected<slot_book> slots_in(rocksdb::DB& copy, const std::string& path) {
+expected<slot_ownership> slots_in(rocksdb::DB& copy, const std::string& path) {
   auto bytes = std::string{};
   const auto status = copy.Get({}, own_key(own_row::slots), &bytes);
-  if (auto trouble = status.IsNotFound() ? error{} : to_error(status, path))
-    return trouble;
+  if (auto failure = status.IsNotFound() ? error{} : to_error(status, path))
+    return failure;
   return decode_slots(bytes);
 }
 
@@ -98,14 +98,14 @@ expected<store_copy> rocksdb_store::copy_to(const std::string& name) {
   auto result = store_copy{};
   if (auto flushed = flush(); !flushed)
     return std::move(flushed.error());
-  if (auto trouble = to_error(rows_->GetDbIdentity(result.database), directory_))
-    return trouble;
+  if (auto failure = to_error(rows_->GetDbIdentity(result.database), directory_))
+    return failure;
   rocksdb::Checkpoint* made = nullptr;
-  if (auto trouble = to_error(rocksdb::Checkpoint::Create(rows_.get(), &made), path))
-    return trouble;
+  if (auto failure = to_error(rocksdb::Checkpoint::Create(rows_.get(), &made), path))
+    return failure;
   const auto checkpoint = std::unique_ptr<rocksdb::Checkpoint>{made};
-  if (auto trouble = to_error(checkpoint->CreateCheckpoint(path, 0), path))
-    return trouble;
+  if (auto failure = to_error(checkpoint->CreateCheckpoint(path, 0), path))
+    return failure;
   // The store may be flushed again during the checkpoint, so read the position from the copy.
   const auto copy = open_copy(path);
   if (!copy)
@@ -122,12 +122,12 @@ expected<position> check_copy(const std::string& path) {
   const auto copy = open_copy(path);
   if (!copy)
     return copy.error();
-  if (auto trouble = to_error((*copy)->VerifyChecksum(), path))
-    return trouble;
+  if (auto failure = to_error((*copy)->VerifyChecksum(), path))
+    return failure;
   return position_of(**copy, path);
 }
 
-expected<slot_book> slots_of_copy(const std::string& path) {
+expected<slot_ownership> slots_of_copy(const std::string& path) {
   const auto copy = open_copy(path);
   return copy ? slots_in(**copy, path) : copy.error();
 }
@@ -140,8 +140,8 @@ expected<std::uint32_t> format_of_copy(const std::string& path) {
   const auto status = (*copy)->Get({}, own_key(own_row::config), &bytes);
   if (status.IsNotFound())
     return shard_config{}.format;
-  if (auto trouble = to_error(status, path))
-    return trouble;
+  if (auto failure = to_error(status, path))
+    return failure;
   const auto config = decode_config(bytes);
   return config ? expected<std::uint32_t>{config->format} : config.error();
 }

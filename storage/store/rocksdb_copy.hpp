@@ -8,7 +8,7 @@
 #include "storage/model/evaluator.hpp"
 #include "storage/model/position.hpp"
 #include "storage/model/record.hpp"
-#include "storage/model/slot_book.hpp"
+#include "storage/model/slot_ownership.hpp"
 
 #include <functional>
 #include <string>
@@ -21,7 +21,7 @@ namespace troupe::storage {
 [[nodiscard]] expected<position> check_copy(const std::string& path);
 
 /// Returns the slots of the shard at the moment of the copy.
-[[nodiscard]] expected<slot_book> slots_of_copy(const std::string& path);
+[[nodiscard]] expected<slot_ownership> slots_of_copy(const std::string& path);
 
 /// Returns the format level of the shard at the moment of the copy.
 [[nodiscard]] expected<std::uint32_t> format_of_copy(const std::string& path);

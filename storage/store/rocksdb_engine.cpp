@@ -103,7 +103,7 @@ std::size_t rocksdb_engine::buffered_bytes() const { return buffers_->used_bytes
 
 expected<std::shared_ptr<store>>
 rocksdb_engine::open_store(const std::string& directory, store_number number) const {
-  auto files = posix_disk{directory};
+  auto files = actors::posix_disk{directory};
   auto result = std::shared_ptr<store>{};
   auto open = [&](const std::string& name, bool is_new) -> error {
     auto options = *options_;
@@ -115,8 +115,8 @@ rocksdb_engine::open_store(const std::string& directory, store_number number) co
     result = std::move(*opened);
     return {};
   };
-  if (auto trouble = open_current_store(files, {}, number, open))
-    return trouble;
+  if (auto failure = open_current_store(files, {}, number, open))
+    return failure;
   return result;
 }
 

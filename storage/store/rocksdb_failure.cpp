@@ -15,13 +15,13 @@ error rocksdb_failure::note(const rocksdb::Status& status, const std::string& do
   return note(to_error(status, directory_ + ": " + doing));
 }
 
-error rocksdb_failure::note(error trouble) {
+error rocksdb_failure::note(error failure) {
   auto lock = std::scoped_lock{mutex_};
   if (first_)
     return first_;
-  first_ = std::move(trouble);
+  first_ = std::move(failure);
   if (code_of(first_) == ec::corrupt) {
-    auto files = posix_disk{directory_};
+    auto files = actors::posix_disk{directory_};
     // If this fails, the next start trusts the store until it finds the damage again.
     static_cast<void>(mark_damaged(files, {}, sentence_of(first_)));
   }

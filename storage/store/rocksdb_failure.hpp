@@ -28,7 +28,7 @@ public:
   error note(const rocksdb::Status& status, const std::string& doing);
 
   /// The same for an error that was found here, such as a row in a wrong format.
-  error note(error trouble);
+  error note(error failure);
 
   [[nodiscard]] error first() const;
 

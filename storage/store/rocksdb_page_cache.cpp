@@ -28,14 +28,14 @@ public:
   rocksdb::IOStatus Read(
     std::uint64_t offset, std::size_t bytes, const rocksdb::IOOptions&,
     rocksdb::Slice* result, char* scratch, rocksdb::IODebugContext*) const override {
-    auto trouble = std::error_code{};
+    auto failure = std::error_code{};
     if (page_cache_miss == nullptr)
-      *result = {scratch, file_->read(offset, {scratch, bytes}, trouble)};
+      *result = {scratch, file_->read(offset, {scratch, bytes}, failure)};
     else if (file_->read_cached(offset, {scratch, bytes}))
       *result = {scratch, bytes};
     else
       return note_page_cache_miss();
-    return trouble ? rocksdb::IOStatus::IOError(path_, trouble.message())
+    return failure ? rocksdb::IOStatus::IOError(path_, failure.message())
                    : rocksdb::IOStatus::OK();
   }
 

@@ -43,13 +43,13 @@ expected<std::shared_ptr<rocksdb_store>> rocksdb_store::open(
   allow_cuts(options);
   auto path = directory + "/" + name;
   rocksdb::DB* opened = nullptr;
-  if (auto trouble = to_error(rocksdb::DB::Open(options, path, &opened), path))
-    return trouble;
+  if (auto why = to_error(rocksdb::DB::Open(options, path, &opened), path))
+    return why;
   auto result = std::shared_ptr<rocksdb_store>{new rocksdb_store{
     directory, std::move(env), std::unique_ptr<rocksdb::DB>{opened}, std::move(failure),
     std::move(budget)}};
-  if (auto trouble = result->load_first_rows())
-    return trouble;
+  if (auto why = result->load_first_rows())
+    return why;
   result->open_all_files();
   return unless_unreadable([&]() -> expected<std::shared_ptr<rocksdb_store>> {
     result->expiring_spaces_ = result->expiries_.start(result->present_rows());
@@ -228,8 +228,8 @@ error rocksdb_store::load_dedup(dedup_table& out) const {
 expected<applied_state> rocksdb_store::load() {
   const auto lock = std::scoped_lock{change_mutex_};
   auto result = applied_state{applied_, config_, slots_, {}, epochs_};
-  if (auto trouble = unless_unreadable([&] { return load_dedup(result.dedup); }))
-    return failure_->note(std::move(trouble));
+  if (auto failure = unless_unreadable([&] { return load_dedup(result.dedup); }))
+    return failure_->note(std::move(failure));
   return result;
 }
 
@@ -242,8 +242,8 @@ expected<position> rocksdb_store::flush() {
 
 expected<position> rocksdb_store::flush_alone() {
   auto changing = std::unique_lock{change_mutex_};
-  if (auto trouble = failure_->first())
-    return trouble;
+  if (auto failure = failure_->first())
+    return failure;
   const auto result = applied_;
   if (open_->published() == 0)
     return result;

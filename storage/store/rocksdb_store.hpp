@@ -128,7 +128,7 @@ private:
   std::mutex change_mutex_;
   position applied_;
   shard_config config_;
-  slot_book slots_;
+  slot_ownership slots_;
   std::vector<epoch_start> epochs_;
   expiry_search expiries_;
   change_group group_;

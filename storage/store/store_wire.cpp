@@ -75,7 +75,7 @@ expected<shard_config> decode_config(std::string_view bytes) {
   return result;
 }
 
-std::string encode_slots(const slot_book& x) {
+std::string encode_slots(const slot_ownership& x) {
   auto message = v1::SlotOwn{};
   put(x.owned, message);
   if (x.last.step != move_step::none) {
@@ -88,9 +88,9 @@ std::string encode_slots(const slot_book& x) {
   return message.SerializeAsString();
 }
 
-expected<slot_book> decode_slots(std::string_view bytes) {
+expected<slot_ownership> decode_slots(std::string_view bytes) {
   auto message = v1::SlotOwn{};
-  auto result = slot_book{};
+  auto result = slot_ownership{};
   if (!parse(as_bytes(bytes), message) || !get(message, result.owned))
     return corrupt("the slots");
   const auto& last = message.last_move();

@@ -7,7 +7,7 @@
 #include "storage/model/dedup.hpp"
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/record.hpp"
-#include "storage/model/slot_book.hpp"
+#include "storage/model/slot_ownership.hpp"
 
 #include <cstddef>
 #include <string>
@@ -35,8 +35,8 @@ struct applied_row {
 [[nodiscard]] std::string encode_config(const shard_config& x);
 [[nodiscard]] expected<shard_config> decode_config(std::string_view bytes);
 
-[[nodiscard]] std::string encode_slots(const slot_book& x);
-[[nodiscard]] expected<slot_book> decode_slots(std::string_view bytes);
+[[nodiscard]] std::string encode_slots(const slot_ownership& x);
+[[nodiscard]] expected<slot_ownership> decode_slots(std::string_view bytes);
 
 [[nodiscard]] std::string encode_client(const client_row& x);
 [[nodiscard]] expected<client_row> decode_client(std::string_view bytes);

@@ -28,7 +28,7 @@ struct bench_case {
 };
 
 std::shared_ptr<const choice_table> table_of(const bench_case& x) {
-  auto facts = route_facts{.service = "bench.Echo"};
+  auto info = route_info{.service = "bench.Echo"};
   auto pool = load_pool<std::size_t>{
     std::make_shared<target_group>(balance_config{}, health_config{})};
   auto members = std::vector<load_pool<std::size_t>::member>{};
@@ -37,19 +37,19 @@ std::shared_ptr<const choice_table> table_of(const bench_case& x) {
   const auto loads = pool.members_are(members);
   for (auto i = std::size_t{0}; i < x.providers; ++i) {
     auto name = "n" + std::to_string(i);
-    facts.providers.push_back({name, {name, name, "", {}}});
-    facts.providers.back().load = loads[i];
+    info.providers.push_back({name, {name, name, "", {}}});
+    info.providers.back().load = loads[i];
   }
   // All depend on the request, which is the most expensive kind.
   for (auto i = 0; i < x.rules; ++i)
-    facts.rules.push_back(
+    info.rules.push_back(
       {.name = "r" + std::to_string(i),
        .what = *parse_condition(
          "method=E* & request.user=user-" + std::to_string(i) + x.after_value
          + " => node!=n1")});
-  facts.settings.all.balancer = x.balancer;
-  facts.retries = std::make_shared<retry_budget>(retry_budget_config{});
-  return std::make_shared<const choice_table>(std::move(facts));
+  info.settings.all.balancer = x.balancer;
+  info.retries = std::make_shared<retry_budget>(retry_budget_config{});
+  return std::make_shared<const choice_table>(std::move(info));
 }
 
 double nanoseconds_per_call(const bench_case& x, int calls) {

@@ -58,7 +58,7 @@ public:
       return;
     keys_of_port_.resize(options.ports.size());
     for (auto i = std::uint32_t{0}; i < options.keys; ++i) {
-      const auto digit = options.slots.at(router::key_slot(key_of(i)).value());
+      const auto digit = options.slots.at(storage::key_slot(key_of(i)).value());
       keys_of_port_.at(static_cast<std::size_t>(digit - '0')).push_back(i);
     }
   }

@@ -44,9 +44,9 @@ TEST_CASE("registry_config: each bad value is refused by its key") {
     CAPTURE(x.key);
     auto config = registry_config{};
     x.change(config);
-    auto trouble = config.validate();
-    REQUIRE(trouble == ec::invalid_config);
-    CHECK(sentence_of(trouble).starts_with("registry." + x.key + " is "));
+    auto failure = config.validate();
+    REQUIRE(failure == ec::invalid_config);
+    CHECK(sentence_of(failure).starts_with("registry." + x.key + " is "));
   }
 }
 

@@ -1,5 +1,5 @@
 /// A node whose disk hangs says so, whichever call it is that does not return.
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "tests/simulation/node_cluster.hpp"
 
 #include <algorithm>
@@ -22,8 +22,8 @@ TEST_CASE("nodes: a write or a sync of the log that hangs raises disk_hangs") {
   nodes.run_for(5s);
   auto& node = nodes.at(0);
   const auto hangs = [&node] {
-    const auto all = node.find<std::shared_ptr<parts::troubles>>()->list();
-    return std::ranges::count(all, "disk_hangs", &parts::trouble::condition) > 0;
+    const auto all = node.find<std::shared_ptr<parts::alerts>>()->list();
+    return std::ranges::count(all, "disk_hangs", &parts::alert::condition) > 0;
   };
   REQUIRE(!hangs());
   SUBCASE("a write") { node.pace().writes_stalled_until = nodes.engine().now() + 1h; }

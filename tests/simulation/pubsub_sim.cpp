@@ -99,7 +99,7 @@ private:
   void publish(std::size_t node, bool publishes) {
     auto& x = clients_.at(node);
     if (!x.publisher)
-      x.publisher.emplace(*nodes_.at(node).find<router::pubsub_hub*>());
+      x.publisher.emplace(*nodes_.at(node).find<router::redis::pubsub_hub*>());
     x.publisher->received();
     if (publishes && !x.publisher->client.is_busy())
       x.publisher->send(
@@ -112,7 +112,7 @@ private:
     if (x.subscriber) {
       text = x.subscriber->received();
     } else {
-      x.subscriber.emplace(*nodes_.at(node).find<router::pubsub_hub*>());
+      x.subscriber.emplace(*nodes_.at(node).find<router::redis::pubsub_hub*>());
       x.is_confirmed = false;
       x.next = {};
       x.gap_at.reset();
@@ -174,9 +174,9 @@ struct waiting_world {
         .client = to.find<router::data_client_actor>(),
         .deadline = 5s,
         .connection = pipes.size() + 1,
-        .scripts = to.find<router::script_feature*>(),
-        .hub = to.find<router::pubsub_hub*>()},
-      router::resp_pipeline_config{}, random_source{pipes.size()}));
+        .scripts = to.find<router::redis::script_feature*>(),
+        .hub = to.find<router::redis::pubsub_hub*>()},
+      router::redis::resp_pipeline_config{}, random_source{pipes.size()}));
     auto result = std::make_shared<std::string>();
     for (const auto& x : commands)
       pipes.back()->send(

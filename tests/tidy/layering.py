@@ -34,10 +34,10 @@ LIBRARIES = [
          ("*_actor.?pp", "*/messages.?pp", "*_messages.?pp", "*_part.cpp", *SOCKETS, "apps/*"),
          ("actors/engine/*", "actors/remote/*", "actors/sim/*",  # They extend CAF.
           "actors/base/error.?pp", "actors/parts/document.hpp", "actors/parts/part.hpp",
-          "actors/parts/question.hpp",
+          "actors/parts/rpc.hpp",
           "router/calls/service_client.?pp")),  # A part of each actor that calls services.
     Rule("Protobuf", r"google/protobuf/|.*\.pb\.h$",
-         ("*_wire.?pp", "*_part.cpp", "*_commands.cpp", "*_questions.cpp", "apps/*"),
+         ("*_wire.?pp", "*_part.cpp", "*_commands.cpp", "*_rpcs.cpp", "apps/*"),
          ("router/data/order_nodes.hpp", "router/documents/document_journal.cpp",
           "router/documents/piece_requests.cpp", "router/redis/statistics/keyspace_actor.cpp")),
     Rule("Boost.Context", r"boost/context/", (), ("actors/os/fiber.cpp",)),
@@ -139,7 +139,7 @@ OPTIONAL = [
     Rule("the load balancer", r"router/front/", ("router/front/*", "apps/front/*", "apps/lab/*"),
          ("apps/node/parts.cpp",
           "apps/backup/target_checks.cpp",  # Finds the certificates that a restore would lose.
-          "router/backups/cut_questions.cpp",  # Names the key that seals them.
+          "router/backups/cut_rpcs.cpp",  # Names the key that seals them.
           "monitor/health/health_part.cpp",  # Measures when its certificates end.
           "monitor/alerts/alerts_part.cpp")),  # Counts the servers that are down.
 ]

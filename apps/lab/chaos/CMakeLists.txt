@@ -4,7 +4,7 @@ troupe_library(NAME apps_lab_chaos
     chaos_run.cpp
     client_pool.cpp
     client_words.cpp
-    fault_orders.cpp
+    fault_requests.cpp
     html_report.cpp
     key_supply.cpp
     live_stage.cpp

@@ -23,8 +23,8 @@ violation violation_of(const std::string& text) {
 app_load::app_load(
   const workload_maker& make, const std::vector<apps::local_node>& nodes,
   random_source random, const run_clock& clock, const std::string& notes_file,
-  duration patience)
-    : patience_{patience},
+  duration timeout)
+    : timeout_{timeout},
       on_{std::make_unique<live_stage>(nodes, random, clock, notes_file)}, what_{make(
                                                                              *on_)} {}
 
@@ -39,7 +39,7 @@ app_load::~app_load() {
 }
 
 live_stage::turn app_load::take_turn() {
-  auto result = blocked_ ? live_stage::turn{} : on_->take_turn(patience_);
+  auto result = blocked_ ? live_stage::turn{} : on_->take_turn(timeout_);
   blocked_ = !result;
   return result;
 }
@@ -85,7 +85,7 @@ violations app_load::found() {
   if (!turn)
     return {violation_of(fmt::format(
       "workload: it has not returned for {}; it blocks, or loops without a co_await",
-      seconds_text(patience_)))};
+      seconds_text(timeout_)))};
   auto result = violations{};
   for (const auto& x : what_->violations())
     result.push_back(violation_of(x));

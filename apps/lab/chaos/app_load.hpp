@@ -15,7 +15,7 @@ namespace troupe::lab {
 
 /// Used by one thread. Apart from the constructor, the functions are those of `workload`.
 ///
-/// A workload that does not return within `patience` is blocked. It then counts as idle and
+/// A workload that does not return within `timeout` is blocked. It then counts as idle and
 /// checked, with a violation, and its thread runs until the process ends.
 class app_load {
 public:
@@ -23,7 +23,7 @@ public:
   app_load(
     const workload_maker& make, const std::vector<apps::local_node>& nodes,
     random_source random, const run_clock& clock, const std::string& notes_file,
-    duration patience = std::chrono::seconds{30});
+    duration timeout = std::chrono::seconds{30});
   app_load(const app_load&) = delete;
   app_load& operator=(const app_load&) = delete;
   ~app_load();
@@ -43,7 +43,7 @@ private:
   /// Not held if the workload is blocked.
   [[nodiscard]] live_stage::turn take_turn();
 
-  duration patience_;
+  duration timeout_;
   bool blocked_ = false;
   std::uint64_t acked_count_ = 0; // The last that is known.
   std::unique_ptr<live_stage> on_;

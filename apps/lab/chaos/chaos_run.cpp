@@ -65,10 +65,10 @@ chaos_run::chaos_run(
 }
 
 expected<run_record> chaos_run::run() {
-  if (auto trouble = start_nodes())
-    return trouble;
-  if (auto trouble = ask_slots())
-    return trouble;
+  if (auto failure = start_nodes())
+    return failure;
+  if (auto failure = ask_slots())
+    return failure;
   clock_ = {};
   auto faults = nemesis{world_, clock_, plan_, tell_};
   auto clients
@@ -79,25 +79,25 @@ expected<run_record> chaos_run::run() {
     app.emplace(
       make_workload_, world_.nodes(), random_source{seed_}, clock_,
       folder_.histories() + app_notes);
-  auto trouble = work(faults, clients, app ? &*app : nullptr);
+  auto failure = work(faults, clients, app ? &*app : nullptr);
   app.reset();
   note_usages();
   record_.strikes = faults.strikes();
   record_.members = observers.stop();
   record_.ended = clock_.now();
-  if (!trouble)
-    trouble = finish();
-  if (trouble)
-    return trouble;
+  if (!failure)
+    failure = finish();
+  if (failure)
+    return failure;
   return std::move(record_);
 }
 
 error chaos_run::start_nodes() {
   for (std::size_t i = 0; i < world_.nodes().size(); ++i)
-    if (auto trouble = world_.start(i))
-      return trouble;
-  if (auto trouble = world_.wait_ready(ready_deadline))
-    return trouble;
+    if (auto failure = world_.start(i))
+      return failure;
+  if (auto failure = world_.wait_ready(ready_deadline))
+    return failure;
   note_usages();
   tell_("started: " + record_.cluster);
   return {};
@@ -113,35 +113,35 @@ error chaos_run::ask_slots() {
 }
 
 error chaos_run::work(nemesis& faults, client_pool& clients, app_load* app) {
-  if (auto trouble = clients.start())
-    return trouble;
+  if (auto failure = clients.start())
+    return failure;
   if (app != nullptr)
     app->start();
-  if (auto trouble = strike_all(faults))
-    return trouble;
-  if (auto trouble = heal(faults))
-    return trouble;
-  if (auto trouble = wait_for(settle))
-    return trouble;
+  if (auto failure = strike_all(faults))
+    return failure;
+  if (auto failure = heal(faults))
+    return failure;
+  if (auto failure = wait_for(settle))
+    return failure;
   note_deaths(faults);
   if (app != nullptr)
     app->stop();
-  if (auto trouble = read_back(clients))
-    return trouble;
-  if (auto trouble = app != nullptr ? read_back(*app) : error{})
-    return trouble;
+  if (auto failure = read_back(clients))
+    return failure;
+  if (auto failure = app != nullptr ? read_back(*app) : error{})
+    return failure;
   note_deaths(faults);
   return {};
 }
 
 error chaos_run::read_back(client_pool& clients) {
-  if (auto trouble = clients.stop())
-    return trouble;
+  if (auto failure = clients.stop())
+    return failure;
   tell_("reading all keys after " + std::to_string(clients.done_count()) + " operations");
-  auto trouble = clients.read_all_keys(read_deadline);
-  if (trouble != ec::deadline_exceeded)
-    return trouble;
-  add(live, sentence_of(trouble));
+  auto failure = clients.read_all_keys(read_deadline);
+  if (failure != ec::deadline_exceeded)
+    return failure;
+  add(live, sentence_of(failure));
   return {};
 }
 
@@ -178,29 +178,29 @@ error chaos_run::strike_all(nemesis& faults) {
   while (clock_.now() < what_.length) {
     const auto next = std::min(faults.next().value_or(what_.length), what_.length);
     if (
-      auto trouble
+      auto failure
       = wait_for(std::clamp<duration>(next - clock_.now(), duration::zero(), tick)))
-      return trouble;
-    if (auto trouble = faults.act())
-      return trouble;
+      return failure;
+    if (auto failure = faults.act())
+      return failure;
     note_deaths(faults);
   }
   return {};
 }
 
 error chaos_run::heal(nemesis& faults) {
-  if (auto trouble = faults.heal())
-    return trouble;
+  if (auto failure = faults.heal())
+    return failure;
   record_.healed = clock_.now();
-  auto trouble = world_.wait_ready(heal_deadline);
-  if (!trouble) {
+  auto failure = world_.wait_ready(heal_deadline);
+  if (!failure) {
     const auto took = clock_.now() - record_.healed;
     tell_("healed, and one cluster after " + std::to_string(took / 1ms) + " ms");
     return {};
   }
-  if (trouble != ec::deadline_exceeded && trouble != ec::wrong_state)
-    return trouble;
-  add(live, sentence_of(trouble));
+  if (failure != ec::deadline_exceeded && failure != ec::wrong_state)
+    return failure;
+  add(live, sentence_of(failure));
   return {};
 }
 
@@ -220,8 +220,8 @@ chaos_run::happens_within(duration length, const std::function<bool()>& what) {
   while (!what()) {
     if (clock_.now() >= until)
       return false;
-    if (auto trouble = wait_for(tick))
-      return trouble;
+    if (auto failure = wait_for(tick))
+      return failure;
   }
   return true;
 }
@@ -236,16 +236,16 @@ error chaos_run::finish() {
   if (!operations)
     return operations.error();
   record_.operations = std::move(*operations);
-  if (auto trouble = read_masterships())
-    return trouble;
+  if (auto failure = read_masterships())
+    return failure;
   auto config = checks_config{};
   config.properties = what_.properties.value_or(checked_properties());
   config.lag_max = what_.lag_max;
   record_.checks = run_checks(record_.operations, record_.masterships, config);
   check_effect();
   check_growth();
-  if (auto trouble = check_records())
-    return trouble;
+  if (auto failure = check_records())
+    return failure;
   std::ranges::move(own_, std::back_inserter(record_.checks.found));
   return {};
 }
@@ -293,10 +293,10 @@ void chaos_run::note_usages() {
 error chaos_run::check_records() {
   auto records = replica_records{};
   for (std::size_t i = 0; i < world_.nodes().size(); ++i) {
-    if (auto trouble = world_.kill(i))
-      return trouble;
-    if (auto trouble = add_records(world_.nodes()[i].data_dir, records))
-      return trouble;
+    if (auto failure = world_.kill(i))
+      return failure;
+    if (auto failure = add_records(world_.nodes()[i].data_dir, records))
+      return failure;
   }
   for (auto& x : check_lost_records(record_.operations, records))
     add(std::move(x));

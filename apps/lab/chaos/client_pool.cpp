@@ -28,7 +28,7 @@ public:
         readonly_{readonly} {}
 
   void run() {
-    while (!pool_.stopping_ && !trouble_) {
+    while (!pool_.stopping_ && !failure_) {
       const auto call = draw_call(pool_.what_.clients.mix, random_);
       const auto kind = kind_used_by(call, random_);
       if (!connect())
@@ -41,7 +41,7 @@ public:
 
   /// Whether `key` was read; tries each node once.
   bool read(const std::string& key) {
-    for (std::size_t i = 0; i < pool_.what_.nodes.size() && !trouble_; ++i) {
+    for (std::size_t i = 0; i < pool_.what_.nodes.size() && !failure_; ++i) {
       if (connect() && execute(operation_call::read, key).done())
         return true;
       go_on();
@@ -49,7 +49,7 @@ public:
     return false;
   }
 
-  [[nodiscard]] const error& trouble() const { return trouble_; }
+  [[nodiscard]] const error& trouble() const { return failure_; }
 
 private:
   [[nodiscard]] const apps::local_node& node() const { return pool_.what_.nodes[node_]; }
@@ -112,9 +112,9 @@ private:
       std::this_thread::sleep_for(pause_after_failure);
   }
 
-  void note(error trouble) {
-    if (!trouble_)
-      trouble_ = std::move(trouble);
+  void note(error failure) {
+    if (!failure_)
+      failure_ = std::move(failure);
   }
 
   client_pool& pool_;
@@ -125,7 +125,7 @@ private:
   std::uint64_t request_ = 0;
   bool readonly_;
   resp_client connection_;
-  error trouble_;
+  error failure_;
 };
 
 client_pool::client_pool(client_setting what)

@@ -11,15 +11,15 @@ namespace troupe::lab {
 
 namespace {
 
-bool is_refusal(const router::resp_error& x) {
+bool is_refusal(const router::redis::resp_error& x) {
   for (const auto* kind : {"CLUSTERDOWN ", "TRYAGAIN ", "MOVED "})
     if (x.text.starts_with(kind))
       return true;
   return false;
 }
 
-void take_scalar(const router::resp_scalar& reply, recorded_operation& x) {
-  if (const auto* refusal = std::get_if<router::resp_error>(&reply)) {
+void take_scalar(const router::redis::resp_scalar& reply, recorded_operation& x) {
+  if (const auto* refusal = std::get_if<router::redis::resp_error>(&reply)) {
     x.outcome
       = is_refusal(*refusal) ? operation_outcome::refused : operation_outcome::unknown;
     return;
@@ -94,17 +94,17 @@ std::vector<std::string> words_of(const recorded_operation& x) {
   return {"GET", x.key};
 }
 
-bool is_ok(const router::resp_value& reply) {
-  const auto* scalar = std::get_if<router::resp_scalar>(&reply);
+bool is_ok(const router::redis::resp_value& reply) {
+  const auto* scalar = std::get_if<router::redis::resp_scalar>(&reply);
   const auto* text = scalar ? std::get_if<std::string>(scalar) : nullptr;
   return text && *text == "OK";
 }
 
-void take_reply(const expected<router::resp_value>& reply, recorded_operation& x) {
+void take_reply(const expected<router::redis::resp_value>& reply, recorded_operation& x) {
   x.outcome = operation_outcome::unknown;
   if (!reply)
     return;
-  if (const auto* scalar = std::get_if<router::resp_scalar>(&*reply))
+  if (const auto* scalar = std::get_if<router::redis::resp_scalar>(&*reply))
     take_scalar(*scalar, x);
 }
 

@@ -23,10 +23,10 @@ namespace troupe::lab {
 
 [[nodiscard]] std::vector<std::string> words_of(const recorded_operation& x);
 
-[[nodiscard]] bool is_ok(const router::resp_value& reply);
+[[nodiscard]] bool is_ok(const router::redis::resp_value& reply);
 
 /// Sets outcome and value of `x`. The outcome is `refused` only if the reply states that
 /// nothing was done (docs/redis/using.md). After any other error it is `unknown`.
-void take_reply(const expected<router::resp_value>& reply, recorded_operation& x);
+void take_reply(const expected<router::redis::resp_value>& reply, recorded_operation& x);
 
 } // namespace troupe::lab

@@ -36,8 +36,8 @@ public:
   void end();
 
   /// While it is held, only its holder can run functions of the workload.
-  /// It is not held if a function of the workload has not returned within `patience`.
-  [[nodiscard]] turn take_turn(duration patience) { return turn{turn_, patience}; }
+  /// It is not held if a function of the workload has not returned within `timeout`.
+  [[nodiscard]] turn take_turn(duration timeout) { return turn{turn_, timeout}; }
 
   [[nodiscard]] duration now() override { return clock_.now(); }
   [[nodiscard]] wall_point wall_time() override;

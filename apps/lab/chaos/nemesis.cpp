@@ -66,11 +66,11 @@ error nemesis::act() {
     if (over != grips_.end() && over->end <= now) {
       const auto held = std::move(*over);
       grips_.erase(over);
-      if (auto trouble = end(held))
-        return trouble;
+      if (auto failure = end(held))
+        return failure;
     } else if (next_fault_ < plan_.size() && plan_[next_fault_].at <= now) {
-      if (auto trouble = begin(plan_[next_fault_++]))
-        return trouble;
+      if (auto failure = begin(plan_[next_fault_++]))
+        return failure;
     } else {
       return {};
     }
@@ -82,16 +82,16 @@ error nemesis::heal() {
   auto ordered = false;
   for (const auto& held : std::exchange(grips_, {})) {
     ordered = ordered || !held.orders.empty();
-    if (auto trouble = end(held))
-      return trouble;
+    if (auto failure = end(held))
+      return failure;
   }
   for (std::size_t i = 0; i < world_.nodes().size(); ++i) {
     // A node that cannot be told ends its faults in their time.
     if (ordered && world_.runs(i))
-      if (const auto trouble = world_.heal(i))
-        tell_(world_.nodes()[i].name + " was not healed: " + sentence_of(trouble));
-    if (auto trouble = world_.start(i))
-      return trouble;
+      if (const auto failure = world_.heal(i))
+        tell_(world_.nodes()[i].name + " was not healed: " + sentence_of(failure));
+    if (auto failure = world_.start(i))
+      return failure;
   }
   return {};
 }
@@ -113,8 +113,8 @@ error nemesis::begin(const planned_fault& fault) {
   held.end = begun + length;
   if (is_of_process(fault.kind)) {
     for (const auto node : held.taken)
-      if (auto trouble = take(fault.kind, node, random))
-        return trouble;
+      if (auto failure = take(fault.kind, node, random))
+        return failure;
   } else {
     auto count = 0;
     for (const auto& x : held.orders)
@@ -153,8 +153,8 @@ nemesis::prepare(const planned_fault& fault, random_source& random, grip& held) 
 
 error nemesis::end(const grip& held) {
   for (const auto node : held.taken)
-    if (auto trouble = release(held.kind, node))
-      return trouble;
+    if (auto failure = release(held.kind, node))
+      return failure;
   auto& what = strikes_[held.strike];
   what.ended = clock_.now();
   tell_("ended: " + to_string(what));
@@ -167,8 +167,8 @@ error nemesis::take(fault_kind kind, std::size_t node, random_source& random) {
   if (kind == fault_kind::rollback)
     return world_.copy_data(node);
   if (kind == fault_kind::lost_end) {
-    auto trouble = world_.kill(node);
-    return trouble ? trouble : world_.cut_log(node, random);
+    auto failure = world_.kill(node);
+    return failure ? failure : world_.cut_log(node, random);
   }
   if (kills(kind))
     return world_.kill(node);
@@ -186,15 +186,15 @@ error nemesis::release(fault_kind kind, std::size_t node) {
     return {};
   }
   if (kind == fault_kind::full_disk) // It has ended, or will after its next write.
-    if (auto trouble = world_.kill(node))
-      return trouble;
+    if (auto failure = world_.kill(node))
+      return failure;
   if (kind == fault_kind::rollback)
-    if (auto trouble = world_.roll_back(node))
-      return trouble;
-  auto trouble = kind == fault_kind::pause ? world_.resume(node) : world_.start(node);
-  if (!trouble)
+    if (auto failure = world_.roll_back(node))
+      return failure;
+  auto failure = kind == fault_kind::pause ? world_.resume(node) : world_.start(node);
+  if (!failure)
     repeat_orders(node);
-  return trouble;
+  return failure;
 }
 
 void nemesis::repeat_orders(std::size_t node) {
@@ -205,17 +205,17 @@ void nemesis::repeat_orders(std::size_t node) {
 }
 
 /// Returns whether the node has the fault now.
-bool nemesis::order(const grip& held, const fault_order& x) {
+bool nemesis::order(const grip& held, const fault_request& x) {
   if (!world_.runs(x.node) || is_paused(x.node))
     return false;
   auto fault = x.what;
   fault.length = std::max<duration>(held.end - clock_.now(), 1ms);
-  const auto trouble = world_.inject(x.node, fault);
-  if (trouble)
+  const auto failure = world_.inject(x.node, fault);
+  if (failure)
     tell_(
       world_.nodes()[x.node].name + " does not have the fault "
-      + std::string{to_string(held.kind)} + ": " + sentence_of(trouble));
-  return !trouble;
+      + std::string{to_string(held.kind)} + ": " + sentence_of(failure));
+  return !failure;
 }
 
 std::optional<std::size_t>

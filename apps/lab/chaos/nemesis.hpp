@@ -5,7 +5,7 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "apps/lab/chaos/chaos_world.hpp"
-#include "apps/lab/chaos/fault_orders.hpp"
+#include "apps/lab/chaos/fault_requests.hpp"
 #include "apps/lab/chaos/run_clock.hpp"
 #include "apps/lab/chaos/strike.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
@@ -53,7 +53,7 @@ private:
     fault_kind kind{};
     duration end{};
     std::vector<std::size_t> taken{}; ///< Nodes that it has for itself.
-    std::vector<fault_order> orders{};
+    std::vector<fault_request> orders{};
   };
 
   [[nodiscard]] error begin(const planned_fault& fault);
@@ -63,7 +63,7 @@ private:
   [[nodiscard]] error take(fault_kind kind, std::size_t node, random_source& random);
   [[nodiscard]] error release(fault_kind kind, std::size_t node);
 
-  bool order(const grip& held, const fault_order& x);
+  bool order(const grip& held, const fault_request& x);
   void repeat_orders(std::size_t node);
 
   [[nodiscard]] bool is_taken(std::size_t node) const;

@@ -95,18 +95,18 @@ void node_client::call(
 }
 
 expected<std::vector<seen_shard>> ask_shards(const std::vector<apps::local_node>& nodes) {
-  auto trouble = fail(ec::unreachable, "no node runs");
+  auto failure = fail(ec::unreachable, "no node runs");
   auto client = node_client{};
   for (const auto& node : nodes) {
-    trouble = client.connect(node);
-    if (trouble)
+    failure = client.connect(node);
+    if (failure)
       continue;
     auto result = client.shards();
     if (result)
       return result;
-    trouble = result.error();
+    failure = result.error();
   }
-  return trouble;
+  return failure;
 }
 
 } // namespace troupe::lab

@@ -36,8 +36,8 @@ const auto until_we_end
 
 error check_ports(const std::vector<apps::local_node>& nodes) {
   for (const auto& node : nodes)
-    if (auto trouble = apps::check_ports_free(node))
-      return trouble;
+    if (auto failure = apps::check_ports_free(node))
+      return failure;
   return {};
 }
 
@@ -45,7 +45,7 @@ std::string copy_path_of(const apps::local_node& node) {
   return node.data_dir + ".earlier";
 }
 
-error data_trouble(const apps::local_node& node, const std::error_code& reason) {
+error data_failure(const apps::local_node& node, const std::error_code& reason) {
   return reason ? fail(ec::system, fmt::format("{}: {}", node.data_dir, reason.message()))
                 : error{};
 }
@@ -54,15 +54,15 @@ error data_trouble(const apps::local_node& node, const std::error_code& reason) 
 error find_ports(apps::cluster_options& options) {
   constexpr auto ports_of_a_cluster = std::uint32_t{300}; // Three kinds, a hundred apart.
   constexpr auto port_max = std::uint32_t{std::numeric_limits<std::uint16_t>::max()};
-  auto trouble = error{};
+  auto failure = error{};
   for (auto base = std::uint32_t{options.base_port};
        base + ports_of_a_cluster <= port_max; base += ports_of_a_cluster) {
     options.base_port = static_cast<std::uint16_t>(base);
-    trouble = check_ports(apps::layout_of("", options));
-    if (!trouble)
+    failure = check_ports(apps::layout_of("", options));
+    if (!failure)
       return {};
   }
-  return fail(ec::in_use, "no ports are free for a cluster: " + sentence_of(trouble));
+  return fail(ec::in_use, "no ports are free for a cluster: " + sentence_of(failure));
 }
 
 } // namespace
@@ -70,19 +70,19 @@ error find_ports(apps::cluster_options& options) {
 expected<std::unique_ptr<node_processes>> node_processes::make(
   const std::string& directory, apps::cluster_options options, bool fixed_ports) {
   if (!fixed_ports)
-    if (auto trouble = find_ports(options))
-      return trouble;
+    if (auto failure = find_ports(options))
+      return failure;
   const auto held = apps::cluster_directory::make(directory);
   if (!held)
     return held.error();
   auto nodes = apps::layout_of(held->path(), options);
-  if (auto trouble = first_error({check_ports(nodes), held->remember(options)}))
-    return trouble;
+  if (auto failure = first_error({check_ports(nodes), held->remember(options)}))
+    return failure;
   auto result = std::unique_ptr<node_processes>{
     new node_processes{std::move(options), std::move(nodes)}};
   for (const auto& node : result->nodes_)
-    if (auto trouble = held->prepare(node, result->settings_of(node)))
-      return trouble;
+    if (auto failure = held->prepare(node, result->settings_of(node)))
+      return failure;
   return result;
 }
 
@@ -119,10 +119,10 @@ error node_processes::wait_ready(duration timeout) const {
   return apps::wait_ready(nodes_, started, options_.shard_count, timeout);
 }
 
-std::optional<apps::process> node_processes::process_of(std::size_t node) const {
+std::optional<actors::process> node_processes::process_of(std::size_t node) const {
   const auto found = running_.find(node);
   return found == running_.end() ? std::nullopt
-                                 : apps::process::open(found->second.process);
+                                 : actors::process::open(found->second.process);
 }
 
 bool node_processes::runs(std::size_t node) const { return process_of(node).has_value(); }
@@ -131,7 +131,7 @@ std::optional<std::string> node_processes::ended_by_itself(std::size_t node) {
   const auto found = running_.find(node);
   if (found == running_.end() || runs(node))
     return std::nullopt;
-  auto result = apps::how_ended(found->second.process);
+  auto result = actors::how_ended(found->second.process);
   running_.erase(found);
   return result;
 }
@@ -141,12 +141,12 @@ error node_processes::kill(std::size_t node) {
   if (found == running_.end())
     return {};
   if (const auto running = process_of(node)) {
-    if (auto trouble = running->kill())
-      return trouble;
+    if (auto failure = running->kill())
+      return failure;
     while (running->alive())
       std::this_thread::sleep_for(look_again);
   }
-  static_cast<void>(apps::how_ended(found->second.process)); // Reaps it; how is known.
+  static_cast<void>(actors::how_ended(found->second.process)); // Reaps it; how is known.
   running_.erase(found);
   return {};
 }
@@ -167,7 +167,7 @@ void node_processes::starve(std::size_t node) {
 }
 
 error node_processes::cut_log(std::size_t node, random_source& random) {
-  auto files = storage::posix_disk{nodes_[node].data_dir};
+  auto files = actors::posix_disk{nodes_[node].data_dir};
   return cut_log_end(files, storage::log_directory, log_cut::shorter, random)
            ? error{}
            : fail(
@@ -175,46 +175,46 @@ error node_processes::cut_log(std::size_t node, random_source& random) {
 }
 
 error node_processes::copy_data(std::size_t node) {
-  if (auto trouble = pause(node))
-    return trouble;
+  if (auto failure = pause(node))
+    return failure;
   std::this_thread::sleep_for(stop_time);
   auto reason = std::error_code{};
   std::filesystem::copy(
     nodes_[node].data_dir, copy_path_of(nodes_[node]),
     std::filesystem::copy_options::recursive, reason);
-  return first_error({resume(node), data_trouble(nodes_[node], reason)});
+  return first_error({resume(node), data_failure(nodes_[node], reason)});
 }
 
 error node_processes::roll_back(std::size_t node) {
-  if (auto trouble = kill(node))
-    return trouble;
+  if (auto failure = kill(node))
+    return failure;
   const auto& what = nodes_[node];
   auto reason = std::error_code{};
   std::filesystem::remove_all(what.data_dir, reason);
   if (!reason)
     std::filesystem::rename(copy_path_of(what), what.data_dir, reason);
   std::this_thread::sleep_for(election_time);
-  return data_trouble(what, reason);
+  return data_failure(what, reason);
 }
 
 error node_processes::connect(std::size_t node) {
   const auto until = std::chrono::steady_clock::now() + start_deadline;
   for (;;) {
-    auto trouble = client_.connect(nodes_[node]);
-    if (!trouble || !runs(node) || std::chrono::steady_clock::now() >= until)
-      return trouble;
+    auto failure = client_.connect(nodes_[node]);
+    if (!failure || !runs(node) || std::chrono::steady_clock::now() >= until)
+      return failure;
     std::this_thread::sleep_for(look_again);
   }
 }
 
 error node_processes::inject(std::size_t node, const apps::injected_fault& x) {
-  auto trouble = connect(node);
-  return trouble ? trouble : client_.inject(x);
+  auto failure = connect(node);
+  return failure ? failure : client_.inject(x);
 }
 
 error node_processes::heal(std::size_t node) {
-  auto trouble = connect(node);
-  return trouble ? trouble : client_.heal();
+  auto failure = connect(node);
+  return failure ? failure : client_.heal();
 }
 
 std::optional<node_usage> node_processes::usage(std::size_t node) const {

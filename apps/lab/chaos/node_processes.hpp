@@ -57,7 +57,7 @@ private:
       : options_{std::move(options)}, nodes_{std::move(nodes)} {}
 
   [[nodiscard]] apps::config_settings settings_of(const apps::local_node& node) const;
-  [[nodiscard]] std::optional<apps::process> process_of(std::size_t node) const;
+  [[nodiscard]] std::optional<actors::process> process_of(std::size_t node) const;
   [[nodiscard]] error connect(std::size_t node);
 
   apps::cluster_options options_;

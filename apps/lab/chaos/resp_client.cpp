@@ -43,7 +43,7 @@ void limit(int descriptor, duration deadline) {
 error lost(int number) {
   if (number == EAGAIN)
     return fail(ec::deadline_exceeded, "the node did not answer in time");
-  return fail(ec::link_lost, sentence_of(apps::system_error("the connection", number)));
+  return fail(ec::link_lost, sentence_of(actors::system_error("the connection", number)));
 }
 
 } // namespace
@@ -52,7 +52,7 @@ error resp_client::connect(const actors::address& where, duration deadline) {
   close();
   descriptor_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (descriptor_ < 0)
-    return apps::system_error("socket", errno);
+    return actors::system_error("socket", errno);
   limit(descriptor_, deadline);
   const auto at_once = 1;
   auto there = sockaddr_in{};
@@ -70,10 +70,10 @@ error resp_client::connect(const actors::address& where, duration deadline) {
   close();
   return fail(
     ec::unreachable,
-    sentence_of(apps::system_error("connect to " + to_string(where), number)));
+    sentence_of(actors::system_error("connect to " + to_string(where), number)));
 }
 
-expected<router::resp_value>
+expected<router::redis::resp_value>
 resp_client::command(const std::vector<std::string>& words, duration deadline) {
   TROUPE_ASSERT(connected());
   const auto until = std::chrono::steady_clock::now() + deadline;
@@ -89,13 +89,13 @@ resp_client::command(const std::vector<std::string>& words, duration deadline) {
     count = ::recv(descriptor_, part.data(), part.size(), 0);
     number = errno;
     reply.append(part.data(), static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
-    if (auto result = router::read_reply(reply))
+    if (auto result = router::redis::read_reply(reply))
       return std::move(*result);
   }
-  const auto trouble
+  const auto failure
     = count == 0 ? fail(ec::link_lost, "the node closed the connection") : lost(number);
   close(); // A late reply must not be taken for that of the next command.
-  return trouble;
+  return failure;
 }
 
 void resp_client::close() {

@@ -29,7 +29,7 @@ public:
   /// Sends `words` and waits for the reply. Fails with ec::deadline_exceeded or
   /// ec::link_lost, and closes the connection: the command may have been executed.
   /// @pre connected().
-  [[nodiscard]] expected<router::resp_value>
+  [[nodiscard]] expected<router::redis::resp_value>
   command(const std::vector<std::string>& words, duration deadline);
 
   void close();

@@ -83,11 +83,11 @@ std::string repeat_line(const chaos_request& x, std::uint64_t seed) {
 expected<chaos_verdict> conclude(
   const run_record& record, const run_folder& folder, const std::string& report,
   const std::string& repeat, std::ostream& out) {
-  auto trouble = write_report(report, record);
-  out << (trouble ? sentence_of(trouble) : "the report is " + report) << '\n';
+  auto failure = write_report(report, record);
+  out << (failure ? sentence_of(failure) : "the report is " + report) << '\n';
   const auto passed = record.checks.found.empty();
-  if (passed && !trouble)
-    trouble = folder.remove();
+  if (passed && !failure)
+    failure = folder.remove();
   else
     out << "logs, histories and data are in " << folder.path() << '\n';
   if (!passed)
@@ -95,8 +95,8 @@ expected<chaos_verdict> conclude(
   print_report(record, out);
   if (!passed)
     return chaos_verdict::violated;
-  if (trouble)
-    return trouble;
+  if (failure)
+    return failure;
   return chaos_verdict::passed;
 }
 
@@ -116,8 +116,8 @@ expected<chaos_verdict> run_chaos(const chaos_request& request, std::ostream& ou
   const auto seed = request.seed.value_or(what->seed);
   const auto plan = plan_of(*what, seed);
   if (!request.report_file.empty())
-    if (auto trouble = check_writable(request.report_file))
-      return trouble;
+    if (auto failure = check_writable(request.report_file))
+      return failure;
   const auto folder = run_folder::make(
     request.directory.empty() ? default_chaos_directory() : request.directory, what->name,
     seed);
@@ -128,14 +128,14 @@ expected<chaos_verdict> run_chaos(const chaos_request& request, std::ostream& ou
   out << what->name << " seed " << seed << '\n';
   print_plan(plan, out);
   auto signals = apps::process_signals{}; // Before there are threads.
-  auto trouble = first_error({check_writable(report), signals.trouble()});
+  auto failure = first_error({check_writable(report), signals.trouble()});
   auto nodes = node_processes::make(
     folder->cluster(), options_of(*what, plan, request), request.base_port.has_value());
-  if (!trouble && !nodes)
-    trouble = nodes.error();
-  if (trouble) {
+  if (!failure && !nodes)
+    failure = nodes.error();
+  if (failure) {
     static_cast<void>(folder->remove()); // There is nothing in it yet.
-    return trouble;
+    return failure;
   }
   const auto tell = [&out](const std::string& line) { out << line << std::endl; };
   const auto load = request.without_workload ? workload_maker{} : request.make_workload;

@@ -27,7 +27,7 @@ expected<run_folder> run_folder::make(
   if (problem)
     return failed("use " + directory, problem);
   auto lock
-    = apps::file_lock::take((whole / "LOCK").string(), std::chrono::milliseconds{100});
+    = actors::file_lock::take((whole / "LOCK").string(), std::chrono::milliseconds{100});
   if (!lock)
     return fail(
       code_of(lock.error()), "cannot use " + whole.string() + ": "

@@ -30,11 +30,11 @@ public:
   [[nodiscard]] error remove() const;
 
 private:
-  run_folder(std::string path, apps::file_lock lock)
+  run_folder(std::string path, actors::file_lock lock)
       : path_{std::move(path)}, lock_{std::move(lock)} {}
 
   std::string path_;
-  apps::file_lock lock_;
+  actors::file_lock lock_;
 };
 
 /// The directory of a user who names none: below the one for temporary files.

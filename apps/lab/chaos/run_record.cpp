@@ -58,7 +58,7 @@ write_pause longest(std::size_t place, const strike& after, const first_acks& ac
 } // namespace
 
 std::optional<std::uint64_t> shard_of(const run_record& x, const std::string& key) {
-  const auto slot = router::key_slot(key);
+  const auto slot = storage::key_slot(key);
   for (const auto& [shard, ranges] : x.slots)
     if (std::ranges::any_of(ranges, [slot](const auto& r) { return r.contains(slot); }))
       return shard;

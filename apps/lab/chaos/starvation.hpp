@@ -12,7 +12,7 @@ namespace troupe::lab {
 class starvation {
 public:
   /// Begins. The destructor lets the process continue.
-  explicit starvation(apps::process whom)
+  explicit starvation(actors::process whom)
       : whom_{std::move(whom)}, thread_{[this](const std::stop_token& x) { run(x); }} {}
   starvation(const starvation&) = delete;
   starvation& operator=(const starvation&) = delete;
@@ -21,7 +21,7 @@ public:
 private:
   void run(const std::stop_token& stop);
 
-  apps::process whom_;
+  actors::process whom_;
   std::jthread thread_; // Last: it uses the other.
 };
 

@@ -86,7 +86,7 @@ expected<history_file> history_file::create(const std::string& path) {
   const auto descriptor
     = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0640);
   if (descriptor < 0)
-    return apps::system_error("open " + path, errno);
+    return actors::system_error("open " + path, errno);
   return history_file{path, descriptor};
 }
 
@@ -118,7 +118,7 @@ error history_file::write(const std::string& line) const {
   const auto count = ::write(descriptor_, text.data(), text.size());
   if (count == static_cast<ssize_t>(text.size()))
     return {};
-  return apps::system_error("write " + path_, count < 0 ? errno : ENOSPC);
+  return actors::system_error("write " + path_, count < 0 ? errno : ENOSPC);
 }
 
 expected<history> read_history_file(const std::string& path) {

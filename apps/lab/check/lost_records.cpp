@@ -59,14 +59,14 @@ void add_values(const storage::record& x, written_values& result) {
 }
 
 error add_records(const std::string& data_directory, replica_records& result) {
-  auto files = storage::posix_disk{data_directory};
+  auto files = actors::posix_disk{data_directory};
   const auto names = files.list(shards);
   if (!names) // The node may never have had a replica.
     return names.error() == ec::not_found ? error{} : names.error();
   for (const auto& name : *names)
     if (name.starts_with("shard-"))
-      if (auto trouble = add_lost(files, std::string{shards} + "/" + name, result.lost))
-        return trouble;
+      if (auto failure = add_lost(files, std::string{shards} + "/" + name, result.lost))
+        return failure;
   return add_kept(files, result);
 }
 

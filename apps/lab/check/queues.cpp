@@ -37,7 +37,7 @@ std::string padded_job(const std::string& job) {
            job_paddings[std::stoul(job.substr(1)) % job_paddings.size()], '_');
 }
 
-bool take_popped(const router::resp_scalar& reply, queue_operation& x) {
+bool take_popped(const router::redis::resp_scalar& reply, queue_operation& x) {
   if (const auto* text = std::get_if<std::string>(&reply)) {
     x.job = text->substr(0, text->find('_'));
     return x.job.starts_with('j') && *text == padded_job(x.job);
@@ -45,7 +45,7 @@ bool take_popped(const router::resp_scalar& reply, queue_operation& x) {
   return std::holds_alternative<std::monostate>(reply);
 }
 
-bool take_audit(const router::resp_array& reply, queue_operation& x) {
+bool take_audit(const router::redis::resp_array& reply, queue_operation& x) {
   x.count = std::get<std::int64_t>(reply[0]);
   x.taken = static_cast<std::size_t>(std::get<std::int64_t>(reply[1]));
   for (const auto& job : std::span{reply}.subspan(2)) {
@@ -194,12 +194,12 @@ std::vector<command_words> commands_of(const queue_operation& x) {
 bool take_reply(std::string_view reply, queue_operation& x) {
   if (x.call == queue_call::pop && reply == "*-1\r\n")
     return x.form == queue_form::blocking;
-  const auto value = router::read_reply(reply);
+  const auto value = router::redis::read_reply(reply);
   if (!value)
     return false;
-  if (const auto* scalar = std::get_if<router::resp_scalar>(&*value))
+  if (const auto* scalar = std::get_if<router::redis::resp_scalar>(&*value))
     return x.call == queue_call::pop && take_popped(*scalar, x);
-  const auto& array = std::get<router::resp_array>(*value);
+  const auto& array = std::get<router::redis::resp_array>(*value);
   const auto is_number = [&](std::size_t i) {
     return i < array.size() && std::holds_alternative<std::int64_t>(array[i]);
   };

@@ -15,18 +15,19 @@ using namespace storage;
 namespace {
 
 /// How many of these slots the shard serves.
-std::size_t served_count(const slot_book& book, const slot_range& x) {
-  const auto frozen = slot_book{{{book.last.slots}}};
+std::size_t served_count(const slot_ownership& book, const slot_range& x) {
+  const auto frozen = slot_ownership{{{book.last.slots}}};
   return book.count_of(x)
          - (book.last.step == move_step::freeze ? frozen.count_of(x) : 0);
 }
 
 void check_format(const record& x, std::uint32_t format) {
   for_each_change(x, [&](slot, const effect_view& e) {
-    const auto is_small_hash = e.space == space::keys && e.type == router::small_hash_row;
+    const auto is_small_hash
+      = e.space == space::keys && e.type == router::redis::small_hash_row;
     if (
       (e.patch && format < patches_format)
-      || (is_small_hash && format < router::small_hashes_format))
+      || (is_small_hash && format < router::redis::small_hashes_format))
       throw property_violated{
         "formats: " + to_string(x.at) + " has what level " + std::to_string(format)
         + " does not allow"};

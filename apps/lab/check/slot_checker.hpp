@@ -25,7 +25,7 @@ public:
 private:
   struct known_shard {
     lsn applied;
-    storage::slot_book slots;
+    storage::slot_ownership slots;
     std::uint32_t format = 1;
   };
 

@@ -20,7 +20,7 @@ bool has_expired(const row& x, std::uint64_t wall_ms) {
 }
 
 /// Its lane gives it an origin, whose mark is no letter.
-bool is_of_redis(const command& x) { return router::origin_of(x.bytes).lane != 0; }
+bool is_of_redis(const command& x) { return router::redis::origin_of(x.bytes).lane != 0; }
 
 } // namespace
 
@@ -72,20 +72,20 @@ append_evaluator::command_to_expire(slot, std::span<const std::string_view> keys
 
 command queue_command(const queue_operation& x, std::uint64_t lane) {
   const auto all_words = commands_of(x);
-  const auto origin = router::command_origin{.lane = lane};
+  const auto origin = router::redis::command_origin{.lane = lane};
   auto texts = std::forward_list<std::string>{};
-  auto parsed = std::vector<router::data_command>{};
+  auto parsed = std::vector<router::redis::data_command>{};
   for (const auto& words : all_words) {
     const auto request = std::vector<std::string_view>{words.begin(), words.end()};
     auto& made = parsed.emplace_back();
-    const auto trouble
-      = parse_data_command(*router::look_up_command(request).spec, request, made);
-    TROUPE_ASSERT(trouble.empty());
+    const auto failure
+      = parse_data_command(*router::redis::look_up_command(request).spec, request, made);
+    TROUPE_ASSERT(failure.empty());
     made.origin = origin;
-    made.drop(router::data_flag::blocks);
+    made.drop(router::redis::data_flag::blocks);
     if (x.form == queue_form::script)
-      router::attach_script(
-        made, texts.emplace_front(router::script_digest(words[1])), words[1]);
+      router::redis::attach_script(
+        made, texts.emplace_front(router::redis::script_digest(words[1])), words[1]);
   }
   return x.form == queue_form::transaction ? encode_transaction({}, parsed, origin)
                                            : encode(parsed.front());

@@ -42,7 +42,7 @@ public:
   command_to_expire(slot in, std::span<const std::string_view> keys) const override;
 
 private:
-  router::string_evaluator redis_;
+  router::redis::string_evaluator redis_;
 };
 
 /// Returns the command that a port would send. A blocking pop makes one attempt.

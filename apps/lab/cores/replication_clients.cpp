@@ -20,7 +20,7 @@ constexpr auto queue_ratio = 0.25;
 
 std::string tag_of_the_slot() {
   for (auto i = 0;; ++i)
-    if (auto tag = "{" + std::to_string(i) + "}"; router::key_slot(tag) == the_slot)
+    if (auto tag = "{" + std::to_string(i) + "}"; storage::key_slot(tag) == the_slot)
       return tag;
 }
 
@@ -175,8 +175,8 @@ void replication_clients::attempt(client& c, std::uint64_t number) {
     send(c, number, in_.random->below(in_.replica_count()));
   const auto to = c.target;
   const auto ticket = found->second.newest = send(c, number, to);
-  const auto patience = in_.random->between(duration{100ms}, duration{500ms});
-  in_.events->after(patience, [this, &c, number, to, ticket] {
+  const auto timeout = in_.random->between(duration{100ms}, duration{500ms});
+  in_.events->after(timeout, [this, &c, number, to, ticket] {
     const auto late = c.under_way.find(number);
     if (
       late == c.under_way.end() || late->second.newest != ticket

@@ -160,8 +160,8 @@ void replication_host::create(std::optional<founding> with) {
   TROUPE_ASSERT(!disk_.sync_directory(""));
   const auto log = node_log::open(disk_, log_directory, log_config_);
   TROUPE_ASSERT(log);
-  auto trouble = create_replica(disk_, *log, node_directory, node_, self_.who, founding_);
-  TROUPE_ASSERT(!trouble);
+  auto failure = create_replica(disk_, *log, node_directory, node_, self_.who, founding_);
+  TROUPE_ASSERT(!failure);
 }
 
 std::vector<record_ptr> replication_host::records_after(lsn last) const {

@@ -164,8 +164,8 @@ private:
   [[nodiscard]] bool install_copy(const storage::checkpoint_install& what);
   void expire_rows();
   void plan_wake(time_point local);
-  /// Ends the process when `trouble` is an error. Returns whether the process runs.
-  [[nodiscard]] bool survives(const error& trouble);
+  /// Ends the process when `failure` is an error. Returns whether the process runs.
+  [[nodiscard]] bool survives(const error& failure);
 
   environment in_;
   storage::replica_config self_;

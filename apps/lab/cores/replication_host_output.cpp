@@ -27,8 +27,8 @@ duration replication_host::apply_latency() {
   return in_.random->between(duration{50us}, slow ? slow_apply_ : duration{3ms});
 }
 
-bool replication_host::survives(const error& trouble) {
-  if (!trouble)
+bool replication_host::survives(const error& failure) {
+  if (!failure)
     return true;
   note("disk_failed");
   crash(when_disk_fails_);

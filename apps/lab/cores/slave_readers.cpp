@@ -55,8 +55,8 @@ void slave_readers::write() {
     "refused"};
   request.mode = ack_mode::quorum;
   in_.write(target_, std::move(request));
-  const auto patience = in_.random->between(duration{100ms}, duration{500ms});
-  in_.events->after(patience, [this, mine = write_ticket_] {
+  const auto timeout = in_.random->between(duration{100ms}, duration{500ms});
+  in_.events->after(timeout, [this, mine = write_ticket_] {
     if (mine != write_ticket_)
       return;
     target_ = in_.random->below(in_.replica_count());

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto mover_patience = duration{1s};
+constexpr auto mover_timeout = duration{1s};
 
 /// Small pages, so that clients write while a move goes on.
 mover_config draw_mover_config(random_source& random) {
@@ -71,7 +71,7 @@ void slot_movers::perform(mover& x, slot_mover::output out) {
   if (out.ask) {
     x.asking = std::move(out.ask);
     attempt(x, ++x.question);
-    in_.events->after(mover_patience, [this, &x, question = x.question] {
+    in_.events->after(mover_timeout, [this, &x, question = x.question] {
       if (x.question == question && std::exchange(x.asking, std::nullopt))
         perform(x, x.core.failed("no answer", now()));
     });

@@ -32,10 +32,10 @@ std::optional<std::string> cut_log_end(
     const auto file = files.open(path);
     if (!file)
       return std::nullopt;
-    const auto trouble = how == log_cut::shorter
+    const auto failure = how == log_cut::shorter
                            ? (*file)->truncate(cut)
                            : (*file)->write(cut, byte_buffer(end - cut));
-    if (trouble || (*file)->sync())
+    if (failure || (*file)->sync())
       return std::nullopt;
     return fmt::format("{} from {}", path, cut);
   }

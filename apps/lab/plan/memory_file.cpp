@@ -12,7 +12,7 @@ namespace troupe::lab {
 expected<memory_file> memory_file::make() {
   auto* file = ::fdopen(::memfd_create("lab", MFD_CLOEXEC), "w+");
   if (file == nullptr)
-    return apps::system_error("memfd_create", errno);
+    return actors::system_error("memfd_create", errno);
   return memory_file{file};
 }
 
@@ -21,7 +21,7 @@ std::string memory_file::path() const {
 }
 
 std::string memory_file::text() const {
-  auto result = apps::read_text("a file in memory", path());
+  auto result = actors::read_text("a file in memory", path());
   return result ? std::move(*result) : std::string{};
 }
 

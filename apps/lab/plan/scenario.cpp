@@ -28,9 +28,7 @@ void allow_keys(const toml_entry& table, const toml_entry::names& known) {
 }
 
 /// A choice, in any letter case.
-std::string plain_word(std::string_view text) {
-  return router::lower_case(without_spaces(text));
-}
+std::string plain_word(std::string_view text) { return lower_case(without_spaces(text)); }
 
 // In these functions, an absent key leaves `result` as it is.
 
@@ -65,8 +63,8 @@ void take_time(
   const auto parse = [&](const std::string& word) -> expected<duration> {
     auto value = parse_duration(word);
     if (value)
-      if (auto trouble = check_range(key, *value, low, high))
-        return trouble;
+      if (auto failure = check_range(key, *value, low, high))
+        return failure;
     return value;
   };
   take_parsed(table, key, parse, result);
@@ -237,16 +235,16 @@ expected<scenario> parse_scenario(
   auto result = scenario{};
   result.name = std::filesystem::path{path}.stem().string();
   const auto reader = scenario_reader{words};
-  const auto trouble = read_toml(
+  const auto failure = read_toml(
     text, {.path = path}, [&](const toml_entry& root) { reader.read(root, result); });
-  if (trouble)
-    return trouble;
+  if (failure)
+    return failure;
   number_by_time(result.faults);
   return result;
 }
 
 expected<scenario> read_scenario(const std::string& path, const scenario_words& words) {
-  const auto text = apps::read_text("the scenario", path);
+  const auto text = actors::read_text("the scenario", path);
   return text ? parse_scenario(*text, path, words) : text.error();
 }
 

@@ -46,8 +46,8 @@ expected<seed_range> parse_seeds(std::string_view text) {
 
 expected<duration> parse_seconds(std::string_view text) {
   auto value = 0.0;
-  const auto trouble = troupe::read_value(text, value);
-  if (trouble || !(value > 0) || value > seconds_max)
+  const auto failure = troupe::read_value(text, value);
+  if (failure || !(value > 0) || value > seconds_max)
     return bad_option(
       in_quotes(text)
       + " is no time; write seconds of virtual time, as 60 or 12.5, up to 86400");

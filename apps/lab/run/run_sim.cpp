@@ -32,12 +32,12 @@ public:
   expected<int> run() {
     const auto begun = std::chrono::steady_clock::now();
     options_.request = lab::request_of(options_, options_.seeds.first);
-    if (auto trouble = check_kept())
-      return trouble;
-    if (auto trouble = run_all())
-      return trouble;
-    if (examination_trouble_)
-      return examination_trouble_;
+    if (auto failure = check_kept())
+      return failure;
+    if (auto failure = run_all())
+      return failure;
+    if (examination_failure_)
+      return examination_failure_;
     const auto real = std::chrono::steady_clock::now() - begun;
     print_totals(*people_, totals_, std::chrono::duration_cast<duration>(real));
     if (first_failure_ && !single())
@@ -49,8 +49,8 @@ public:
       *people_ << "VACUOUS: switched on, but in no run did these strike: "
                << join(names_of(idle), ", ") << '\n';
     if (options_.shrink)
-      if (auto trouble = shrink_it())
-        return trouble;
+      if (auto failure = shrink_it())
+        return failure;
     if (!out_->flush())
       return fail(ec::system, "the results could not be written to standard output");
     return totals_.failed_count == 0 && idle.empty() ? EXIT_SUCCESS : EXIT_FAILURE;
@@ -95,7 +95,7 @@ private:
     refuse_idle_run(options_.request, x);
     if (!x.violations.empty() && !first_failure_) {
       if (options_.trace_file.empty() && !seed_process::has_died(x))
-        examination_trouble_ = examine_determinism(*what_, request_of(x), x);
+        examination_failure_ = examine_determinism(*what_, request_of(x), x);
       first_failure_ = x;
     }
     totals_.add(x);
@@ -120,14 +120,14 @@ private:
       *people_ << "the seed passes; there is nothing to shrink\n";
       return {};
     }
-    auto trouble = error{};
+    auto failure = error{};
     auto run_count = std::uint64_t{0};
     const auto found = shrink({options_.request, last_}, [&](const sim_request& request) {
       ++run_count;
-      return run_again(request, property, trouble);
+      return run_again(request, property, failure);
     });
-    if (trouble)
-      return trouble;
+    if (failure)
+      return failure;
     *people_ << "\nthe shortest of " << run_count << " runs that still fails:\n";
     print_short(*people_, found.result);
     print_failure(*people_, found.result, replay_line(program_, options_, found.request));
@@ -135,10 +135,10 @@ private:
   }
 
   std::optional<sim_result> run_again(
-    const sim_request& request, const std::string& property, error& trouble) const {
+    const sim_request& request, const std::string& property, error& failure) const {
     auto result = run_seed(*what_, request);
     if (!result) {
-      trouble = result.error();
+      failure = result.error();
       return std::nullopt;
     }
     refuse_idle_run(request, *result);
@@ -155,7 +155,7 @@ private:
   sim_totals totals_;
   sim_result last_;
   std::optional<sim_result> first_failure_;
-  error examination_trouble_;
+  error examination_failure_;
 };
 
 } // namespace
@@ -164,8 +164,8 @@ expected<int> run_sim(
   const std::string& program, const simulator& what, const sim_options& options,
   std::ostream& out, std::ostream& err) {
   if (what.check)
-    if (auto trouble = what.check(options.request))
-      return trouble;
+    if (auto failure = what.check(options.request))
+      return failure;
   return sim_run{program, what, options, out, err}.run();
 }
 

@@ -143,7 +143,7 @@ expected<seed_process> seed_process::start(
   std::cerr.flush();
   const auto number = ::fork();
   if (number < 0)
-    return apps::system_error("fork", errno);
+    return actors::system_error("fork", errno);
   if (number == 0)
     be_the_child(what, request, trace_file, *result, *errors);
   const auto descriptor = static_cast<int>(::syscall(SYS_pidfd_open, number, 0));
@@ -153,14 +153,14 @@ expected<seed_process> seed_process::start(
       new child{number, descriptor, std::move(*result), std::move(*errors)}},
     request.seed};
   if (descriptor < 0)
-    return apps::system_error("pidfd_open", failure);
+    return actors::system_error("pidfd_open", failure);
   return process;
 }
 
 int seed_process::descriptor() const { return child_->descriptor; }
 
 int seed_process::time_left() const {
-  const auto left = begun_ + patience - std::chrono::steady_clock::now();
+  const auto left = begun_ + timeout - std::chrono::steady_clock::now();
   const auto rounded = std::chrono::ceil<std::chrono::milliseconds>(left).count();
   return static_cast<int>(std::max<std::int64_t>(0, rounded));
 }
@@ -172,7 +172,7 @@ sim_result seed_process::finish() {
     child_.reset();
     return failed(
       seed_, "no end: the run took more than "
-               + std::to_string(std::chrono::minutes{patience}.count())
+               + std::to_string(std::chrono::minutes{timeout}.count())
                + " minutes; a service or workload may block, or loop without a co_await");
   }
   const auto status = child_->reap();

@@ -17,7 +17,7 @@ namespace troupe::lab {
 class seed_process {
 public:
   /// A run that takes longer, in real time, is killed.
-  static constexpr auto patience = std::chrono::minutes{10};
+  static constexpr auto timeout = std::chrono::minutes{10};
 
   /// Starts the run. Its trace is written to `trace_file`, line by line, unless that is
   /// empty. Fails with ec::system.

@@ -81,11 +81,11 @@ public:
   error run() {
     while (more() || !running_.empty()) {
       while (more() && running_.size() < options_->job_count && next_ - told_ < ahead_max)
-        if (auto trouble = start_next())
-          return trouble;
+        if (auto failure = start_next())
+          return failure;
       wait_for_any();
-      if (auto trouble = take_ended())
-        return trouble;
+      if (auto failure = take_ended())
+        return failure;
     }
     return {};
   }
@@ -123,8 +123,8 @@ private:
       }
       auto run = std::move(running_[i]);
       running_.erase(running_.begin() + static_cast<std::ptrdiff_t>(i));
-      if (auto trouble = take(std::move(run)))
-        return trouble;
+      if (auto failure = take(std::move(run)))
+        return failure;
     }
     tell();
     return {};
@@ -133,8 +133,8 @@ private:
   error take(seed_run run) {
     auto result = run.process.finish();
     if (seed_process::has_died(result))
-      if (auto trouble = examine(*what_, run.request, result))
-        return trouble;
+      if (auto failure = examine(*what_, run.request, result))
+        return failure;
     if (run.first) {
       if (run.first->hash != result.hash)
         result.violations.push_back(
@@ -175,8 +175,8 @@ private:
 expected<sim_result> run_seed(const simulator& what, const sim_request& request) {
   auto result = run_alone(what, request);
   if (result && seed_process::has_died(*result))
-    if (auto trouble = examine(what, request, *result))
-      return trouble;
+    if (auto failure = examine(what, request, *result))
+      return failure;
   return result;
 }
 
@@ -186,15 +186,16 @@ expected<sim_result> run_seed(
   if (!std::ofstream{trace_file, std::ios::binary})
     return fail(
       ec::invalid_argument,
-      "--trace: " + sentence_of(apps::system_error("cannot write " + trace_file, errno)));
+      "--trace: "
+        + sentence_of(actors::system_error("cannot write " + trace_file, errno)));
   auto result = run_alone(what, request, trace_file);
   if (!result && result.error() == ec::system)
     return fail(
       ec::invalid_argument, "--trace: " + trace_file + " is not whole: "
                               + sentence_of(result.error()) + "; is the disk full?");
   if (result && seed_process::has_died(*result))
-    if (auto trouble = examine(what, request, *result))
-      return trouble;
+    if (auto failure = examine(what, request, *result))
+      return failure;
   return result;
 }
 

@@ -150,15 +150,15 @@ expected<sim_options> options_of(
   auto result = x.options;
   result.job_count
     = x.job_count.value_or(std::max(1U, std::thread::hardware_concurrency()));
-  if (auto trouble = take_scenario(x, supported, result))
-    return trouble;
+  if (auto failure = take_scenario(x, supported, result))
+    return failure;
   if (length)
     result.request.length = *length;
   if (
-    auto trouble = first_error(
+    auto failure = first_error(
       {take_seeds(x, result), check_targets(result), take_faults(x, supported, result),
        check_together(result)}))
-    return trouble;
+    return failure;
   return result;
 }
 

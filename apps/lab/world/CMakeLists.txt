@@ -3,7 +3,7 @@ troupe_library(NAME apps_lab_world LEVEL 1
     agreement_check.cpp
     backup_probe.cpp
     call_probe.cpp
-    calm_book.cpp
+    quiet_periods.cpp
     catalog_probe.cpp
     command_pipe.cpp
     data_connection.cpp

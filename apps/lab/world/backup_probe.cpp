@@ -2,7 +2,7 @@
 
 #include "actors/engine/directory.hpp"
 #include "actors/parts/messages.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "router/backups/backups.pb.h"
 #include "router/backups/slot_restore.hpp"
@@ -172,7 +172,7 @@ void backup_probe::take_cut(cut& to, const outcome& done) {
   for (std::uint32_t shard = 0; shard <= in_.shard_count; ++shard)
     query.add_shards(shard);
   ask_node(any_machine(), query, done, [this, &to](router::v1::MakeCut::Reply& reply) {
-    auto books = std::map<shard_id, storage::slot_book>{};
+    auto books = std::map<shard_id, storage::slot_ownership>{};
     for (auto& x : *reply.mutable_copies()) {
       auto made = storage::copy_answer{};
       if (!from_wire(*x.mutable_list(), made))
@@ -182,7 +182,7 @@ void backup_probe::take_cut(cut& to, const outcome& done) {
         books[made.shard] = to.shards[made.shard]->clone()->load()->slots;
       auto give_back = storage::v1::CopyQuery{};
       to_wire(
-        storage::copy_question{made.shard, made.copy, storage::copy_done{}},
+        storage::copy_query{made.shard, made.copy, storage::copy_done{}},
         *give_back.mutable_question());
       for (const auto& each : *in_.machines)
         ask_node(*each, give_back, [](bool) {});

@@ -44,7 +44,7 @@ std::string pair_service(std::size_t index) {
 }
 
 bool has_never_read_rules(const machine& x) {
-  return x.up() && !x.find<std::shared_ptr<apps::policy_texts>>()->are_known();
+  return x.up() && !x.find<std::shared_ptr<router::policy_texts>>()->are_known();
 }
 
 /// A node that has never read the rules refuses calls. That excuses a call only if this node makes
@@ -250,11 +250,11 @@ void call_probe::ended(
   } else if (x.error() == ec::deadline_exceeded) {
     late_count_ += call.keyed ? 0 : 1;
   }
-  const auto trouble = trouble_with(call, x);
-  if (!trouble.empty() && (checking_ || undisturbed(call)))
+  const auto failure = failure_with(call, x);
+  if (!failure.empty() && (checking_ || undisturbed(call)))
     in_.violated(
       "calls: call " + content + " through " + (*in_.machines)[call.through]->name() + " "
-      + trouble + ", though nothing disturbs it");
+      + failure + ", though nothing disturbs it");
   call.done();
 }
 
@@ -279,7 +279,7 @@ bool call_probe::undisturbed(const call_under_way& x) const {
 }
 
 /// What is wrong with the end of an undisturbed call, in words; empty if nothing is.
-std::string call_probe::trouble_with(
+std::string call_probe::failure_with(
   const call_under_way& call, const expected<router::call_answer>& x) const {
   constexpr auto transit_max = duration{500ms};
   if (x)

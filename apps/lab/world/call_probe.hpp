@@ -9,8 +9,8 @@
 
 #include "actors/base/random.hpp"
 #include "apps/lab/plan/run_trace.hpp"
-#include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/quiet_periods.hpp"
 #include "router/calls/service.hpp"
 
 #include <cstddef>
@@ -36,7 +36,7 @@ public:
     std::function<void(const std::string& what)> violated;
     /// A handler on the machine `from` answers a call that was made through `to`.
     std::function<void(std::size_t from, std::size_t to)> replying;
-    const calm_book* calm = nullptr;
+    const quiet_periods* calm = nullptr;
     bool busy_providers = false; ///< Providers may refuse calls because they are busy.
   };
 
@@ -96,7 +96,7 @@ private:
   void ended(const std::string& content, const expected<router::call_answer>& x);
   [[nodiscard]] bool undisturbed(const call_under_way& x) const;
   [[nodiscard]] std::string
-  trouble_with(const call_under_way& call, const expected<router::call_answer>& x) const;
+  failure_with(const call_under_way& call, const expected<router::call_answer>& x) const;
 
   environment in_;
   std::size_t caller_count_;

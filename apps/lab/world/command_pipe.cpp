@@ -40,13 +40,13 @@ error error_in(std::string_view reply) {
 } // namespace
 
 command_pipe::command_pipe(
-  environment in, const router::resp_pipeline_config& config, random_source random)
+  environment in, const router::redis::resp_pipeline_config& config, random_source random)
     : in_{std::move(in)}, pipeline_{config, in_.connection, "client", terms()},
       random_{random} {
   features_.add(in_.scripts);
 }
 
-router::connection_terms command_pipe::terms() {
+router::redis::connection_terms command_pipe::terms() {
   return {.hub = in_.hub, .wake = [this] {
             in_.engine->after(duration{}, [weak = weak_from_this()] {
               if (const auto self = weak.lock()) {
@@ -58,27 +58,28 @@ router::connection_terms command_pipe::terms() {
 }
 
 void command_pipe::send(const std::vector<std::string>& words, callback done) {
-  router::put_array(input_, words.size());
+  router::redis::put_array(input_, words.size());
   for (const auto& word : words)
-    router::put_bulk(input_, word);
+    router::redis::put_bulk(input_, word);
   waiting_.push_back({std::move(done)});
   send_input();
 }
 
 void command_pipe::send_input() {
   // Only redirections need them, and the client does not ask for any.
-  const auto cluster = router::cluster_view{std::make_shared<router::data_map>(), {}};
-  const auto facts = router::port_facts{};
-  const auto port = router::port_environment{
-    .cluster = cluster, .facts = facts, .features = &features_};
-  auto out = router::resp_pipeline::output{};
+  const auto cluster
+    = router::redis::cluster_view{std::make_shared<router::data_map>(), {}};
+  const auto info = router::redis::port_info{};
+  const auto port = router::redis::port_environment{
+    .cluster = cluster, .info = info, .features = &features_};
+  auto out = router::redis::resp_pipeline::output{};
   pipeline_.resume(port, out);
   while (!input_.empty() && pipeline_.wants_input()) {
     const auto part = random_.between(1, input_.size());
     std::ranges::copy_n(
       input_.begin(), static_cast<std::ptrdiff_t>(part), pipeline_.space(part).begin());
     input_.erase(0, part);
-    auto batch = router::command_batch{};
+    auto batch = router::redis::command_batch{};
     pipeline_.look_ahead(part, batch);
     pipeline_.take_ahead(port, out);
   }
@@ -87,7 +88,7 @@ void command_pipe::send_input() {
     read_later();
 }
 
-void command_pipe::perform(router::resp_pipeline::output out) {
+void command_pipe::perform(router::redis::resp_pipeline::output out) {
   for (auto& x : out.requests)
     if (x.writes) {
       auto request = router::data_write_request{};
@@ -131,7 +132,7 @@ void command_pipe::ask_shard(std::uint64_t ticket, Request request) {
 }
 
 void command_pipe::ended(std::uint64_t ticket, router::data_outcome outcome) {
-  auto out = router::resp_pipeline::output{};
+  auto out = router::redis::resp_pipeline::output{};
   pipeline_.ended(ticket, std::move(outcome), out);
   perform(std::move(out));
   send_input();
@@ -146,7 +147,7 @@ void command_pipe::read_later() {
 void command_pipe::read_replies() {
   const auto replies = pipeline_.take_replies();
   for (auto rest = std::string_view{replies}; !rest.empty();) {
-    const auto reply = rest.substr(0, router::size_of_first_reply(rest));
+    const auto reply = rest.substr(0, router::redis::size_of_first_reply(rest));
     rest.remove_prefix(reply.size());
     TROUPE_ASSERT(!waiting_.empty());
     auto x = std::move(waiting_.front());

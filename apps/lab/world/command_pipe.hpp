@@ -28,13 +28,15 @@ public:
     duration deadline{};              ///< Of each request.
     double lease_read_ratio = 0.5;    ///< The part of the reads that use leases.
     std::uint64_t connection = 1;
-    router::port_feature* scripts = nullptr; ///< Null: it sends only plain commands.
-    router::pubsub_hub* hub = nullptr;       ///< Null: no command blocks.
+    router::redis::port_feature* scripts
+      = nullptr;                              ///< Null: it sends only plain commands.
+    router::redis::pubsub_hub* hub = nullptr; ///< Null: no command blocks.
   };
 
   /// Use it through a `shared_ptr`.
   command_pipe(
-    environment in, const router::resp_pipeline_config& config, random_source random);
+    environment in, const router::redis::resp_pipeline_config& config,
+    random_source random);
 
   /// Every command is answered, in order. The reply has a position only without `scripts`.
   void send(const std::vector<std::string>& words, callback done);
@@ -45,9 +47,9 @@ private:
     router::data_reply answer{}; // Without the reply.
   };
 
-  [[nodiscard]] router::connection_terms terms();
+  [[nodiscard]] router::redis::connection_terms terms();
   void send_input();
-  void perform(router::resp_pipeline::output out);
+  void perform(router::redis::resp_pipeline::output out);
   template <class Request>
   void ask_shard(std::uint64_t ticket, Request request);
   void ended(std::uint64_t ticket, router::data_outcome outcome);
@@ -55,8 +57,8 @@ private:
   void read_replies();
 
   environment in_;
-  router::feature_table features_;
-  router::resp_pipeline pipeline_;
+  router::redis::feature_table features_;
+  router::redis::resp_pipeline pipeline_;
   random_source random_;
   std::string input_;              // That the port has not read yet.
   std::deque<pending> waiting_;    // In the order of the commands.

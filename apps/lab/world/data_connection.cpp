@@ -118,7 +118,7 @@ data_connection::data_connection(environment& in, machine& to, random_source ran
   if (random.chance(0.5))
     commands_ = std::make_shared<command_pipe>(
       command_pipe::environment{in.engine, client_, in.deadline, in.lease_read_ratio},
-      to.config().of<router::resp_pipeline_config>(), random.fork());
+      to.config().of<router::redis::resp_pipeline_config>(), random.fork());
   // The connection ends with its node.
   caf::actor_cast<caf::strong_actor_ptr>(of_node->router)
     ->get()

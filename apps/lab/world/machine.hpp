@@ -143,7 +143,7 @@ public:
   /// @pre `up()`.
   template <class Actor>
   [[nodiscard]] Actor find() const {
-    return life_->node->board().get<Actor>();
+    return life_->node->locator().get<Actor>();
   }
 
 private:

@@ -73,7 +73,7 @@ config_set node_cluster::config_of(std::size_t index) const {
   for (std::size_t i = 0; i < std::min(founder_count, options_.node_count); ++i)
     node.founders.push_back({node_name{name_of(i)}, {name_of(i), node_port}});
   result.of<cluster::link_config>().listen = {own, node_port};
-  result.of<router::resp_port_config>().listen = {own, node_port + 100};
+  result.of<router::redis::resp_port_config>().listen = {own, node_port + 100};
   result.of<monitor::http_port_config>().listen = {own, node_port + 200};
   auto& storage = result.of<storage::storage_config>();
   storage.shard_count = 1;

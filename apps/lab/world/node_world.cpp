@@ -146,7 +146,7 @@ config_set node_world::config_of(std::size_t index) const {
   for (std::size_t i = 0; i < options_.replica_count; ++i)
     node.founders.push_back({node_name{name_of(i)}, {name_of(i), link_port}});
   result.of<cluster::link_config>().listen = {name_of(index), link_port};
-  result.of<router::resp_port_config>().listen = {name_of(index), link_port + 100};
+  result.of<router::redis::resp_port_config>().listen = {name_of(index), link_port + 100};
   result.of<monitor::http_port_config>().listen = {name_of(index), link_port + 200};
   auto& storage = result.of<storage::storage_config>();
   storage.shard_count = static_cast<std::uint32_t>(options_.shard_count);

@@ -16,7 +16,7 @@ constexpr auto queue_client_count = std::size_t{4};
 constexpr auto queue_pause_max = duration{std::chrono::milliseconds{400}};
 constexpr auto queue_deadline = duration{std::chrono::seconds{2}};
 // A node that has ended answers nothing.
-constexpr auto queue_patience = duration{std::chrono::seconds{10}};
+constexpr auto queue_timeout = duration{std::chrono::seconds{10}};
 
 } // namespace
 
@@ -53,9 +53,9 @@ bool queue_probe::connect(client& c) {
       .client = c.to->find<router::data_client_actor>(),
       .deadline = queue_deadline,
       .connection = ++connection_count_,
-      .scripts = c.to->find<router::script_feature*>(),
-      .hub = c.to->find<router::pubsub_hub*>()},
-    c.to->config().of<router::resp_pipeline_config>(), random_.fork());
+      .scripts = c.to->find<router::redis::script_feature*>(),
+      .hub = c.to->find<router::redis::pubsub_hub*>()},
+    c.to->config().of<router::redis::resp_pipeline_config>(), random_.fork());
   if (c.queue > 0)
     c.pipe->send({"select", "3"}, [](const auto&) {});
   return true;
@@ -77,9 +77,9 @@ void queue_probe::act(client& c) {
   if (!connect(c))
     return act_later(c);
   c.under_way = histories_.at(c.queue).begin(++stamp_, random_);
-  in_.engine->after(queue_patience, [late = while_under_way(c, [this, &c](const auto&) {
-                                       give_up(c);
-                                     })] { late(router::data_reply{}); });
+  in_.engine->after(queue_timeout, [late = while_under_way(c, [this, &c](const auto&) {
+                                      give_up(c);
+                                    })] { late(router::data_reply{}); });
   if (c.under_way->form == queue_form::transaction && random_.chance(0.5))
     push_if_unchanged(c);
   else
@@ -101,8 +101,8 @@ void queue_probe::push_if_unchanged(client& c) {
           c.pipe.reset();
           return act_later(c);
         }
-        const auto value
-          = std::get<router::resp_scalar>(*router::read_reply(reply->reply));
+        const auto value = std::get<router::redis::resp_scalar>(
+          *router::redis::read_reply(reply->reply));
         const auto* text = std::get_if<std::string>(&value);
         // Sets the count that it has read. That is harmless only if nobody has pushed since.
         commands.back() = {"set", count, text != nullptr ? *text : "0"};

@@ -1,6 +1,6 @@
 #include "apps/lab/world/reference_probe.hpp"
 
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/admin.pb.h"

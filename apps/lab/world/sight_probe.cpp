@@ -109,23 +109,23 @@ void sight_probe::compare_gone(
 }
 
 void sight_probe::judge(
-  const std::string& trouble, std::size_t observer, std::size_t subject, bool wrong) {
+  const std::string& failure, std::size_t observer, std::size_t subject, bool wrong) {
   const auto now = in_.engine->now();
   const auto calm = std::max(
     {at(observer).undisturbed_since(), at(subject).undisturbed_since(),
      in_.calm->calm_since(observer, subject)});
-  judged_count_ += calm + patience < now ? 1 : 0;
+  judged_count_ += calm + timeout < now ? 1 : 0;
   if (!wrong) {
-    errors_.erase(trouble);
+    errors_.erase(failure);
     return;
   }
-  auto& known = errors_[trouble];
+  auto& known = errors_[failure];
   const auto lives = std::pair{at(observer).life_count(), at(subject).life_count()};
   if (std::pair{known.observer_life, known.subject_life} != lives)
     known = {lives.first, lives.second, now};
   const auto lasted = now - std::max(known.since, calm);
-  if (lasted > patience)
-    in_.violated(trouble + " for " + print_seconds(lasted) + " s");
+  if (lasted > timeout)
+    in_.violated(failure + " for " + print_seconds(lasted) + " s");
 }
 
 } // namespace troupe::lab

@@ -3,11 +3,11 @@
 /// unknown. The entries of a node that is down must not stay in use.
 ///
 /// Only faults of the two nodes and of the links between them are an excuse, and only
-/// until `patience` after their end.
+/// until `timeout` after their end.
 #pragma once
 
-#include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/quiet_periods.hpp"
 #include "registry/view.hpp"
 
 #include <cstddef>
@@ -25,13 +25,13 @@ public:
   /// The time in which a node must find out that another one is alive. In the worst
   /// case it waits for its next `reconnect_interval`, 10 s of a clock that may be slow.
   /// Then it connects, the other node refutes its death, and the registry follows.
-  static constexpr auto patience = duration{std::chrono::seconds{15}};
+  static constexpr auto timeout = duration{std::chrono::seconds{15}};
 
   /// Everything in it outlives the probe.
   struct environment {
     virtual_engine* engine = nullptr;
     const std::vector<std::unique_ptr<machine>>* machines = nullptr;
-    const calm_book* calm = nullptr;
+    const quiet_periods* calm = nullptr;
     const std::size_t* service_count = nullptr; ///< Of each node that is ready.
     std::function<void(const std::string& what)> violated;
   };
@@ -61,9 +61,9 @@ private:
     std::size_t observer, registry::entry_kind kind,
     const std::vector<registry::view_entry>& seen);
 
-  /// `trouble` is what is wrong if `wrong` is true, in words.
+  /// `failure` is what is wrong if `wrong` is true, in words.
   void judge(
-    const std::string& trouble, std::size_t observer, std::size_t subject, bool wrong);
+    const std::string& failure, std::size_t observer, std::size_t subject, bool wrong);
   [[nodiscard]] const machine& at(std::size_t index) const {
     return *(*in_.machines)[index];
   }

@@ -49,7 +49,7 @@ std::string without_padding(std::string values) {
 }
 
 storage::command request_of(const std::vector<std::string>& words) {
-  return router::encode_request(
+  return router::redis::encode_request(
     std::vector<std::string_view>{words.begin(), words.end()});
 }
 
@@ -96,7 +96,7 @@ written(const std::string& key, const register_operation& x) {
   auto condition = storage::precondition{key, storage::has_bytes{padded(x.expected)}};
   if (x.expected.empty())
     condition.what = storage::is_absent{};
-  auto value = storage::row{router::string_row, 0, 0, padded(x.argument)};
+  auto value = storage::row{router::redis::string_row, 0, 0, padded(x.argument)};
   return storage::conditional_write{
     {std::move(condition)},
     {{key, std::move(value)}},
@@ -108,7 +108,7 @@ written(const std::string& key, const register_operation& x) {
 std::string tag_in(std::size_t index, std::size_t count, std::size_t number) {
   for (auto i = std::size_t{0};; ++i) {
     auto tag = "k" + std::to_string(number) + "-" + std::to_string(i);
-    const auto in = std::size_t{router::key_slot(tag).value()};
+    const auto in = std::size_t{storage::key_slot(tag).value()};
     if (in * count / storage::slot_count == index)
       return tag;
   }
@@ -120,8 +120,8 @@ bool take_reply(const std::string& key, const std::string& reply, register_opera
     x.succeeded = reply == reply_to(x, true);
     return x.succeeded || reply == reply_to(x, false);
   }
-  const auto value = router::read_reply(reply);
-  const auto* scalar = value ? std::get_if<router::resp_scalar>(&*value) : nullptr;
+  const auto value = router::redis::read_reply(reply);
+  const auto* scalar = value ? std::get_if<router::redis::resp_scalar>(&*value) : nullptr;
   if (scalar == nullptr)
     return false;
   const auto* text = std::get_if<std::string>(scalar);
@@ -242,7 +242,7 @@ void world_clients::renew(std::size_t client, std::size_t key) {
   which.generation = keys_[key].generation;
   const auto name = name_of(which);
   auto request = router::data_write_request{};
-  request.in = router::key_slot(name);
+  request.in = storage::key_slot(name);
   request.what = random_.chance(0.75) ? request_of({"expire", name, years_in_seconds})
                                       : request_of({"persist", name});
   request.time_left = config_.deadline;
@@ -330,7 +330,7 @@ void world_clients::command(const operation_ptr& x) {
 
 void world_clients::write(const operation_ptr& x) {
   auto request = router::data_write_request{};
-  request.in = router::key_slot(name_of(*x));
+  request.in = storage::key_slot(name_of(*x));
   request.what = written(name_of(*x), x->seen);
   request.time_left = config_.deadline;
   // The client in the node keeps the deadline. This one is for a node that ends.
@@ -342,7 +342,7 @@ void world_clients::write(const operation_ptr& x) {
 
 void world_clients::read(const operation_ptr& x) {
   auto request = router::data_read_request{};
-  request.in = router::key_slot(name_of(*x));
+  request.in = storage::key_slot(name_of(*x));
   const auto key = name_of(*x);
   request.keys = {key};
   request.what = request_of(words_of(key, x->seen));

@@ -9,9 +9,9 @@
 #include "actors/base/random.hpp"
 #include "apps/lab/check/linearizability.hpp"
 #include "apps/lab/plan/run_trace.hpp"
-#include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/data_connection.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/quiet_periods.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 
 #include <cstddef>
@@ -48,7 +48,7 @@ public:
     group_checks* groups = nullptr;
     run_trace* trace = nullptr;
     std::function<void(const std::string& what)> violated;
-    const calm_book* calm = nullptr;
+    const quiet_periods* calm = nullptr;
   };
 
   world_clients(

@@ -151,7 +151,7 @@ const auto knobs = std::array{
   knob{
     "narrow_port",
     [](config_set& x) {
-      auto& port = x.of<router::resp_pipeline_config>();
+      auto& port = x.of<router::redis::resp_pipeline_config>();
       port.in_flight_max = 2;
       port.in_flight_bytes_max = kib(1);
       port.output_max = kib(1);

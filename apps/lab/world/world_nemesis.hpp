@@ -5,8 +5,8 @@
 #include "actors/sim/transport.hpp"
 #include "apps/lab/plan/fault_plan.hpp"
 #include "apps/lab/plan/run_trace.hpp"
-#include "apps/lab/world/calm_book.hpp"
 #include "apps/lab/world/machine.hpp"
+#include "apps/lab/world/quiet_periods.hpp"
 #include "apps/lab/world/replica_watch.hpp"
 
 #include <chrono>
@@ -81,7 +81,7 @@ public:
 
   /// For each pair of nodes, the time since which it has had no faults except crashes and
   /// pauses.
-  [[nodiscard]] const calm_book& calm() const { return calm_; }
+  [[nodiscard]] const quiet_periods& calm() const { return calm_; }
 
 private:
   /// A fault that begins.
@@ -150,7 +150,7 @@ private:
 
   environment in_;
   fault_plan plan_;
-  calm_book calm_;
+  quiet_periods calm_;
   bool healed_ = false;
   bool stopped_ = false;
   std::map<const machine*, duration> away_; // How long nodes that leave stay away.

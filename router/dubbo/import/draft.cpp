@@ -78,7 +78,7 @@ std::string draft::text_of(const yaml_value& x) {
 bool draft::truth_of(const yaml_value& x, bool otherwise) {
   if (x.is_null())
     return otherwise;
-  const auto text = router::lower_case(text_of(x));
+  const auto text = lower_case(text_of(x));
   const auto result = text == "true" || text == "yes" || text == "on";
   if (!result && text != "false" && text != "no" && text != "off")
     omit(x, name_of(x) + " must be true or false");
@@ -113,7 +113,7 @@ void draft::add_rule(
       "# {}:{}\n[[rule]]\nname = {}\nservice = {}\npriority = {}\n{}{}{}\n", path_,
       at.line, in_quotes(name), in_quotes(service), static_cast<int>(head.rank),
       force ? "force = true\n" : "", head.enabled ? "" : "enabled = false\n", body);
-    const auto parsed = apps::parse_rule_file(text, "");
+    const auto parsed = router::parse_rule_file(text, "");
     if (!parsed) {
       const auto why = sentence_of(parsed.error());
       return omit(at, why.substr(why.find(' ') + 1)); // Without the place in the TOML.

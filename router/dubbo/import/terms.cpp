@@ -136,7 +136,7 @@ private:
 
   std::string indexed_key(const std::string& key, const std::string& index) {
     if (key == "attachments[" + index + "]")
-      return "attached." + router::lower_case(index); // As HTTP/2 sends it.
+      return "attached." + lower_case(index); // As HTTP/2 sends it.
     if (key != "arguments[" + index + "]")
       out_.omit(
         at_, fmt::format("'{}' is neither arguments[N] nor attachments[NAME]", key));

@@ -41,20 +41,20 @@ std::vector<std::string> tags_of(const url& x) {
   auto result = std::vector<std::string>{};
   for (const auto& [name, value] : all)
     if (auto tag = fmt::format("{}={}", name, value);
-        !router::check_spec({x.address, {tag}}))
+        !router::grpc::check_spec({x.address, {tag}}))
       result.push_back(std::move(tag));
   return result;
 }
 
 /// By address, group and version.
-using planned_servers = std::map<std::array<std::string, 3>, router::server_spec>;
+using planned_servers = std::map<std::array<std::string, 3>, router::grpc::server_spec>;
 
 /// Returns why it cannot, or an empty text.
 std::string
 add_server(const registration& x, const dubbo_config& config, planned_servers& to) {
-  auto spec = router::server_spec{x.where.address,  tags_of(x.where),  x.weight(),
-                                  x.service.group,  x.service.version, {},
-                                  config.idempotent};
+  auto spec = router::grpc::server_spec{x.where.address,  tags_of(x.where),  x.weight(),
+                                        x.service.group,  x.service.version, {},
+                                        config.idempotent};
   if (spec.tags.size() > tags_max)
     return fmt::format(
       "its URL has more than {} parameters that would be tags", tags_max);
@@ -67,7 +67,7 @@ add_server(const registration& x, const dubbo_config& config, planned_servers& t
   }
   if (std::ranges::count(spec.services, x.service.interface_name) == 0)
     spec.services.push_back(x.service.interface_name);
-  if (const auto why = router::check_spec(spec))
+  if (const auto why = router::grpc::check_spec(spec))
     return sentence_of(why);
   to[key] = std::move(spec);
   return {};
@@ -78,8 +78,8 @@ registry::service_name java_name_of(const registry::provider_entry& x) {
   auto result = x.service;
   if (const auto tag = x.tags.find(router::java_name_tag);
       tag != x.tags.end()
-      && tag->second.ends_with('.' + router::without_package(result.interface_name))
-      && !router::check_spec({.address = "localhost:1", .services = {tag->second}}))
+      && tag->second.ends_with('.' + router::grpc::without_package(result.interface_name))
+      && !router::grpc::check_spec({.address = "localhost:1", .services = {tag->second}}))
     result.interface_name = tag->second;
   return result;
 }
@@ -91,7 +91,7 @@ bool is_wanted(const registration& x, const dubbo_config& config) {
          && names(config.adopt, x.service);
 }
 
-router::trusted_names
+router::grpc::trusted_names
 trusted_in(const std::vector<std::string>& patterns, bool has_keys) {
   if (!has_keys)
     return {};
@@ -122,7 +122,7 @@ adoption_plan plan_adoption(const registrations& all, const dubbo_config& config
 
 announcement_plan plan_announcements(
   const std::vector<registry::provider_entry>& providers, const dubbo_config& config,
-  bool has_keys, router::service_aliases::table aliases) {
+  bool has_keys, router::grpc::service_aliases::table aliases) {
   auto result = announcement_plan{};
   if (aliases.size() <= former_aliases_max)
     result.aliases = std::move(aliases);

@@ -17,7 +17,7 @@
 namespace troupe::dubbo {
 
 struct adoption_plan {
-  std::vector<router::server_spec> servers;
+  std::vector<router::grpc::server_spec> servers;
   std::string problem; ///< Why a provider that the settings name is left out, or empty.
 };
 
@@ -25,7 +25,7 @@ struct adoption_plan {
 [[nodiscard]] bool is_wanted(const registration& x, const dubbo_config& config);
 
 /// @param patterns `dubbo.adopt` or `dubbo.announce`
-[[nodiscard]] router::trusted_names
+[[nodiscard]] router::grpc::trusted_names
 trusted_in(const std::vector<std::string>& patterns, bool has_keys);
 
 /// Instances are never adopted: writing their mapping needs no right to provide.
@@ -34,7 +34,7 @@ plan_adoption(const registrations& all, const dubbo_config& config);
 
 struct announcement_plan {
   std::set<registry::service_name> services; ///< Also by their Java names.
-  router::service_aliases::table aliases;
+  router::grpc::service_aliases::table aliases;
   std::string problem; ///< Why a Java name is left out, or empty.
 };
 
@@ -42,7 +42,7 @@ struct announcement_plan {
 /// its service is unavailable.
 [[nodiscard]] announcement_plan plan_announcements(
   const std::vector<registry::provider_entry>& providers, const dubbo_config& config,
-  bool has_keys, router::service_aliases::table aliases = {});
+  bool has_keys, router::grpc::service_aliases::table aliases = {});
 
 /// The znodes that a node holds, as data by path.
 [[nodiscard]] std::map<std::string, std::string> announcements(

@@ -1,6 +1,6 @@
 #include "router/dubbo/registry/bridge_actor.hpp"
 
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "registry/registry_actor.hpp"
 #include "registry/registry_wire.hpp"
@@ -55,7 +55,7 @@ public:
   void start(const parts::environment* in) {
     in_ = in;
     config_ = in->config_of<dubbo_config>();
-    tree_ = in->board->get<zookeeper::tree_client>();
+    tree_ = in->locator->get<zookeeper::tree_client>();
     if (!config_.adopt.empty())
       self_->send(
         tree_, zookeeper::watch_tree{caf::actor_cast<zookeeper::tree_listener>(self_)});
@@ -100,19 +100,19 @@ public:
     in_->context.clock->after(self_, bridge_interval, caf::tick_atom_v);
     self_
       ->request(
-        in_->board->get<registry::registry_actor>(), bridge_interval,
+        in_->locator->get<registry::registry_actor>(), bridge_interval,
         registry::lookup{registry::entry_kind::provider, {}})
       .then(
         [this](const std::vector<registry::view_entry>& entries) {
           auto providers = std::vector<registry::provider_entry>{};
-          if (in_->board->get<parts::health>().ready)
+          if (in_->locator->get<parts::health>().ready)
             for (const auto& entry : entries)
               if (auto x = registry::decode_provider(entry.value))
                 providers.push_back(std::move(*x));
-          const auto former = in_->board->get<router::service_aliases>().all;
+          const auto former = in_->locator->get<router::grpc::service_aliases>().all;
           perform(plan_announcements(
             providers, config_, has_keys(),
-            former ? *former : router::service_aliases::table{}));
+            former ? *former : router::grpc::service_aliases::table{}));
         },
         [this](const error& why) {
           in_->context.log.debug("cannot read the providers", "why", render(why));
@@ -159,27 +159,28 @@ private:
   void perform(const adoption_plan& x) {
     if (std::exchange(adopted_, x.servers) != x.servers)
       self_->send(
-        in_->board->get<router::adopter_actor>(),
-        router::shared_servers{name, x.servers, trusted_in(config_.adopt, has_keys())});
+        in_->locator->get<router::grpc::adopter_actor>(),
+        router::grpc::shared_servers{
+          name, x.servers, trusted_in(config_.adopt, has_keys())});
     report(not_adopted, x.problem);
   }
 
   void perform(const announcement_plan& x) {
-    in_->board->put(router::service_aliases{
-      std::make_shared<router::service_aliases::table>(x.aliases)});
+    in_->locator->put(router::grpc::service_aliases{
+      std::make_shared<router::grpc::service_aliases::table>(x.aliases)});
     hold(announcements(x.services, config_, node_, port_));
     report(not_announced, x.problem);
   }
 
   void report(const char* condition, const std::string& problem) const {
     if (problem.empty())
-      parts::troubles_of(*in_->board)->end(condition, name);
+      parts::alerts_of(*in_->locator)->end(condition, name);
     else
-      parts::troubles_of(*in_->board)->raise({condition, name, problem});
+      parts::alerts_of(*in_->locator)->raise({condition, name, problem});
   }
 
   [[nodiscard]] bool has_keys() const {
-    return in_->board->get<std::shared_ptr<cluster::client_gate>>() != nullptr;
+    return in_->locator->get<std::shared_ptr<cluster::client_gate>>() != nullptr;
   }
 
   void hold(const std::map<std::string, std::string>& znodes) {
@@ -188,19 +189,20 @@ private:
   }
 
   bool find_port() {
-    const auto& here = in_->board->get<const router::service_client_environment*>()->here;
+    const auto& here
+      = in_->locator->get<const router::service_client_environment*>()->here;
     node_ = here.node;
     port_ = config_.advertise;
     if (!port_.host.empty())
       return true;
-    port_ = in_->board->get<router::node_http_port>().where;
+    port_ = in_->locator->get<router::node_http_port>().where;
     if (port_.host == "0.0.0.0" || port_.host == "::")
       port_.host = here.host;
     if (
       !port_.host.empty()
       && (!cluster::is_loopback(port_.host) || cluster::is_loopback(here.host)))
       return true;
-    parts::troubles_of(*in_->board)
+    parts::alerts_of(*in_->locator)
       ->raise(
         {not_announced, node_,
          node_
@@ -215,7 +217,7 @@ private:
   std::string node_;
   actors::address port_;
   // None at first: an earlier bridge may have sent something.
-  std::optional<std::vector<router::server_spec>> adopted_;
+  std::optional<std::vector<router::grpc::server_spec>> adopted_;
   std::optional<std::map<std::string, std::string>> held_;
   std::vector<caf::typed_response_promise<shared_registrations>> waiting_;
   shared_registrations listed_;

@@ -45,9 +45,9 @@ error dubbo_config::validate() const {
           list == &adopt ? "dubbo.adopt" : "dubbo.announce", "is wrong: " + *wrong);
   if (
     const auto why
-    = router::check_spec({.address = "localhost:1", .idempotent = idempotent}))
+    = router::grpc::check_spec({.address = "localhost:1", .idempotent = idempotent}))
     return invalid_setting("dubbo.idempotent", "is wrong: " + sentence_of(why));
-  if (const auto why = router::check_spec({to_string(advertise)});
+  if (const auto why = router::grpc::check_spec({to_string(advertise)});
       why && !advertise.host.empty())
     return invalid_setting("dubbo.advertise", "is wrong: " + sentence_of(why));
   return {};

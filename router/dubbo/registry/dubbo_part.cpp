@@ -21,7 +21,7 @@ using services_query = registry::v1::ServicesQuery;
 constexpr auto port_entry = "zookeeper-port";
 
 void add_registered(
-  const parts::asked& in, const services_query& query, services_query::Reply own,
+  const parts::rpc_context& in, const services_query& query, services_query::Reply own,
   const parts::answer<services_query>& to) {
   const auto reply = std::make_shared<services_query::Reply>(std::move(own));
   const auto add = [node = in.node, query, reply, to](const shared_registrations& all) {
@@ -35,14 +35,14 @@ void add_registered(
   };
   in.self
     ->request(
-      in.node->board->get<registry::registry_actor>(), in.deadline,
+      in.node->locator->get<registry::registry_actor>(), in.deadline,
       registry::lookup{registry::entry_kind::config, port_entry})
     .then(
       [in, add, do_without](const std::vector<registry::view_entry>& ports) {
         if (ports.empty())
           return add({});
-        parts::demand(*in.node->board, "dubbo");
-        if (const auto bridge = in.node->board->get<bridge_actor>())
+        parts::demand(*in.node->locator, "dubbo");
+        if (const auto bridge = in.node->locator->get<bridge_actor>())
           in.self->request(bridge, in.deadline, caf::get_atom_v).then(add, do_without);
         else
           do_without(fail(ec::wrong_state, "this node is not ready"));
@@ -56,15 +56,15 @@ std::vector<actors::child_spec> dubbo_children(parts::environment& in) {
   const auto& config = in.config_of<dubbo_config>();
   const auto has_port = in.config_of<zookeeper::zookeeper_config>().is_on();
   if (!has_port && config.adopt.empty() && config.announce.empty())
-    parts::start_on_demand(*in.board, "dubbo");
-  in.board->put(registry::outside_rows{add_registered});
+    parts::start_on_demand(*in.locator, "dubbo");
+  in.locator->put(registry::outside_rows{add_registered});
   const auto start
     = [&in, has_port](caf::actor_system&) -> expected<actors::child_handle> {
     const auto actor = spawn_bridge(in, !in.config_of<dubbo_config>().adopt.empty());
-    in.board->put(actor);
+    in.locator->put(actor);
     if (has_port)
       caf::anon_send(
-        in.board->get<registry::registry_actor>(),
+        in.locator->get<registry::registry_actor>(),
         registry::put_entry{{registry::entry_kind::config, port_entry, {}}, {}});
     return actors::child_handle{actor};
   };
@@ -74,10 +74,10 @@ std::vector<actors::child_spec> dubbo_children(parts::environment& in) {
 /// Announcements are drained as a port is, so that they end before the node does.
 class announced_port : public parts::port {
 public:
-  explicit announced_port(const parts::board* board) : board_{board} {}
+  explicit announced_port(const parts::locator* locator) : locator_{locator} {}
 
   void drain(duration, std::function<void()> done) override {
-    if (const auto bridge = board_->get<bridge_actor>())
+    if (const auto bridge = locator_->get<bridge_actor>())
       caf::anon_send(
         bridge,
         withdraw_announcements{sure_reply(std::move(done), [](const auto& x) { x(); })});
@@ -86,13 +86,13 @@ public:
   }
 
 private:
-  const parts::board* board_;
+  const parts::locator* locator_;
 };
 
 expected<std::unique_ptr<parts::port>> open_announced_port(parts::environment& in) {
   auto result = std::unique_ptr<parts::port>{};
   if (!in.config_of<dubbo_config>().announce.empty())
-    result = std::make_unique<announced_port>(in.board);
+    result = std::make_unique<announced_port>(in.locator);
   return {std::move(result)};
 }
 

@@ -12,8 +12,8 @@ troupe_library(NAME router_front_cache
   COLD
     admin.proto
     cache_part.cpp
-    keeper_actor.cpp
-    purge_desk.cpp
+    purge_manager_actor.cpp
+    purge_tracker.cpp
     purges.proto
     purges_wire.cpp
   DEPS troupe::router_front_proxy)

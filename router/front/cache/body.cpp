@@ -1,6 +1,6 @@
 #include "router/front/cache/body.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 // A negative difference wraps around, and so subtracts.
 void page_body::count_as(std::size_t bytes) {
@@ -25,4 +25,4 @@ void page_body::shrink() {
   count_as(size_);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class page_body {
 public:
@@ -50,4 +50,4 @@ private:
 
 using page_body_ptr = std::shared_ptr<const page_body>;
 
-} // namespace troupe::router
+} // namespace troupe::router::front

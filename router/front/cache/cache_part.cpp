@@ -2,8 +2,8 @@
 #include "actors/parts/readable.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/front/cache/admin.pb.h"
-#include "router/front/cache/keeper_actor.hpp"
 #include "router/front/cache/parts.hpp"
+#include "router/front/cache/purge_manager_actor.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/gate_io.hpp"
 
@@ -18,7 +18,7 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -31,17 +31,18 @@ using troupe::cache::v1::PurgeCache;
 constexpr auto own_cache_deadline = duration{std::chrono::seconds{1}};
 
 void prepare_cache(parts::environment& in) {
-  const auto& config = in.config_of<front_config>();
+  const auto& config = in.config_of<front::config>();
   // Simulated nodes have no ports.
   if (in.loops == nullptr || !config.is_on())
     return;
   auto* cache = in.make<shared_cache>(
-    config.cache_max.bytes, *in.context.clock, *in.context.metrics, [board = in.board] {
-      if (const auto keeper = board->get<cache_keeper>())
+    config.cache_max.bytes, *in.context.clock, *in.context.metrics,
+    [locator = in.locator] {
+      if (const auto keeper = locator->get<purge_manager>())
         caf::anon_send(keeper, caf::flush_atom_v);
     });
-  in.board->put(cache);
-  in.board->get<front_gates*>()->cache = cache;
+  in.locator->put(cache);
+  in.locator->get<gates*>()->cache = cache;
 }
 
 parts::admin_request confirmation_of(std::uint64_t number) {
@@ -49,7 +50,7 @@ parts::admin_request confirmation_of(std::uint64_t number) {
   query.set_number(number);
   return {
     parts::method_of(ConfirmPurge::descriptor()), parts::serialize(query),
-    purge_desk::lease};
+    purge_tracker::lease};
 }
 
 // A node without a load balancer has a keeper too, because any node can purge.
@@ -58,12 +59,12 @@ std::vector<actors::child_spec> cache_children(parts::environment& in) {
     return {};
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(
-      make_cache_keeper,
-      cache_keeper_environment{
-        &in.context, in.board->get<shared_cache*>(), in.board->get<data_client_actor>(),
-        in.board->get<cluster::links_actor>(),
-        in.board->get<cluster::stored_identity>().id, confirmation_of});
-    in.board->put(actor);
+      make_purge_manager,
+      purge_manager_environment{
+        &in.context, in.locator->get<shared_cache*>(),
+        in.locator->get<data_client_actor>(), in.locator->get<cluster::links_actor>(),
+        in.locator->get<cluster::stored_identity>().id, confirmation_of});
+    in.locator->put(actor);
     caf::anon_send(actor, caf::flush_atom_v);
     return actors::child_handle{actor};
   };
@@ -73,9 +74,10 @@ std::vector<actors::child_spec> cache_children(parts::environment& in) {
 // -- questions
 
 void tell_own_cache(
-  const parts::asked& in, const OwnCacheQuery&, const parts::answer<OwnCacheQuery>& to) {
+  const parts::rpc_context& in, const OwnCacheQuery&,
+  const parts::answer<OwnCacheQuery>& to) {
   auto reply = OwnCacheQuery::Reply{};
-  if (auto* cache = in.node->board->get<shared_cache*>()) {
+  if (auto* cache = in.node->locator->get<shared_cache*>()) {
     auto& row = *reply.mutable_cache();
     row.set_state(cache->state());
     cache->with_store([&](const page_store& x) {
@@ -96,7 +98,8 @@ void tell_own_cache(
 }
 
 void gather_caches(
-  const parts::asked& in, const CachesQuery&, const parts::answer<CachesQuery>& to) {
+  const parts::rpc_context& in, const CachesQuery&,
+  const parts::answer<CachesQuery>& to) {
   using answers = std::map<std::string, expected<OwnCacheQuery::Reply>>;
   const auto all = std::make_shared<answers>();
   cluster::ask_all<OwnCacheQuery>(
@@ -140,14 +143,14 @@ error append_typed_url(std::string_view url, std::vector<std::string>& labels) {
 }
 
 void ask_keeper(
-  const parts::asked& in, const purge_order& x,
-  const parts::receiver<purge_desk::ending>& done) {
-  const auto keeper = in.node->board->get<cache_keeper>();
+  const parts::rpc_context& in, const purge_request& x,
+  const parts::receiver<purge_tracker::ending>& done) {
+  const auto keeper = in.node->locator->get<purge_manager>();
   if (!keeper)
     return done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   in.self->request(keeper, in.deadline, x)
     .then(
-      [done](const purge_desk::ending& y) {
+      [done](const purge_tracker::ending& y) {
         if (!y.has_failed)
           return done(y);
         done(fail(
@@ -158,8 +161,9 @@ void ask_keeper(
 }
 
 void purge_cache(
-  const parts::asked& in, const PurgeCache& x, const parts::answer<PurgeCache>& to) {
-  auto order = purge_order{};
+  const parts::rpc_context& in, const PurgeCache& x,
+  const parts::answer<PurgeCache>& to) {
+  auto order = purge_request{};
   for (const auto& url : x.urls())
     if (const auto wrong = append_typed_url(url, order.labels))
       return to.fail(wrong);
@@ -171,7 +175,7 @@ void purge_cache(
     return to.fail(fail(
       ec::invalid_argument,
       "write 'front purge URL', 'front purge --tag TAG' or 'front purge --all'"));
-  ask_keeper(in, order, [to](const expected<purge_desk::ending>& y) {
+  ask_keeper(in, order, [to](const expected<purge_tracker::ending>& y) {
     if (!y)
       return to.fail(y.error());
     auto reply = PurgeCache::Reply{};
@@ -183,8 +187,9 @@ void purge_cache(
 }
 
 void confirm_purge(
-  const parts::asked& in, const ConfirmPurge& x, const parts::answer<ConfirmPurge>& to) {
-  ask_keeper(in, {{}, x.number()}, [to](const expected<purge_desk::ending>& y) {
+  const parts::rpc_context& in, const ConfirmPurge& x,
+  const parts::answer<ConfirmPurge>& to) {
+  ask_keeper(in, {{}, x.number()}, [to](const expected<purge_tracker::ending>& y) {
     if (y)
       to({});
     else
@@ -257,13 +262,13 @@ parts::part front_cache_part() {
     .needs = {"front", "data"},
     .prepare = prepare_cache,
     .children = cache_children,
-    .questions = {
-      parts::seeing(parts::answering(gather_caches)),
+    .rpcs = {
+      parts::for_viewers(parts::answering(gather_caches)),
       parts::among_nodes(parts::answering(tell_own_cache)), parts::answering(purge_cache),
       parts::among_nodes(parts::answering(confirm_purge))}};
 }
 
-std::vector<apps::front_action> front_cache_actions() {
+std::vector<action> cache_actions() {
   return {
     {.name = "cache",
      .arguments = "",
@@ -276,4 +281,4 @@ std::vector<apps::front_action> front_cache_actions() {
      .run = parts::showing(ask_purge, view_purge)}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,7 +10,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -284,4 +284,4 @@ void cache_exchange::output_moved() {
     fetch->output_moved();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Source: RFC 9211.
 [[nodiscard]] std::string cache_status_line(std::string_view parameters);
@@ -47,7 +47,7 @@ public:
 private:
   struct wait;
 
-  [[nodiscard]] const request_head& head() const { return *walk_.facts().head; }
+  [[nodiscard]] const request_head& head() const { return *walk_.info().head; }
   [[nodiscard]] const cache_rule& rule() const { return *walk_.route()->cache; }
   [[nodiscard]] bool make_key();
   [[nodiscard]] page_store::query query(time_point now) const;
@@ -81,4 +81,4 @@ private:
   byte_range rest_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

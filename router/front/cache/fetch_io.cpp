@@ -14,7 +14,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -23,13 +23,13 @@ namespace {
 constexpr auto collecting_max = std::chrono::milliseconds{60'000};
 
 std::vector<std::string> labels_of_request(const route_walk& walk) {
-  const auto& head = *walk.facts().head;
+  const auto& head = *walk.info().head;
   auto result = std::vector<std::string>{};
   append_url_labels(head.host, head.target, result);
   append_url_labels("", head.target, result);
   for (const auto& tag : walk.route()->cache->tags)
     result.push_back(
-      label_of_tag(percent_decoded(tag.expand(walk.facts(), template_place::field))));
+      label_of_tag(percent_decoded(tag.expand(walk.info(), template_place::field))));
   return result;
 }
 
@@ -75,7 +75,7 @@ cache_fetch::cache_fetch(
         .since = client.about().since,
         .trace = client.about().trace,
         .begins_trace = client.about().begins_trace},
-      head_{*client.walk().facts().head}, address_{client.address()},
+      head_{*client.walk().info().head}, address_{client.address()},
       is_encrypted_{client.is_encrypted()}, labels_{labels_of_request(client.walk())},
       asked_{cache.shared().clock().now()}, timer_{cache.loop().sockets()} {}
 
@@ -251,7 +251,7 @@ void cache_fetch::take_head(const response_start& head) {
   if (page_)
     page_->body = body_ = cache_.shared().make_body();
   // A body that only the end of the connection ends is often a stream.
-  if (page_ && make_room(body_facts{first_fields_}.bytes.value_or(0)))
+  if (page_ && make_room(body_info{first_fields_}.bytes.value_or(0)))
     return watch(may_be_cut_ ? about_.where->rule->cache->wait_max : collecting_max);
   page_.reset();
   relay({status, {}, head.body, is_validated_ ? "" : head.reason});
@@ -297,7 +297,7 @@ void cache_fetch::relay(const response_start& head) {
   auto collected = is_validated_ ? old->body : nullptr;
   if (page) {
     start = {page->status};
-    start.body = body_facts{first_fields_}.bytes ? body_kind::length : body_kind::chunked;
+    start.body = body_info{first_fields_}.bytes ? body_kind::length : body_kind::chunked;
     collected = page->body;
   }
   if (collected && head_.get().method != "HEAD")
@@ -392,4 +392,4 @@ void cache_fetch::output_moved() {
     origin_->output_moved();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

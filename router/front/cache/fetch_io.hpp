@@ -17,7 +17,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class cache_exchange;
 
@@ -47,8 +47,8 @@ public:
   void abort() override;
   [[nodiscard]] std::string_view address() const override { return address_; }
   [[nodiscard]] bool is_encrypted() const override { return is_encrypted_; }
-  [[nodiscard]] const front_request& about() const override { return about_; }
-  [[nodiscard]] front_report& report() override { return report_; }
+  [[nodiscard]] const request& about() const override { return about_; }
+  [[nodiscard]] front::report& report() override { return report_; }
   void refuse(unsigned status) override;
   [[nodiscard]] bool replaces(const response_head& x) override;
   void replace() override;
@@ -74,8 +74,8 @@ private:
   page_ptr old_;
   cache_exchange* first_ = nullptr;
 
-  front_request about_;
-  front_report report_{about_};
+  request about_;
+  front::report report_{about_};
   kept_head head_;
   std::string address_;
   bool is_encrypted_;
@@ -99,4 +99,4 @@ private:
   std::unique_ptr<http_exchange> origin_; // Last, because it uses the others.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

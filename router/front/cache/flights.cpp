@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -86,4 +86,4 @@ page_flights::calls page_flights::end(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -15,7 +15,7 @@
 #include <unordered_map>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 enum class fetch_end : std::uint8_t {
   page,
@@ -98,4 +98,4 @@ private:
   std::unordered_map<std::string, std::size_t> counts_by_url_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

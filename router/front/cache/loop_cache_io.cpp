@@ -5,7 +5,7 @@
 #include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -22,7 +22,7 @@ std::unique_ptr<http_exchange>
 loop_cache::begin(cache_client& client, route_walk& walk, std::string& status) {
   const auto& where = *client.about().where;
   const auto wish = wish_of(
-    *walk.facts().head, *where.rule->cache,
+    *walk.info().head, *where.rule->cache,
     where.servers ? std::string_view{where.servers->config().sticky_cookie} : "");
   if (wish.obstacle.empty())
     return std::make_unique<cache_exchange>(*this, client, walk, wish);
@@ -68,4 +68,4 @@ bool loop_cache::note(
 
 bool loop_cache::has_room_for_fetch() const { return fetches_.size() < fetches_max; }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <unordered_set>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class cache_fetch;
 
@@ -45,4 +45,4 @@ private:
   std::unordered_set<std::shared_ptr<cache_fetch>> fetches_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

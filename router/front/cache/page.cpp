@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -47,4 +47,4 @@ void append_tag_labels(std::string_view words, std::vector<std::string>& result)
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

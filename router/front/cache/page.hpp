@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Never changes once it is stored, so all threads send it without a lock.
 struct cached_page {
@@ -52,4 +52,4 @@ void append_url_labels(
 /// Appends a label for each word. Blanks and commas separate them.
 void append_tag_labels(std::string_view words, std::vector<std::string>& result);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

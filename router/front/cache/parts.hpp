@@ -6,9 +6,9 @@
 
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 [[nodiscard]] parts::part front_cache_part();
-[[nodiscard]] std::vector<apps::front_action> front_cache_actions();
+[[nodiscard]] std::vector<action> cache_actions();
 
-} // namespace troupe::router
+} // namespace troupe::router::front

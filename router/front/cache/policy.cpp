@@ -16,7 +16,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -219,8 +219,8 @@ bool is_same_version(const cached_page& page, std::string_view condition) {
 /// The fields that a 200 would have after the compression of the route. A 304 and a 206 must
 /// repeat its Vary, and a 304 its ETag (RFC 9110, sections 15.3.7 and 15.4.5).
 std::string
-fields_as_sent(const front_route& route, const cached_page& page, bool packs) {
-  return is_compressible(route, page.status, body_facts{page.fields})
+fields_as_sent(const front::route& route, const cached_page& page, bool packs) {
+  return is_compressible(route, page.status, body_info{page.fields})
            ? compressible_fields(page.fields, packs)
            : page.fields;
 }
@@ -276,13 +276,13 @@ std::string variant_of(const request_head& x, const std::vector<std::string>& na
 }
 
 std::optional<cached_page> page_of(
-  const front_route& route, unsigned status, std::string_view fields,
+  const front::route& route, unsigned status, std::string_view fields,
   const fetch_times& at) {
   if (
     status < 200 || status == 206 || status == 304 || status >= 500
     || (route.replace_errors && route.error_pages.contains(status)))
     return std::nullopt;
-  if (body_facts{fields}.is_stream)
+  if (body_info{fields}.is_stream)
     return std::nullopt;
   auto result = cached_page{.status = status};
   auto terms = response_terms{};
@@ -314,7 +314,7 @@ std::string refreshed_fields(const cached_page& old, std::string_view fields) {
 }
 
 page_part part_for(
-  const front_route& route, const cached_page& page, const request_head& x,
+  const front::route& route, const cached_page& page, const request_head& x,
   const cache_wish& wish, std::string& fields) {
   if (page.status == 200 && (wish.has_condition || wish.has_range)) {
     const auto asked = file_wish{x};
@@ -346,4 +346,4 @@ page_part part_for(
   return {page.status, {0, page.body->size()}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Servers and services purge tags with this field of a response.
 inline constexpr std::string_view purge_field = "troupe-purge";
@@ -49,7 +49,7 @@ struct fetch_times {
 /// Returns nothing if the response must not be shared.
 /// @pre `route` has a cache.
 [[nodiscard]] std::optional<cached_page> page_of(
-  const front_route& route, unsigned status, std::string_view fields,
+  const front::route& route, unsigned status, std::string_view fields,
   const fetch_times& at);
 
 /// The fields of `old` after a 304 with `fields`.
@@ -68,7 +68,7 @@ struct page_part {
 
 /// Applies the conditions and the range of `x`. Appends the fields of the answer to `fields`.
 [[nodiscard]] page_part part_for(
-  const front_route& route, const cached_page& page, const request_head& x,
+  const front::route& route, const cached_page& page, const request_head& x,
   const cache_wish& wish, std::string& fields);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -1,7 +1,7 @@
-#include "router/front/cache/purge_desk.hpp"
+#include "router/front/cache/purge_tracker.hpp"
 #include "router/front/cache/purges.pb.h"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 std::string encode_purges(const purge_record& x) {
   auto result = troupe::cache::v1::Purges{};
@@ -26,4 +26,4 @@ std::optional<purge_record> decode_purges(const std::string& bytes) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -37,9 +37,9 @@ cache_metrics::cache_metrics(metrics_registry& registry)
       bytes{registry.make_gauge(
         "troupe_router_front_cache_bytes", "Memory of the responses in the cache.")} {}
 
-void shared_cache::rules_are(const front_rules& rules) {
+void shared_cache::rules_are(const front::rules& rules) {
   const auto has = [&](bool is_strict) {
-    return std::ranges::any_of(rules.routes, [&](const front_route& x) {
+    return std::ranges::any_of(rules.routes, [&](const route& x) {
       return x.cache && x.cache->strict_purges == is_strict;
     });
   };
@@ -120,4 +120,4 @@ bool shared_cache::reserve(page_body& body, std::size_t bytes) {
   return store_.reserve(body, bytes);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct cache_metrics {
   explicit cache_metrics(metrics_registry& registry);
@@ -34,7 +34,7 @@ struct cache_metrics {
   gauge& bytes;
 };
 
-class shared_cache final : public front_cache {
+class shared_cache final : public cache {
 public:
   /// `wake` tells the keeper to call `is_used` and `take_purges`. The references outlive it.
   shared_cache(
@@ -42,7 +42,7 @@ public:
     std::function<void()> wake)
       : clock_{clock}, metrics_{registry}, wake_{std::move(wake)}, store_{bytes_max} {}
 
-  void rules_are(const front_rules& rules) override;
+  void rules_are(const front::rules& rules) override;
   [[nodiscard]] std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) override;
 
   /// Whether a route has a cache.
@@ -96,4 +96,4 @@ private:
   std::set<std::string> purges_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

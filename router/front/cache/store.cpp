@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -219,4 +219,4 @@ void page_store::purge(const std::string& label) {
       erase(key);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

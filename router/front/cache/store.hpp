@@ -23,7 +23,7 @@
 #include <unordered_set>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class page_store {
 public:
@@ -133,4 +133,4 @@ private:
   std::uint64_t evicted_count_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@ troupe_library(NAME router_front_certificates
     certificates_part.cpp
     choice.cpp
     follower_actor.cpp
-    keeper_io.cpp
+    manager_io.cpp
     orderer.cpp
     records.proto
     records_wire.cpp

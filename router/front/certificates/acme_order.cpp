@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -347,4 +347,4 @@ acme_order::output acme_order::got_authorization(const reply& x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -16,7 +16,7 @@
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct acme_request {
   std::string url;
@@ -110,4 +110,4 @@ private:
   duration paused_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,7 +6,7 @@
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/front/certificates/admin.pb.h"
-#include "router/front/certificates/keeper_io.hpp"
+#include "router/front/certificates/manager_io.hpp"
 #include "router/front/certificates/upkeep.hpp"
 
 #include <algorithm>
@@ -15,7 +15,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -28,9 +28,9 @@ constexpr auto host_flag = std::string_view{"--host"};
 
 // -- the catalog
 
-sealer sealer_of_node(const parts::asked& in) {
+sealer sealer_of_node(const parts::rpc_context& in) {
   auto result = sealer{};
-  if (const auto* keys = in.node->board->get<cluster::tls_keys*>())
+  if (const auto* keys = in.node->locator->get<cluster::tls_keys*>())
     result.use(keys->keys()->authority());
   return result;
 }
@@ -39,9 +39,9 @@ using entries_use = std::function<void(const tls_entries&)>;
 using failure_use = std::function<void(const error&)>;
 
 void with_entries(
-  const parts::asked& in, const failure_use& failed, const entries_use& then,
+  const parts::rpc_context& in, const failure_use& failed, const entries_use& then,
   const tls_entries& so_far = {}) {
-  const auto client = in.node->board->get<data_client_actor>();
+  const auto client = in.node->locator->get<data_client_actor>();
   if (!client)
     return failed(fail(
       ec::wrong_state,
@@ -67,11 +67,11 @@ void with_entries(
 /// Performs a change, tells the journal, and answers with `reply`.
 template <class Query>
 void change_certificate(
-  const parts::asked& in, const storage::catalog_command& change, const std::string& text,
-  const std::string& author, const typename Query::Reply& reply,
+  const parts::rpc_context& in, const storage::catalog_command& change,
+  const std::string& text, const std::string& author, const typename Query::Reply& reply,
   const parts::answer<Query>& to) {
   ask_data(
-    in.self, in.node->board->get<data_client_actor>(),
+    in.self, in.node->locator->get<data_client_actor>(),
     write_catalog(tls_entries_prefix, change, certificate_deadline),
     [=](const expected<data_reply>& x) {
       if (const auto done = catalog_reply_of(x); !done)
@@ -103,7 +103,7 @@ api::Certificate certificate_row(const known_certificate& x) {
 }
 
 void list_certificates(
-  const parts::asked& in, const api::CertificatesQuery&,
+  const parts::rpc_context& in, const api::CertificatesQuery&,
   const parts::answer<api::CertificatesQuery>& to) {
   with_entries(in, to.failed(), [in, to](const tls_entries& entries) {
     auto reply = api::CertificatesQuery::Reply{};
@@ -111,29 +111,30 @@ void list_certificates(
     for (const auto& each : entries)
       if (const auto known = describe_entry(each.second, seals))
         *reply.add_certificates() = certificate_row(*known);
-    if (const auto* keeper = in.node->board->get<certificate_keeper*>())
+    if (const auto* keeper = in.node->locator->get<certificate_manager*>())
       for (const auto& x : keeper->of_files())
         *reply.add_certificates() = certificate_row(x);
     to(std::move(reply));
   });
 }
 
-expected<tls_identity> identity_to_add(const api::AddCertificate& x, std::int64_t now) {
+expected<actors::tls_identity>
+identity_to_add(const api::AddCertificate& x, std::int64_t now) {
   const auto wrong
     = [](const std::string& why) { return fail(ec::invalid_argument, why); };
   if (x.files_size() < 1 || x.files_size() > 2)
     return wrong("a certificate needs one or two files");
-  auto texts = std::vector<pem_text>{
+  auto texts = std::vector<actors::pem_text>{
     {x.files_size() == 1 ? "the file" : "the first file", x.files(0)}};
   if (x.files_size() == 2)
     texts.push_back({"the second file", x.files(1)});
-  auto all = identities_in(texts);
+  auto all = actors::identities_in(texts);
   if (!all)
     return wrong(sentence_of(all.error()));
   if (all->size() > 1 && all->front().chain != all->back().chain)
     return wrong("both files have a certificate; add one at a time");
   auto& result = all->front();
-  if (const auto context = make_tls_context(result); !context)
+  if (const auto context = actors::make_tls_context(result); !context)
     return wrong(sentence_of(context.error()));
   if (result.summary.hosts.empty())
     return wrong(
@@ -144,7 +145,7 @@ expected<tls_identity> identity_to_add(const api::AddCertificate& x, std::int64_
 }
 
 void add_certificate(
-  const parts::asked& in, const api::AddCertificate& x,
+  const parts::rpc_context& in, const api::AddCertificate& x,
   const parts::answer<api::AddCertificate>& to) {
   const auto now = unix_seconds(in.node->context.clock->wall_time());
   const auto identity = identity_to_add(x, now);
@@ -161,7 +162,7 @@ void add_certificate(
     = certificate_row({certificate_source::added, name, summary});
   if (summary.begins > now)
     reply.add_warnings("the certificate is not valid before " + utc_text(summary.begins));
-  if (in.node->board->get<cluster::tls_keys*>() == nullptr)
+  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
     reply.add_warnings(
       "the cluster has no key, so everybody who reaches it can read the private key");
   const auto text = fmt::format(
@@ -190,7 +191,7 @@ entry_for_host(const tls_entries& entries, const std::string& host) {
 }
 
 void remove_certificate(
-  const parts::asked& in, const api::RemoveCertificate& x,
+  const parts::rpc_context& in, const api::RemoveCertificate& x,
   const parts::answer<api::RemoveCertificate>& to) {
   with_entries(in, to.failed(), [=](const tls_entries& entries) {
     const auto* found = entry_for_host(entries, lower_case(x.host()));
@@ -208,7 +209,7 @@ void remove_certificate(
 }
 
 void renew_certificate(
-  const parts::asked& in, const api::RenewCertificate& x,
+  const parts::rpc_context& in, const api::RenewCertificate& x,
   const parts::answer<api::RenewCertificate>& to) {
   with_entries(in, to.failed(), [=](const tls_entries& entries) {
     const auto found
@@ -252,8 +253,8 @@ parts::shown view_certificates(const api::CertificatesQuery::Reply& all) {
 /// Asks for a change, and shows a sentence that ends with the name of the certificate.
 template <class Query>
 void run_certificate_change(
-  const parts::asked& in, const parts::invocation& x, Query query, const char* sentence,
-  const parts::receiver<parts::shown>& to) {
+  const parts::rpc_context& in, const parts::invocation& x, Query query,
+  const char* sentence, const parts::receiver<parts::shown>& to) {
   query.set_author(x.user);
   if constexpr (requires { query.host(); })
     query.set_host(x.value_of(host_flag));
@@ -270,7 +271,7 @@ void run_certificate_change(
 }
 
 error run_certificate(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   const auto& action = x.arguments.front();
   const auto has_files = x.arguments.size() > 1;
@@ -304,12 +305,12 @@ error run_certificate(
 
 } // namespace
 
-std::vector<parts::question> certificate_questions() {
+std::vector<parts::rpc> certificate_rpcs() {
   auto add = parts::answering(add_certificate);
   // The log must not have the private key. The journal names the certificate.
   add.print = [](const std::string&) { return std::string{}; };
   return {
-    parts::seeing(parts::answering(list_certificates)), std::move(add),
+    parts::for_viewers(parts::answering(list_certificates)), std::move(add),
     parts::answering(remove_certificate), parts::answering(renew_certificate)};
 }
 
@@ -317,7 +318,7 @@ parts::command certificate_command() {
   return {
     .name = "certificate",
     .parameters
-    = {{"ACTION", "", true}, {"FILE", apps::file_parameter}, {"KEY", apps::file_parameter}},
+    = {{"ACTION", "", true}, {"FILE", actors::file_parameter}, {"KEY", actors::file_parameter}},
     .flags = {{host_flag, "HOST"}},
     .about = "show or change the certificates of the load balancer on all nodes",
     .details
@@ -330,4 +331,4 @@ parts::command certificate_command() {
     .run = run_certificate};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,9 +5,9 @@
 
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 [[nodiscard]] parts::command certificate_command();
-[[nodiscard]] std::vector<parts::question> certificate_questions();
+[[nodiscard]] std::vector<parts::rpc> certificate_rpcs();
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 using namespace std::chrono_literals;
 
@@ -108,4 +108,4 @@ error acme_config::validate() const {
   return check_ranges(keys(), *this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

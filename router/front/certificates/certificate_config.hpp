@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct certificate_config {
   std::chrono::milliseconds certificate_warning{std::chrono::days{14}};
@@ -37,4 +37,4 @@ struct acme_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -2,7 +2,7 @@
 #include "actors/parts/own_name.hpp"
 #include "router/front/certificates/certificate_commands.hpp"
 #include "router/front/certificates/follower_actor.hpp"
-#include "router/front/certificates/keeper_io.hpp"
+#include "router/front/certificates/manager_io.hpp"
 #include "router/front/certificates/parts.hpp"
 #include "router/front/proxy/front_config.hpp"
 
@@ -11,41 +11,41 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
 void prepare_certificates(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no ports.
     return;
-  const auto& front = in.config_of<front_config>();
+  const auto& front = in.config_of<front::config>();
   if (!front.is_on())
     return;
-  const auto* board = in.board;
-  auto* keeper = in.make<certificate_keeper>(keeper_environment{
+  const auto* locator = in.locator;
+  auto* keeper = in.make<certificate_manager>(keeper_environment{
     .context = &in.context,
-    .keys = board->get<cluster::tls_keys*>(),
-    .troubles = parts::troubles_of(*in.board),
+    .keys = locator->get<cluster::tls_keys*>(),
+    .troubles = parts::alerts_of(*in.locator),
     .catalog =
-      [board](catalog_errand x) {
-        if (const auto follower = board->get<certificate_follower>())
+      [locator](catalog_errand x) {
+        if (const auto follower = locator->get<certificate_follower>())
           caf::anon_send(follower, std::move(x));
         else
           x.done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
       },
-    .journal = [board](parts::journal_note x) { parts::note(*board, std::move(x)); },
-    .node = board->get<parts::own_name>().text,
+    .journal = [locator](parts::journal_note x) { parts::note(*locator, std::move(x)); },
+    .node = locator->get<parts::own_name>().text,
     .has_tls_port = !front.tls_listen.host.empty(),
     .files = front.certificates,
     .files_interval = front.certificates_interval,
     .config = in.config_of<certificate_config>(),
     .acme = in.config_of<acme_config>()});
-  in.board->put(keeper);
-  in.board->put(static_cast<site_certificates*>(keeper));
+  in.locator->put(keeper);
+  in.locator->put(static_cast<site_certificates*>(keeper));
 }
 
 std::vector<actors::child_spec> certificate_children(parts::environment& in) {
-  auto* keeper = in.board->get<certificate_keeper*>();
+  auto* keeper = in.locator->get<certificate_manager*>();
   if (keeper == nullptr)
     return {};
   const auto start
@@ -53,9 +53,9 @@ std::vector<actors::child_spec> certificate_children(parts::environment& in) {
     const auto actor = engine.spawn(
       make_certificate_follower,
       follower_environment{
-        &in.context, keeper, in.board->get<registry::registry_actor>(),
-        in.board->get<data_client_actor>()});
-    in.board->put(actor);
+        &in.context, keeper, in.locator->get<registry::registry_actor>(),
+        in.locator->get<data_client_actor>()});
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"certificates", start}};
@@ -64,17 +64,17 @@ std::vector<actors::child_spec> certificate_children(parts::environment& in) {
 /// Has no socket. A port learns that the node leaves while the catalog can still be reached.
 class leaving_keeper final : public parts::port {
 public:
-  explicit leaving_keeper(certificate_keeper* keeper) : keeper_{keeper} {}
+  explicit leaving_keeper(certificate_manager* keeper) : keeper_{keeper} {}
   void drain(duration deadline, std::function<void()> done) override {
     keeper_->leave(deadline, done);
   }
 
 private:
-  certificate_keeper* keeper_;
+  certificate_manager* keeper_;
 };
 
 expected<std::unique_ptr<parts::port>> open_certificates(parts::environment& in) {
-  auto* keeper = in.board->get<certificate_keeper*>();
+  auto* keeper = in.locator->get<certificate_manager*>();
   if (keeper == nullptr)
     return std::unique_ptr<parts::port>{};
   if (keeper->first_mistake())
@@ -86,7 +86,7 @@ error check_acme_ca(const config_set& config) {
   const auto& path = config.of<acme_config>().ca_file;
   if (path.empty())
     return {};
-  const auto text = apps::read_regular_file("acme.ca_file", path);
+  const auto text = actors::read_regular_file("acme.ca_file", path);
   if (!text)
     return fail(ec::invalid_config, sentence_of(text.error()));
   if (text->find("CERTIFICATE-----") == std::string::npos)
@@ -106,11 +106,11 @@ parts::part certificates_part() {
     .prepare = prepare_certificates,
     .children = certificate_children,
     .open_port = open_certificates,
-    .questions = certificate_questions(),
+    .rpcs = certificate_rpcs(),
     .commands = {certificate_command()},
     .documents
     = {{tls_entries_prefix, "front", {}, &parts::sent_to<certificate_follower>}},
     .check_files = check_acme_ca};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -12,7 +12,7 @@ bool can_be_certified(const std::string& host) {
   return !host.starts_with('~') && !host.ends_with('*');
 }
 
-bool is_named_by(const known_certificate& x, const front_site& site) {
+bool is_named_by(const known_certificate& x, const front::site& site) {
   return x.summary && x.source == certificate_source::site && x.named_by == site.tls;
 }
 
@@ -21,7 +21,7 @@ std::string wildcard_for(const std::string& host) {
 }
 
 std::optional<std::size_t> fallback_among(
-  const std::vector<known_certificate>& all, const std::vector<front_site>& sites,
+  const std::vector<known_certificate>& all, const std::vector<front::site>& sites,
   const std::map<std::string, std::size_t>& by_host) {
   for (auto i = std::size_t{0}; i < all.size(); ++i)
     if (all[i].summary && all[i].source == certificate_source::setting)
@@ -59,7 +59,7 @@ std::string_view to_string(certificate_source x) {
 }
 
 certificate_choice choose_certificates(
-  const std::vector<known_certificate>& all, const std::vector<front_site>& sites,
+  const std::vector<known_certificate>& all, const std::vector<front::site>& sites,
   std::int64_t now) {
   // The lowest wins.
   using rank = std::tuple<bool, bool, certificate_source, std::uint64_t, std::size_t>;
@@ -96,7 +96,7 @@ certificate_choice choose_certificates(
   return result;
 }
 
-std::set<std::string> automatic_hosts(const std::vector<front_site>& sites) {
+std::set<std::string> automatic_hosts(const std::vector<site>& sites) {
   auto result = std::set<std::string>{};
   for (const auto& x : sites)
     if (x.tls.is_automatic)
@@ -104,4 +104,4 @@ std::set<std::string> automatic_hosts(const std::vector<front_site>& sites) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

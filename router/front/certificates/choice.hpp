@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// In the order of precedence.
 enum class certificate_source : std::uint8_t {
@@ -29,7 +29,8 @@ enum class certificate_source : std::uint8_t {
 struct known_certificate {
   certificate_source source{};
   std::string name{}; ///< A host for the catalog's, and otherwise a path.
-  std::optional<certificate_summary> summary{}; ///< None: there is no usable certificate.
+  std::optional<actors::certificate_summary>
+    summary{}; ///< None: there is no usable certificate.
   std::string problem{};
   site_tls named_by{};       ///< For the source `site`.
   std::uint64_t version = 0; ///< Of its entry in the catalog.
@@ -46,10 +47,10 @@ struct certificate_choice {
 /// A certificate that is valid `now` precedes one that is not. Then comes the one that the host's
 /// site asks for; then the source decides, the higher version, and the position.
 [[nodiscard]] certificate_choice choose_certificates(
-  const std::vector<known_certificate>& all, const std::vector<front_site>& sites,
+  const std::vector<known_certificate>& all, const std::vector<site>& sites,
   std::int64_t now);
 
 /// The hosts of the sites with `tls = "auto"`.
-[[nodiscard]] std::set<std::string> automatic_hosts(const std::vector<front_site>& sites);
+[[nodiscard]] std::set<std::string> automatic_hosts(const std::vector<site>& sites);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -11,7 +11,7 @@
 
 #include <caf/actor_cast.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -48,7 +48,7 @@ std::uint64_t certificate_follower_state::on(const registry::push& x) {
 }
 
 void certificate_follower_state::on(const parts::document_text& x) {
-  auto entries = apps::parse_entries(x.text);
+  auto entries = parse_entries(x.text);
   if (!entries)
     return x.done(entries.error());
   announce(in_.keeper->entries_are(std::move(*entries)));
@@ -91,4 +91,4 @@ certificate_follower::behavior_type make_certificate_follower(
     [state](const catalog_errand& x) { state->on(x); }};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

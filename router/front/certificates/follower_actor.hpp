@@ -6,7 +6,7 @@
 #include "actors/parts/document.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/front/certificates/keeper_io.hpp"
+#include "router/front/certificates/manager_io.hpp"
 
 #include <cstdint>
 #include <map>
@@ -17,7 +17,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 using certificate_follower = caf::typed_actor<
   // From the registry.
@@ -29,7 +29,7 @@ using certificate_follower = caf::typed_actor<
 
 struct follower_environment {
   const actors::actor_context* context = nullptr;
-  certificate_keeper* keeper = nullptr; ///< Outlives the actor.
+  certificate_manager* keeper = nullptr; ///< Outlives the actor.
   registry::registry_actor registry;
   data_client_actor data;
 };
@@ -59,6 +59,6 @@ private:
 certificate_follower::behavior_type make_certificate_follower(
   certificate_follower_state::pointer self, const follower_environment& in);
 
-} // namespace troupe::router
+} // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::catalog_errand)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::catalog_errand)

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -20,9 +20,9 @@ constexpr auto acme_response_bytes_max = std::size_t{64} << 10;
 constexpr auto ordered_bytes_guess = std::size_t{4} << 10;
 
 /// Checks what the authority has sent.
-expected<tls_identity>
+expected<actors::tls_identity>
 identity_for(const std::string& host, const std::string& chain, const signing_key& key) {
-  auto all = identities_in(
+  auto all = actors::identities_in(
     {{"the answer of the authority", chain}, {"the order", key.pem().reveal()}});
   if (!all)
     return all.error();
@@ -65,7 +65,7 @@ orderer::change(const std::string& key, const std::function<bool(Record&)>& edit
 }
 
 void orderer::step(const std::set<std::string>& hosts, const tls_entries& entries) {
-  trouble_ = {};
+  failure_ = {};
   std::erase_if(
     own_pause_ends_, [this](const auto& x) { return node_.now() >= x.second; });
   std::erase_if(unstored_, [&](const auto& x) { return !hosts.contains(x.first); });
@@ -75,11 +75,11 @@ void orderer::step(const std::set<std::string>& hosts, const tls_entries& entrie
     return;
   const auto taken = take_lease();
   if (!taken)
-    trouble_ = taken.error();
+    failure_ = taken.error();
   if (!taken || !*taken)
     return;
   if (auto why = order_if_due(*host))
-    trouble_ = std::move(why);
+    failure_ = std::move(why);
   // If this fails, the lease expires.
   static_cast<void>(change<acme_record>(acme_entry_key, [this](acme_record& x) {
     if (x.holder != self_)
@@ -114,7 +114,7 @@ orderer::next_host(const std::set<std::string>& hosts, const tls_entries& entrie
     if (
       auto full
       = record.chain.empty() ? check_room(entries, key, ordered_bytes_guess) : error{}) {
-      trouble_ = std::move(full);
+      failure_ = std::move(full);
     } else if (!result || record.retry_at < earliest) {
       result = host;
       earliest = record.retry_at;
@@ -275,7 +275,7 @@ void orderer::store_outcomes() {
       x.stores_at = node_.now() + config_.retry_min / 4;
     }
     if (x.why)
-      trouble_ = x.why;
+      failure_ = x.why;
   }
   std::erase_if(unstored_, [](const auto& x) { return !x.second.why; });
 }
@@ -322,4 +322,4 @@ error orderer::store(const std::string& host, const unstored_outcome& x) {
   return done.error();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

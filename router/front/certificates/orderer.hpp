@@ -22,7 +22,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class orderer_node {
 public:
@@ -68,11 +68,11 @@ public:
   void step(const std::set<std::string>& hosts, const tls_entries& entries);
 
   /// Why the last step could not use the catalog, or none.
-  [[nodiscard]] const error& trouble() const { return trouble_; }
+  [[nodiscard]] const error& trouble() const { return failure_; }
 
 private:
   struct outcome {
-    std::optional<tls_identity> identity{};
+    std::optional<actors::tls_identity> identity{};
     std::optional<acme_failure> failure{};
   };
 
@@ -107,7 +107,7 @@ private:
   orderer_node& node_;
   const acme_config config_;
   const std::string self_;
-  error trouble_;
+  error failure_;
 
   // By host.
   std::map<std::string, unstored_outcome> unstored_;
@@ -126,4 +126,4 @@ private:
   bool drops_account_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

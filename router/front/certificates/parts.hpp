@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Gives the load balancer its certificates: from files, from the catalog, and by ACME.
 [[nodiscard]] parts::part certificates_part();
 
-} // namespace troupe::router
+} // namespace troupe::router::front

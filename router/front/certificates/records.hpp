@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 // Keys of entries, and their beginnings.
 inline constexpr auto tls_entries_prefix = std::string_view{"front/tls/"};
@@ -91,4 +91,4 @@ template <class Record>
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

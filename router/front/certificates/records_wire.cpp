@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -103,4 +103,4 @@ bool decode_record(const std::string& bytes, ticket_record& out) {
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 sealer::sealer() { use(secret{std::string(storage::backup_key_bytes, '\0')}); }
 
@@ -38,4 +38,4 @@ bool sealer::refresh(std::string_view place, sealed_text& x) const {
   return text.has_value();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

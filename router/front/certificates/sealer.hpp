@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct sealed_text {
   std::string key_id{}; ///< Empty: there is no text.
@@ -47,4 +47,4 @@ private:
   std::vector<known_key> keys_; // The last one is in use.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,59 +6,59 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
 constexpr auto lost_key_problem
   = "its key is sealed with a cluster key that this node does not have";
 
-std::optional<parts::trouble>
-problem_trouble(const known_certificate& x, const shelf_facts& facts) {
+std::optional<parts::alert>
+problem_failure(const known_certificate& x, const shelf_info& info) {
   if (x.problem.empty())
     return std::nullopt;
-  const auto is_usable = x.summary && x.summary->is_valid_at(facts.now);
+  const auto is_usable = x.summary && x.summary->is_valid_at(info.now);
   if (x.source == certificate_source::automatic)
-    return parts::trouble{
+    return parts::alert{
       "acme_failed", x.name,
       fmt::format(
         "cannot get a certificate for {}: {}. 'certificate renew --host {}' tries at once.",
         x.name, x.problem, x.name),
       !is_usable};
   if (x.source == certificate_source::added)
-    return parts::trouble{
+    return parts::alert{
       "site_certificate_unusable", x.name,
       fmt::format(
         "the certificate for {} in the catalog cannot be used: {}. Add it again.", x.name,
         x.problem),
       !is_usable};
-  return parts::trouble{
-    "site_certificate_unusable", x.name + " on " + facts.node,
+  return parts::alert{
+    "site_certificate_unusable", x.name + " on " + info.node,
     fmt::format(
       "{} cannot use a certificate{}: {}. Mend the file; the node reads it again by itself.",
-      facts.node, x.summary ? ", and keeps the former one" : "", x.problem),
+      info.node, x.summary ? ", and keeps the former one" : "", x.problem),
     !is_usable};
 }
 
 // The monitor watches the files of `front.certificates` itself.
-std::optional<parts::trouble>
-expiry_trouble(const known_certificate& x, const shelf_facts& facts) {
+std::optional<parts::alert>
+expiry_failure(const known_certificate& x, const shelf_info& info) {
   if (!x.summary || x.source == certificate_source::setting)
     return std::nullopt;
-  auto warning = facts.warning.count();
+  auto warning = info.warning.count();
   auto subject = x.name;
   const auto* remedy = "Replace it with 'certificate add', or remove it.";
   if (x.source == certificate_source::automatic) {
     warning = std::min(warning, (x.summary->ends - x.summary->begins) / 6);
     remedy = "Its renewal is overdue; see 'certificate list'.";
   } else if (x.source == certificate_source::site) {
-    subject += " on " + facts.node;
+    subject += " on " + info.node;
     remedy = "Replace the file; the node reads it again by itself.";
   }
-  if (x.summary->ends - facts.now >= warning)
+  if (x.summary->ends - info.now >= warning)
     return std::nullopt;
-  const auto has_expired = facts.now > x.summary->ends;
-  return parts::trouble{
+  const auto has_expired = info.now > x.summary->ends;
+  return parts::alert{
     "site_certificate_expires", subject,
     fmt::format(
       "the certificate {} {} at {}. {}", subject, has_expired ? "has expired" : "expires",
@@ -83,7 +83,7 @@ describe_entry(const storage::catalog_entry& x, const sealer& seals) {
     return result;
   result.name = record.name;
   if (!record.chain.empty()) {
-    result.summary = summary_of(record.chain.front());
+    result.summary = actors::summary_of(record.chain.front());
     if (!result.summary)
       return result;
   }
@@ -98,17 +98,18 @@ describe_entry(const storage::catalog_entry& x, const sealer& seals) {
 
 bool certificate_shelf::read_set(
   file_set& x, const std::vector<std::string>& paths, const known_certificate& form) {
-  auto texts = read_pem_files(paths);
+  auto texts = actors::read_pem_files(paths);
   if (texts && *texts == x.texts)
     return false;
-  x.texts = texts ? std::move(*texts) : std::vector<pem_text>{};
-  const auto identities
-    = texts ? identities_in(x.texts) : expected<std::vector<tls_identity>>{texts.error()};
+  x.texts = texts ? std::move(*texts) : std::vector<actors::pem_text>{};
+  const auto identities = texts
+                            ? actors::identities_in(x.texts)
+                            : expected<std::vector<actors::tls_identity>>{texts.error()};
   auto why = identities ? error{} : identities.error();
   auto loaded = std::vector<item>{};
   for (auto i = std::size_t{0}; !why && i < identities->size(); ++i) {
     const auto& each = (*identities)[i];
-    if (auto context = make_tls_context(each)) {
+    if (auto context = actors::make_tls_context(each)) {
       loaded.push_back({form, std::move(*context)});
       loaded.back().known.name = each.origin;
       loaded.back().known.summary = each.summary;
@@ -128,7 +129,7 @@ bool certificate_shelf::read_set(
 }
 
 bool certificate_shelf::read_files(
-  const std::vector<std::string>& paths, const std::vector<front_site>& sites) {
+  const std::vector<std::string>& paths, const std::vector<front::site>& sites) {
   auto has_changed
     = !paths.empty()
       && read_set(of_setting_, paths, {certificate_source::setting, paths.front()});
@@ -172,7 +173,9 @@ bool certificate_shelf::read_entries(const tls_entries& entries, const sealer& s
       slot.content.context = nullptr;
     slot.chain = record.chain;
     if (opened && known->summary) {
-      if (auto context = make_tls_context({record.chain, *opened, {}, "the catalog"}))
+      if (
+        auto context
+        = actors::make_tls_context({record.chain, *opened, {}, "the catalog"}))
         slot.content.context = std::move(*context);
       else
         known->problem = sentence_of(context.error());
@@ -203,9 +206,9 @@ std::vector<known_certificate> certificate_shelf::all() const {
   return result;
 }
 
-tls_offer certificate_shelf::offer(const certificate_choice& choice) const {
+actors::tls_offer certificate_shelf::offer(const certificate_choice& choice) const {
   const auto loaded = items();
-  auto result = tls_offer{};
+  auto result = actors::tls_offer{};
   for (const auto& [host, position] : choice.by_host)
     result.by_host.emplace(host, loaded.at(position)->context);
   if (choice.fallback)
@@ -213,17 +216,17 @@ tls_offer certificate_shelf::offer(const certificate_choice& choice) const {
   return result;
 }
 
-std::vector<parts::trouble> certificate_troubles(
-  const std::vector<known_certificate>& all, const shelf_facts& facts) {
-  auto result = std::vector<parts::trouble>{};
+std::vector<parts::alert>
+certificate_troubles(const std::vector<known_certificate>& all, const shelf_info& info) {
+  auto result = std::vector<parts::alert>{};
   for (const auto& x : all) {
-    if (x.source == certificate_source::automatic && !facts.automatic.contains(x.name))
+    if (x.source == certificate_source::automatic && !info.automatic.contains(x.name))
       continue;
-    for (const auto& found : {problem_trouble(x, facts), expiry_trouble(x, facts)})
+    for (const auto& found : {problem_failure(x, info), expiry_failure(x, info)})
       if (found)
         result.push_back(*found);
   }
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/net/tls_io.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/front/certificates/choice.hpp"
 #include "router/front/certificates/records.hpp"
 
@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Describes an entry of the catalog. Returns nothing if it is no certificate's.
 [[nodiscard]] std::optional<known_certificate>
@@ -26,8 +26,7 @@ class certificate_shelf {
 public:
   /// Reads the files of `front.certificates` and of the sites. Where that fails, the former
   /// certificate stays. Blocks. Returns whether anything has changed.
-  bool
-  read_files(const std::vector<std::string>& paths, const std::vector<front_site>& sites);
+  bool read_files(const std::vector<std::string>& paths, const std::vector<site>& sites);
 
   /// Returns whether anything has changed.
   bool read_entries(const tls_entries& entries, const sealer& seals);
@@ -35,16 +34,16 @@ public:
   [[nodiscard]] std::vector<known_certificate> all() const;
 
   /// @param choice among `all()`
-  [[nodiscard]] tls_offer offer(const certificate_choice& choice) const;
+  [[nodiscard]] actors::tls_offer offer(const certificate_choice& choice) const;
 
 private:
   struct item {
     known_certificate known;
-    tls_context context{}; // Null if `known` has no summary.
+    actors::tls_context context{}; // Null if `known` has no summary.
   };
 
   struct file_set {
-    std::vector<pem_text> texts{};
+    std::vector<actors::pem_text> texts{};
     std::vector<item> items{};
     std::string problem{};
   };
@@ -65,7 +64,7 @@ private:
   std::map<std::string, entry_item> of_catalog_;
 };
 
-struct shelf_facts {
+struct shelf_info {
   std::string node;
   std::set<std::string> automatic{}; ///< The hosts of the sites with `tls = "auto"`.
   std::chrono::seconds warning{};
@@ -73,7 +72,7 @@ struct shelf_facts {
 };
 
 /// Says which certificates cannot be used, cannot be ordered, or expire soon.
-[[nodiscard]] std::vector<parts::trouble>
-certificate_troubles(const std::vector<known_certificate>& all, const shelf_facts& facts);
+[[nodiscard]] std::vector<parts::alert>
+certificate_troubles(const std::vector<known_certificate>& all, const shelf_info& info);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 #include <openssl/sha.h>
 #include <openssl/x509v3.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -136,4 +136,4 @@ std::string signing_key::certificate_request(const std::string& host) const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

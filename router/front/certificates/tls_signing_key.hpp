@@ -10,7 +10,7 @@
 
 using EVP_PKEY = struct evp_pkey_st; // NOLINT(readability-identifier-naming)
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Without padding (RFC 7515, 2).
 [[nodiscard]] std::string to_base64url(std::string_view bytes);
@@ -43,4 +43,4 @@ private:
   std::shared_ptr<EVP_PKEY> key_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,7 +10,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -138,9 +138,9 @@ std::optional<storage::catalog_put> rotate_tickets(
     keys.erase(keys.begin(), keys.end() - 2);
   const auto add = [&](std::int64_t begins) {
     keys.push_back(
-      {begins,
-       seals.seal(
-         tickets_entry_key, secret{storage::unpredictable_bytes(ticket_key_bytes)})});
+      {begins, seals.seal(
+                 tickets_entry_key,
+                 secret{storage::unpredictable_bytes(actors::ticket_key_bytes)})});
   };
   if (keys.empty())
     add(now);
@@ -158,9 +158,9 @@ ticket_keys_at(const tls_entries& all, const sealer& seals, std::int64_t now) {
   const auto record = record_at<ticket_record>(all, tickets_entry_key);
   for (const auto& x : record.keys)
     if (auto key = seals.open(tickets_entry_key, x.bytes);
-        key && key->reveal().size() == ticket_key_bytes)
+        key && key->reveal().size() == actors::ticket_key_bytes)
       result.insert(x.begins <= now ? result.begin() : result.end(), std::move(*key));
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

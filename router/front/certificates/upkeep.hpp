@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The catalog has 900 KiB, and the cluster cannot move a replica when it is full.
 inline constexpr auto tls_entries_bytes_max = std::size_t{400} << 10;
@@ -63,4 +63,4 @@ reseal_entries(const tls_entries& all, const sealer& seals);
 [[nodiscard]] std::vector<secret>
 ticket_keys_at(const tls_entries& all, const sealer& seals, std::int64_t now);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,7 +8,7 @@
 
 #include <string>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// What applies to each response: fields, compression, error pages, and the limit of the body.
 void add_response_options(
@@ -38,17 +38,17 @@ void add_cache(import_context& context, const directive& block, route_draft& rou
 [[nodiscard]] std::string text_type(symbolic_request& request, const directive& block);
 
 /// Tells how a URL differs that `by` makes of parts of the request.
-void note_new_target(verdict_book& book, const directive& by);
+void note_new_target(verdict_table& book, const directive& by);
 
 /// `block` can redirect to a path, of which nginx makes a whole URL by default.
 void note_relative_redirects(import_context& context, const directive& block);
 
 /// Makes a pattern for `new_path` or `go_to` to which no query is appended.
 [[nodiscard]] std::string
-whole_target(verdict_book& book, const directive& by, std::string pattern);
+whole_target(verdict_table& book, const directive& by, std::string pattern);
 
 /// The value of `go_to` for the target of `try_files` or `error_page`.
 [[nodiscard]] std::string
 internal_target(symbolic_request& request, const directive& by, const std::string& word);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

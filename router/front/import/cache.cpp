@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -33,13 +33,13 @@ const directive* obstacle_to_cache(const directive& block) {
       return x;
   for (const auto* x : block.inherited("proxy_ignore_headers"))
     for (const auto& word : x->arguments)
-      if (is_among(router::lower_case(word), "cache-control expires"))
+      if (is_among(lower_case(word), "cache-control expires"))
         return x;
   return nullptr;
 }
 
 /// A route has one time, so it gets the shortest. The first line with a status counts for it.
-void add_lifetime(verdict_book& book, const directive& block, toml_entries& keys) {
+void add_lifetime(verdict_table& book, const directive& block, toml_entries& keys) {
   auto time = cache_time_max_ms;
   auto statuses = std::set<std::uint64_t>{};
   auto has_any = false;
@@ -78,7 +78,7 @@ void add_lifetime(verdict_book& book, const directive& block, toml_entries& keys
   keys["statuses"] = has_any ? "\"any\"" : fmt::format("[{}]", fmt::join(statuses, ", "));
 }
 
-void add_stale_times(verdict_book& book, const directive& block, toml_entries& keys) {
+void add_stale_times(verdict_table& book, const directive& block, toml_entries& keys) {
   for (const auto* x : block.inherited("proxy_cache_use_stale")) {
     const auto has
       = [x](std::string_view word) { return std::ranges::count(x->arguments, word) > 0; };
@@ -123,4 +123,4 @@ void add_cache(import_context& context, const directive& block, route_draft& rou
            "Authorization");
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -189,4 +189,4 @@ condition_lines(const std::vector<condition>& conditions, const std::string& whe
   return result;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

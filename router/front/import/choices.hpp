@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct condition {
   std::string subject; ///< A pattern (values.hpp).
@@ -87,4 +87,4 @@ explore(const std::function<std::optional<route_draft>(choices&)>& follow);
 [[nodiscard]] std::string
 condition_lines(const std::vector<condition>& conditions, const std::string& when_path);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

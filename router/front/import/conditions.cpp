@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -138,4 +138,4 @@ bool has_valid_referer(symbolic_request& request, const directive& by) {
   return test != nullptr && request.fits(placeholder("field.referer"), *test);
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

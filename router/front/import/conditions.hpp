@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// The words of an `if`, without the parentheses.
 [[nodiscard]] std::vector<std::string> condition_words(const directive& x);
@@ -18,4 +18,4 @@ namespace troupe::nginx {
 
 [[nodiscard]] bool has_valid_referer(symbolic_request& request, const directive& by);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -3,7 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/front/import/values.hpp"
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 const expression*
 import_context::compile(const directive& by, const std::string& pcre, bool any_case) {
@@ -66,7 +66,7 @@ void import_context::spend(const directive& by, std::size_t steps) const {
 }
 
 const std::string& import_context::field_name(const std::string& name) {
-  return spellings.try_emplace(router::lower_case(name), name).first->second;
+  return spellings.try_emplace(lower_case(name), name).first->second;
 }
 
 const directive* import_context::use(const directive& block, std::string_view name) {
@@ -85,7 +85,7 @@ bool import_context::is_on(
   const auto* x = use(block, name);
   if (x == nullptr)
     return otherwise;
-  const auto value = router::lower_case(x->arguments[0]);
+  const auto value = lower_case(x->arguments[0]);
   if (!is_among(value, "on off"))
     book.refuse(*x, "write on or off");
   return value == "on";
@@ -109,7 +109,7 @@ std::uint64_t import_context::amount(
   return value.value_or(otherwise);
 }
 
-void server_facts::need_address(verdict_book& book, const directive& by) const {
+void server_info::need_address(verdict_table& book, const directive& by) const {
   if (!has_right_address)
     book.refuse(
       by,
@@ -117,4 +117,4 @@ void server_facts::need_address(verdict_book& book, const directive& by) const {
       "set_real_ip_from, real_ip_header and real_ip_recursive to the block http");
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

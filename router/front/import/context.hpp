@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// What each directive, and each row of a map, adds to `import_context::steps_left`.
 inline constexpr auto steps_of_directive = std::size_t{1'000};
@@ -38,7 +38,7 @@ struct import_context {
   const configuration& files;
   const import_options& options;
   const directive& http;
-  verdict_book& book;
+  verdict_table& book;
   std::size_t& steps_left;        ///< Of the whole import, with all its repetitions.
   std::string address_settings{}; ///< Those of the node (node_settings.hpp).
   std::set<general> differences{};
@@ -76,7 +76,7 @@ struct import_context {
   amount(const directive& block, std::string_view name, std::uint64_t otherwise);
 };
 
-struct server_facts {
+struct server_info {
   const directive* block = nullptr;
   std::string first_name{};
   std::vector<std::string> hosts{};
@@ -92,10 +92,10 @@ struct server_facts {
   std::set<std::string> own_variables{}; ///< Those that a `set` names, in lower case.
 
   /// Refuses `by` unless `has_right_address`.
-  void need_address(verdict_book& book, const directive& by) const;
+  void need_address(verdict_table& book, const directive& by) const;
 };
 
-struct location_facts {
+struct location_info {
   /// `server` is the time before nginx has chosen a location.
   enum class kind : std::uint8_t { server, prefix, exact, regex, named };
 
@@ -106,4 +106,4 @@ struct location_facts {
   bool skips_regex = false; ///< `^~`
 };
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -159,4 +159,4 @@ const directive* routes_text::origin_of(std::size_t line) const {
   return line >= 1 && line <= origins_.size() ? origins_[line - 1] : nullptr;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

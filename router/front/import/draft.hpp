@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// A line of the routes file.
 [[nodiscard]] std::string toml_line(std::string_view key, std::string_view value);
@@ -63,4 +63,4 @@ private:
   std::vector<const directive*> origins_;
 };
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

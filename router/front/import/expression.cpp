@@ -4,15 +4,15 @@
 
 #include <algorithm>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 expected<expression> expression::of_pcre(const std::string& text) {
-  const auto compiled = router::text_pattern::compile(marked(text));
+  const auto compiled = text_pattern::compile(marked(text));
   if (!compiled)
     return compiled.error();
   auto result = expression{text, *compiled};
   for (const auto& [name, number] : compiled->group_names())
-    result.names[router::lower_case(name)] = number;
+    result.names[lower_case(name)] = number;
   return result;
 }
 
@@ -37,9 +37,7 @@ bool expression::must_match(std::string_view start) const {
   return literally(rest) == rest && start.starts_with(rest);
 }
 
-std::string marked(std::string_view pcre) {
-  return std::string{router::pcre_mark}.append(pcre);
-}
+std::string marked(std::string_view pcre) { return std::string{pcre_mark}.append(pcre); }
 
 std::string literally(std::string_view text) {
   auto result = std::string{};
@@ -58,4 +56,4 @@ std::string exactly(const std::vector<std::string>& texts) {
   return "^" + (texts.size() == 1 ? result : "(?:" + result + ")") + "\\z";
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -10,11 +10,11 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct expression {
   std::string text;
-  router::text_pattern compiled;
+  text_pattern compiled;
   std::map<std::string, std::size_t> names{}; ///< The numbers of groups, in lower case.
 
   /// Fails with ec::invalid_config, naming the mistake.
@@ -36,4 +36,4 @@ struct expression {
 /// An expression that matches `texts` and no other.
 [[nodiscard]] std::string exactly(const std::vector<std::string>& texts);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -6,11 +6,11 @@
 #include <filesystem>
 #include <utility>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
-using location_kind = location_facts::kind;
+using location_kind = location_info::kind;
 
 std::string default_type_of(import_context& context, const directive& block) {
   if (const auto* x = context.use(block, "default_type"))
@@ -32,7 +32,7 @@ types_of(import_context& context, const directive& block) {
                       || std::ranges::any_of(context.http.children, includes_types)
                   : all[0]->parent->parent == nullptr;
   const auto otherwise = default_type_of(context, block);
-  for (const auto& [ending, type] : router::usual_file_types())
+  for (const auto& [ending, type] : usual_file_types())
     result.emplace(
       ending, (has_usual ? !is_among(ending, "csv map md mjs")
                          : all.empty() && is_among(ending, "gif html jpg"))
@@ -47,7 +47,7 @@ types_of(import_context& context, const directive& block) {
     for (const auto& x : types->children)
       for (const auto& ending : x->arguments)
         if (x->is_valid)
-          result[router::lower_case(ending)] = x->name;
+          result[lower_case(ending)] = x->name;
   }
   return result;
 }
@@ -76,7 +76,7 @@ void add_file_options(
       *zipped, "FILE.br is sent too, and only to clients that accept it");
   auto& types = route.tables["file_types"];
   for (const auto& [ending, type] : types_of(context, block))
-    if (router::type_of_file("x." + ending) != type)
+    if (type_of_file("x." + ending) != type)
       types[ending] = toml_text(type);
   if (const auto type = default_type_of(context, block);
       type != "application/octet-stream")
@@ -250,11 +250,10 @@ std::string text_type(symbolic_request& request, const directive& block) {
   const auto ending = std::filesystem::path{request.path()}.extension().string();
   if (request.location.how == location_kind::exact && !ending.empty()) {
     const auto types = types_of(request.context, block);
-    if (const auto found = types.find(router::lower_case(ending.substr(1)));
-        found != types.end())
+    if (const auto found = types.find(lower_case(ending.substr(1))); found != types.end())
       return found->second;
   }
   return default_type_of(request.context, block);
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

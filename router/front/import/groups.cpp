@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -16,7 +16,7 @@ std::string with_port(const std::string& address, std::string_view port) {
 
 /// Returns the parameter as a key and a value, or an empty text.
 std::string
-server_parameter(const directive& x, const std::string& word, verdict_book& book) {
+server_parameter(const directive& x, const std::string& word, verdict_table& book) {
   const auto name = word.substr(0, word.find('='));
   const auto value = word.substr(std::min(name.size() + 1, word.size()));
   if (is_among(name, "weight max_fails max_conns") && number_of(value))
@@ -33,7 +33,7 @@ server_parameter(const directive& x, const std::string& word, verdict_book& book
   return {};
 }
 
-std::string servers_line(const directive& upstream, verdict_book& book) {
+std::string servers_line(const directive& upstream, verdict_table& book) {
   auto all = std::string{};
   for (const auto* x : upstream.own("server")) {
     book.keep(*x);
@@ -69,7 +69,7 @@ std::string hash_key_of(const std::string& key) {
   return key.starts_with("$arg_") ? "argument " + key.substr(5) : "";
 }
 
-std::string strategy_lines(const directive& upstream, verdict_book& book) {
+std::string strategy_lines(const directive& upstream, verdict_table& book) {
   auto strategy = std::string{};
   for (const auto& x : upstream.children) {
     if (!x->is_valid || is_among(x->name, "server keepalive"))
@@ -93,7 +93,7 @@ std::string strategy_lines(const directive& upstream, verdict_book& book) {
 
 } // namespace
 
-std::string group_list::add(const group_wish& wish, verdict_book& book) {
+std::string group_list::add(const group_wish& wish, verdict_table& book) {
   const auto [place, is_new]
     = places_.try_emplace({wish.address, wish.lines}, groups_.size());
   if (is_new)
@@ -107,7 +107,7 @@ std::string group_list::add(const group_wish& wish, verdict_book& book) {
   return found.name;
 }
 
-group_list::group group_list::make(const group_wish& wish, verdict_book& book) const {
+group_list::group group_list::make(const group_wish& wish, verdict_table& book) const {
   auto stem = wish.address.substr(wish.address.rfind('/') + 1);
   std::ranges::replace_if(
     stem,
@@ -158,4 +158,4 @@ void group_list::write(routes_text& into) const {
                   x.origin->place(), x.lines, x.kept_connections_max));
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct group_wish {
   const directive* by;       ///< The `proxy_pass`.
@@ -27,7 +27,7 @@ class group_list {
 public:
   /// Returns the name of the group. An upstream becomes several groups if its locations differ
   /// in deadlines or TLS.
-  [[nodiscard]] std::string add(const group_wish& wish, verdict_book& book);
+  [[nodiscard]] std::string add(const group_wish& wish, verdict_table& book);
 
   void write(routes_text& into) const;
 
@@ -39,10 +39,10 @@ private:
     std::uint64_t kept_connections_max;
   };
 
-  [[nodiscard]] group make(const group_wish& wish, verdict_book& book) const;
+  [[nodiscard]] group make(const group_wish& wish, verdict_table& book) const;
 
   std::vector<group> groups_;
   std::map<std::pair<std::string, std::string>, std::size_t> places_;
 };
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

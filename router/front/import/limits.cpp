@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -129,7 +129,7 @@ limit_list::add_use(const directive& zone, const std::string& key, bounds wanted
   return name;
 }
 
-void limit_list::write(routes_text& into, verdict_book& book) const {
+void limit_list::write(routes_text& into, verdict_table& book) const {
   for (const auto& [name, zone, key, most, is_uneven] : limits_) {
     book.keep(*zone);
     if (is_uneven)
@@ -164,4 +164,4 @@ void limit_list::write(routes_text& into, verdict_book& book) const {
   }
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 class symbolic_request;
 struct import_context;
@@ -20,7 +20,7 @@ public:
   [[nodiscard]] std::vector<std::string>
   add(symbolic_request& request, const directive& block);
 
-  void write(routes_text& into, verdict_book& book) const;
+  void write(routes_text& into, verdict_table& book) const;
 
 private:
   /// In nginx these belong to each use of a zone. A limit gets the smallest of each.
@@ -53,4 +53,4 @@ private:
 /// The zone of a `limit_req` or `limit_conn`, or null.
 [[nodiscard]] const directive* find_zone(const directive& http, const directive& x);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

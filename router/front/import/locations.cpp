@@ -13,23 +13,23 @@
 #include <optional>
 #include <utility>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
-using match_kind = location_facts::kind;
+using match_kind = location_info::kind;
 
 constexpr auto steps_of_way = std::size_t{100}; // For import_context::spend.
 
 struct location_node {
-  location_facts facts;
+  location_info info;
   const location_node* outer = nullptr; ///< The location around it.
   bool has_expressions = false;         ///< Directly within it.
 };
 
-std::optional<location_facts> read_location(import_context& context, const directive& x) {
+std::optional<location_info> read_location(import_context& context, const directive& x) {
   auto sign = x.arguments.size() == 2 ? x.arguments[0] : "";
-  auto result = location_facts{&x, match_kind::prefix, x.arguments.back()};
+  auto result = location_info{&x, match_kind::prefix, x.arguments.back()};
   for (const auto* joined : {"=", "^~", "~*", "~"})
     if (sign.empty() && result.text.starts_with(joined)) {
       sign = joined;
@@ -55,7 +55,7 @@ std::optional<location_facts> read_location(import_context& context, const direc
 
 class route_builder {
 public:
-  route_builder(import_context& context, server_facts& server)
+  route_builder(import_context& context, server_info& server)
       : context_{context}, book_{context.book}, server_{server} {}
 
   std::vector<route_draft> routes() {
@@ -68,7 +68,7 @@ public:
     if (find(match_kind::prefix, "/") == nullptr)
       nodes_.push_back({{server_.block, match_kind::prefix, "/"}});
     for (const auto& x : nodes_)
-      if (x.facts.how != match_kind::regex)
+      if (x.info.how != match_kind::regex)
         add_static(x);
     add_expressions(nullptr);
     if (nodes_.size() > 1 || std::ranges::any_of(routes_, &route_draft::may_jump))
@@ -82,25 +82,25 @@ private:
     auto level = std::vector<location_node*>{};
     auto has_expressions = false;
     for (const auto* x : block.own("location"))
-      if (const auto facts = read_location(context_, *x);
-          facts && is_reachable(*facts, outer)) {
+      if (const auto info = read_location(context_, *x);
+          info && is_reachable(*info, outer)) {
         book_.keep(*x);
-        level.push_back(&nodes_.emplace_back(location_node{*facts, outer}));
-        has_expressions = has_expressions || facts->how == match_kind::regex;
+        level.push_back(&nodes_.emplace_back(location_node{*info, outer}));
+        has_expressions = has_expressions || info->how == match_kind::regex;
       }
     for (auto* x : level)
-      x->has_expressions = collect(*x->facts.block, x);
+      x->has_expressions = collect(*x->info.block, x);
     return has_expressions;
   }
 
   /// @pre all locations of the outer levels are collected.
-  bool is_reachable(const location_facts& x, const location_node* outer) {
+  bool is_reachable(const location_info& x, const location_node* outer) {
     const auto is_path = x.how == match_kind::prefix || x.how == match_kind::exact;
     const auto fits_outer
       = outer == nullptr
-        || (outer->facts.how == match_kind::prefix
-            && (!is_path || x.text.starts_with(outer->facts.text)))
-        || (outer->facts.how == match_kind::regex && !is_path);
+        || (outer->info.how == match_kind::prefix
+            && (!is_path || x.text.starts_with(outer->info.text)))
+        || (outer->info.how == match_kind::regex && !is_path);
     const auto* same = x.how == match_kind::regex ? nullptr : find(x.how, x.text);
     if (!fits_outer || (same != nullptr && (same->outer == outer || same == outer))) {
       book_.refuse(*x.block, "it is a duplicate, or outside of its location; correct it");
@@ -110,9 +110,9 @@ private:
     for (const auto* level = outer; is_path && level != nullptr; level = level->outer)
       for (const auto& y : nodes_)
         is_hidden = is_hidden
-                    || (y.outer == level->outer && y.facts.how == match_kind::prefix
-                        && y.facts.text.size() > level->facts.text.size()
-                        && x.text.starts_with(y.facts.text));
+                    || (y.outer == level->outer && y.info.how == match_kind::prefix
+                        && y.info.text.size() > level->info.text.size()
+                        && x.text.starts_with(y.info.text));
     if (is_hidden)
       book_.judge(*x.block, verdict_kind::not_needed, "no request reaches it in nginx");
     return !is_hidden;
@@ -120,12 +120,12 @@ private:
 
   [[nodiscard]] const location_node* find(match_kind how, const std::string& text) const {
     const auto found = std::ranges::find_if(
-      nodes_, [&](const auto& x) { return x.facts.how == how && x.facts.text == text; });
+      nodes_, [&](const auto& x) { return x.info.how == how && x.info.text == text; });
     return found != nodes_.end() ? &*found : nullptr;
   }
 
   template <class Follow>
-  std::optional<branch_list> ways_of(const location_facts& x, Follow follow) {
+  std::optional<branch_list> ways_of(const location_info& x, Follow follow) {
     auto is_first = true;
     return explore([&](choices& ways) {
       if (!std::exchange(is_first, false))
@@ -135,7 +135,7 @@ private:
     });
   }
 
-  branch_list branches_of(const location_facts& x) {
+  branch_list branches_of(const location_info& x) {
     auto result = ways_of(x, route_of);
     if (!result)
       book_.refuse_block(
@@ -146,7 +146,7 @@ private:
     return std::move(*result);
   }
 
-  void add(const location_facts& place, const std::string& path_lines, branch x) {
+  void add(const location_info& place, const std::string& path_lines, branch x) {
     const auto is_own
       = path_lines.ends_with(toml_line("pcre", toml_text(x.route.groups_from)));
     x.route.selection
@@ -170,7 +170,7 @@ private:
 
   /// Returns whether they take all requests.
   bool add_early_routes() {
-    const auto place = location_facts{server_.block};
+    const auto place = location_info{server_.block};
     const auto all = branches_of(place);
     for (auto x : all.branches) {
       auto regex = x.route.groups_from;
@@ -188,7 +188,7 @@ private:
   }
 
   void add_static(const location_node& x) {
-    const auto& place = x.facts;
+    const auto& place = x.info;
     auto lines
       = place.how == match_kind::named
           ? toml_line("name", toml_text(place.text.substr(1)))
@@ -212,12 +212,12 @@ private:
       add_slash_redirect(place);
   }
 
-  void add_slash_redirect(const location_facts& place) {
+  void add_slash_redirect(const location_info& place) {
     const auto path = place.text.substr(0, place.text.size() - 1);
     if (
       find(match_kind::exact, path) != nullptr || find(match_kind::prefix, path) != nullptr
       || (place.how == match_kind::prefix && find(match_kind::exact, place.text) != nullptr
-          && !find(match_kind::exact, place.text)->facts.block->own("proxy_pass").empty()))
+          && !find(match_kind::exact, place.text)->info.block->own("proxy_pass").empty()))
       return;
     if (const auto all = ways_of(place, redirect_to_slash))
       for (const auto& x : all->branches)
@@ -236,7 +236,7 @@ private:
       if (level == nullptr)
         return false;
       else if (level->outer == owner)
-        return !level->facts.skips_regex;
+        return !level->info.skips_regex;
     return true;
   }
 
@@ -252,9 +252,9 @@ private:
     const location_node* result = nullptr;
     for (const auto& y : nodes_)
       if (
-        &y != &x && y.facts.how == match_kind::prefix
-        && x.facts.text.starts_with(y.facts.text)
-        && (result == nullptr || y.facts.text.size() > result->facts.text.size()))
+        &y != &x && y.info.how == match_kind::prefix
+        && x.info.text.starts_with(y.info.text)
+        && (result == nullptr || y.info.text.size() > result->info.text.size()))
         result = &y;
     return result;
   }
@@ -265,7 +265,7 @@ private:
       return false;
     if (tries_expressions(*x))
       return tries(*x, owner);
-    return x->facts.text == "/" ? owner == nullptr : is_within(shorter_prefix(*x), owner);
+    return x->info.text == "/" ? owner == nullptr : is_within(shorter_prefix(*x), owner);
   }
 
   /// The paths for which nginx tries the expressions within `owner`. Each element has the
@@ -274,20 +274,20 @@ private:
   regions_of(const location_node* owner) const {
     auto result = std::vector<std::vector<condition>>{};
     const auto starts = [](const location_node& x, bool holds) {
-      return condition{placeholder("path"), "^" + literally(x.facts.text), {}, holds};
+      return condition{placeholder("path"), "^" + literally(x.info.text), {}, holds};
     };
     const auto is_border = [&](const location_node& x, bool inward) {
-      return x.facts.how == match_kind::prefix && is_within(&x, owner) == inward
+      return x.info.how == match_kind::prefix && is_within(&x, owner) == inward
              && is_within(shorter_prefix(x), owner) != inward;
     };
     for (const auto& x : nodes_) {
       if (!is_border(x, true))
         continue;
       auto& region = result.emplace_back();
-      if (x.facts.text != "/")
+      if (x.info.text != "/")
         region.push_back(starts(x, true));
       for (const auto& y : nodes_)
-        if (y.facts.text.starts_with(x.facts.text) && is_border(y, false))
+        if (y.info.text.starts_with(x.info.text) && is_border(y, false))
           region.push_back(starts(y, false));
     }
     return result;
@@ -296,7 +296,7 @@ private:
   /// Inner expressions come first.
   void add_expressions(const location_node* owner) {
     for (const auto& x : nodes_)
-      if (x.outer == owner && x.facts.how == match_kind::prefix)
+      if (x.outer == owner && x.info.how == match_kind::prefix)
         add_expressions(&x);
     if (owner != nullptr ? owner->has_expressions : has_expressions_)
       for (const auto& region : regions_of(owner))
@@ -306,23 +306,23 @@ private:
   void add_expressions_within(
     const location_node* owner, const std::vector<condition>& region) {
     for (const auto& x : nodes_) {
-      if (x.outer != owner || x.facts.how != match_kind::regex)
+      if (x.outer != owner || x.info.how != match_kind::regex)
         continue;
       // The inner ones apply only if this is the first expression that matches.
       auto inner = region;
-      inner.push_back({placeholder("path"), x.facts.text});
+      inner.push_back({placeholder("path"), x.info.text});
       add_expressions_within(&x, inner);
-      auto all = branches_of(x.facts);
+      auto all = branches_of(x.info);
       for (auto& y : all.branches) {
         y.conditions.insert(y.conditions.end(), region.begin(), region.end());
-        add(x.facts, toml_line("pcre", toml_text(x.facts.text)), std::move(y));
+        add(x.info, toml_line("pcre", toml_text(x.info.text)), std::move(y));
       }
     }
   }
 
   import_context& context_;
-  verdict_book& book_;
-  server_facts& server_;
+  verdict_table& book_;
+  server_info& server_;
   std::deque<location_node> nodes_;
   bool has_expressions_ = false; // Directly within the server.
   std::vector<route_draft> routes_;
@@ -330,7 +330,7 @@ private:
 
 } // namespace
 
-std::vector<route_draft> routes_of_server(import_context& context, server_facts& server) {
+std::vector<route_draft> routes_of_server(import_context& context, server_info& server) {
   auto result = route_builder{context, server}.routes();
   if (!context.book.is_closed(*server.block))
     return result;
@@ -339,4 +339,4 @@ std::vector<route_draft> routes_of_server(import_context& context, server_facts&
   return {closed};
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

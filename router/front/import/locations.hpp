@@ -6,9 +6,9 @@
 
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 [[nodiscard]] std::vector<route_draft>
-routes_of_server(import_context& context, server_facts& server);
+routes_of_server(import_context& context, server_info& server);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

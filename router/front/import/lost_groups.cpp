@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -27,7 +27,7 @@ constexpr auto late_readers = std::to_array<std::string_view>(
 /// The names that follow `mark` in `text`, in lower case.
 std::set<std::string> names_after(std::string_view mark, const std::string& text) {
   auto result = std::set<std::string>{};
-  const auto plain = replaced(replaced(router::lower_case(text), "${", "$"), "?p<", "?<");
+  const auto plain = replaced(replaced(lower_case(text), "${", "$"), "?p<", "?<");
   for (auto at = plain.find(mark); at != plain.npos; at = plain.find(mark, at)) {
     at += mark.size();
     const auto end = plain.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_", at);
@@ -47,7 +47,7 @@ std::set<std::string> variables_in(const directive& x) {
 
 class group_watch {
 public:
-  group_watch(const directive& http, verdict_book& book) : http_{http}, book_{book} {
+  group_watch(const directive& http, verdict_table& book) : http_{http}, book_{book} {
     auto readers = std::multimap<std::string, const directive*>{};
     auto open = std::vector<const directive*>{};
     for (const auto* map : http.own("map")) {
@@ -138,15 +138,15 @@ private:
   }
 
   const directive& http_;
-  verdict_book& book_;
+  verdict_table& book_;
   std::map<std::string, const directive*> matching_; // Maps that may run an expression.
   std::map<std::string, const directive*> by_group_;
 };
 
 } // namespace
 
-void refuse_lost_groups(const directive& http, verdict_book& book) {
+void refuse_lost_groups(const directive& http, verdict_table& book) {
   group_watch{http, book}.run();
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -7,9 +7,9 @@
 #include "router/front/import/syntax.hpp"
 #include "router/front/import/verdicts.hpp"
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// Refuses the directives that read a group which a map may have replaced.
-void refuse_lost_groups(const directive& http, verdict_book& book);
+void refuse_lost_groups(const directive& http, verdict_table& book);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -61,8 +61,8 @@ map_draft read_entries(
           : nullptr;
     const auto value = context.expand(map, x->arguments[0], [&](const std::string& name) {
       auto number = number_of(name);
-      if (test != nullptr && test->names.contains(router::lower_case(name)))
-        number = test->names.at(router::lower_case(name));
+      if (test != nullptr && test->names.contains(lower_case(name)))
+        number = test->names.at(lower_case(name));
       if (!number)
         return variable(name);
       if (
@@ -80,7 +80,7 @@ map_draft read_entries(
     else if (const auto [rank, regex] = wildcard_of(key); has_hosts && !regex.empty())
       wildcards.insert({rank, {regex, value}});
     else
-      result.exact.try_emplace(router::lower_case(key), value);
+      result.exact.try_emplace(lower_case(key), value);
   }
   auto place = result.patterns.begin();
   for (const auto& x : wildcards)
@@ -96,7 +96,7 @@ bool is_lasting_url(const std::string& value) {
 
 /// nginx does not decode keys.
 std::string encoded_key(const std::string& subject, const std::string& key) {
-  const auto size = apps::path_bytes_in_key(template_of(subject), key);
+  const auto size = path_bytes_in_key(template_of(subject), key);
   return replaced(replaced(key.substr(0, size), "%", "%25"), "?", "%3F")
          + key.substr(size);
 }
@@ -108,7 +108,7 @@ const map_source* map_list::find(import_context& context, const std::string& nam
   auto& map = found->second;
   if (is_new)
     for (const auto* x : context.http.own("map")) // The last one for a variable counts.
-      if (router::lower_case(x->arguments[1]) == "$" + name)
+      if (lower_case(x->arguments[1]) == "$" + name)
         map.block = x;
   if (is_new && map.block != nullptr) {
     context.book.keep(*map.block);
@@ -139,7 +139,7 @@ std::string map_list::use(
     draft.of = add(
       block, "part",
       {.of = draft.of, .patterns = {{R"((?s)^(.*?)\.?\z)", placeholder("1")}}});
-  return result = add(block, router::lower_case(block.arguments[1].substr(1)), draft);
+  return result = add(block, lower_case(block.arguments[1].substr(1)), draft);
 }
 
 std::string
@@ -209,4 +209,4 @@ void map_list::write(routes_text& into) const {
     into.append(origin, lines);
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct import_context;
 
@@ -65,4 +65,4 @@ private:
   std::vector<std::pair<const directive*, std::string>> tables_;
 };
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

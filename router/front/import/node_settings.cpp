@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -138,7 +138,7 @@ void check_ciphers(import_context& context) {
     if (raises_security_level(x->arguments[0]))
       context.book.refuse(*x, "the security level cannot be raised; remove @SECLEVEL");
   for (const auto* x : everywhere(context.http, "proxy_ssl_ciphers"))
-    if (router::has_ciphers(x->arguments[0], "DEFAULT"))
+    if (has_ciphers(x->arguments[0], "DEFAULT"))
       context.book.differ(*x, "servers are offered only the default ciphers of OpenSSL");
     else
       context.book.refuse(
@@ -147,7 +147,7 @@ void check_ciphers(import_context& context) {
 
 /// Removes from `common` what `x` does not allow. Refuses `x` if nothing would be left.
 void narrow_list(
-  verdict_book& book, const directive& x, const std::vector<std::string>& allowed,
+  verdict_table& book, const directive& x, const std::vector<std::string>& allowed,
   std::vector<std::string>& common) {
   auto rest = common;
   std::erase_if(rest, [&](const auto& y) { return std::ranges::count(allowed, y) == 0; });
@@ -159,13 +159,13 @@ void narrow_list(
 }
 
 std::string cipher_lines(import_context& context) {
-  const auto usual = router::ciphers_in(router::front_ciphers);
+  const auto usual = ciphers_in(front_ciphers);
   auto ciphers = usual;
   for (const auto* x : everywhere(context.http, "ssl_ciphers"))
-    narrow_list(context.book, *x, router::ciphers_in(x->arguments[0]), ciphers);
+    narrow_list(context.book, *x, ciphers_in(x->arguments[0]), ciphers);
   auto curves = std::vector<std::string>{};
   for (const auto* x : everywhere(context.http, "ssl_ecdh_curve"))
-    if (const auto& list = x->arguments[0]; router::are_curves(list)) {
+    if (const auto& list = x->arguments[0]; are_curves(list)) {
       if (curves.empty())
         curves = split(list, ':');
       narrow_list(context.book, *x, split(list, ':'), curves);
@@ -278,4 +278,4 @@ node_settings(import_context& context, const std::vector<listen_address>& addres
   return result;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

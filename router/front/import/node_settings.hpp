@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct listen_address {
   std::string host;
@@ -24,4 +24,4 @@ address_settings(import_context& context, const directive& server);
 [[nodiscard]] std::string
 node_settings(import_context& context, const std::vector<listen_address>& addresses);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

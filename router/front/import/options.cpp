@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -16,7 +16,7 @@ void add_response_fields(
   auto& replacing = route.tables["response_fields"];
   for (const auto* x : block.inherited("add_header")) {
     book.keep(*x);
-    const auto key = router::lower_case(x->arguments[0]);
+    const auto key = lower_case(x->arguments[0]);
     const auto& name = request.context.field_name(x->arguments[0]);
     const auto value = request.field_value(*x, x->arguments[1]);
     const auto is_always = x->arguments.size() == 3;
@@ -160,7 +160,7 @@ std::string password_lines(import_context& context, const directive& block) {
 void add_response_options(
   symbolic_request& request, const directive& block, route_draft& route) {
   auto& context = request.context;
-  const auto body_max = request.location.how == location_facts::kind::server
+  const auto body_max = request.location.how == location_info::kind::server
                           ? 0
                           : context.amount(block, "client_max_body_size", 1 << 20);
   route.set("body_max", body_max == 0 ? "" : toml_size(body_max));
@@ -230,7 +230,7 @@ internal_target(symbolic_request& request, const directive& by, const std::strin
   return whole_target(request.context.book, by, std::move(result));
 }
 
-void note_new_target(verdict_book& book, const directive& by) {
+void note_new_target(verdict_table& book, const directive& by) {
   book.differ(by, "the new URL may be percent-encoded in another way");
   book.differ(by, "a ? without a query may stay or vanish");
 }
@@ -240,7 +240,7 @@ void note_relative_redirects(import_context& context, const directive& block) {
     context.differences.insert(general::relative_redirects);
 }
 
-std::string whole_target(verdict_book& book, const directive& by, std::string pattern) {
+std::string whole_target(verdict_table& book, const directive& by, std::string pattern) {
   if (!is_constant(pattern))
     note_new_target(book, by);
   if (pattern.find(placeholder("target")) != std::string::npos)
@@ -254,4 +254,4 @@ std::string whole_target(verdict_book& book, const directive& by, std::string pa
   return has_query || pattern.ends_with('?') ? pattern : pattern + "?";
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -8,7 +8,7 @@
 
 #include <arpa/inet.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -48,7 +48,7 @@ std::optional<listed_network> network_in(const std::string& text) {
 
 } // namespace
 
-access_lists access_lists_of(const directive& block, verdict_book& book) {
+access_lists access_lists_of(const directive& block, verdict_table& book) {
   if (block.own("allow").empty() && block.own("deny").empty() && block.parent != nullptr)
     return access_lists_of(*block.parent, book);
   auto result = access_lists{};
@@ -82,4 +82,4 @@ bool is_network(const std::string& text) {
   return x && (text.find(':') == text.npos || !bits_of_ipv4().starts_with(x->bits));
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct access_lists {
   std::vector<std::string> allow;
@@ -17,9 +17,9 @@ struct access_lists {
 
 /// The lists that apply in `block`. An entry within an earlier one is dropped. Of the remaining
 /// entries that have a client, the first one is then the smallest.
-[[nodiscard]] access_lists access_lists_of(const directive& block, verdict_book& book);
+[[nodiscard]] access_lists access_lists_of(const directive& block, verdict_table& book);
 
 /// Whether `text` is an IP address, or a network of only one family.
 [[nodiscard]] bool is_network(const std::string& text);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -25,7 +25,7 @@ struct proxy_url {
 
 std::optional<proxy_url> url_of(symbolic_request& request, const directive& pass) {
   const auto text = request.chosen(pass, request.evaluate(pass, pass.arguments[0]));
-  const auto scheme = router::lower_case(text.substr(0, text.find("://")));
+  const auto scheme = lower_case(text.substr(0, text.find("://")));
   if (!is_among(scheme, "http https") || scheme.size() == text.size())
     return std::nullopt;
   const auto rest = text.substr(scheme.size() + 3);
@@ -69,7 +69,7 @@ void add_new_path(
   }
   if (
     url.path.find('%') < url.path.find('?')
-    && (url.has_variables || how == location_facts::kind::exact))
+    && (url.has_variables || how == location_info::kind::exact))
     book.refuse(pass, "the path would be encoded twice; use `rewrite ... break`");
   if (!url.path.empty() && url.path != placeholder("target"))
     note_new_target(book, pass);
@@ -85,10 +85,10 @@ void add_new_path(
     route.add("new_path", new_path_of(request.target(pass)));
   else if (url.path.empty())
     return;
-  else if (pass.parent->name == "location" && how == location_facts::kind::exact)
+  else if (pass.parent->name == "location" && how == location_info::kind::exact)
     route.add("new_path", new_path_of(url.path));
   else if (
-    pass.parent->name == "location" && how == location_facts::kind::prefix
+    pass.parent->name == "location" && how == location_info::kind::prefix
     && url.path.find('?') == std::string::npos)
     route.add("new_prefix", toml_text(url.path));
   else
@@ -146,7 +146,7 @@ bool is_usual_field(
 /// The `proxy_set_header` for a field, or null.
 const directive* setter_of(const directive& block, std::string_view key) {
   for (const auto* x : block.inherited("proxy_set_header"))
-    if (router::equals_ignoring_case(x->arguments[0], key))
+    if (equals_ignoring_case(x->arguments[0], key))
       return x;
   return nullptr;
 }
@@ -161,14 +161,13 @@ bool asks_to_keep(
       pass, "servers get HTTP/1.1, as with `proxy_http_version 1.1`");
   const auto* x = setter_of(block, "connection");
   // A part of a configuration often lacks the map for this variable.
-  if (x == nullptr || (x->arguments[1].find('$') != std::string::npos && request.context.maps.find(request.context, router::lower_case(x->arguments[1].substr(1))) == nullptr))
+  if (x == nullptr || (x->arguments[1].find('$') != std::string::npos && request.context.maps.find(request.context, lower_case(x->arguments[1].substr(1))) == nullptr))
     return false;
   const auto value = request.evaluate(*x, x->arguments[1]);
   const auto all
     = is_constant(value) ? std::vector{value} : request.context.maps.values_of(value);
   return !all.empty() && std::ranges::all_of(all, [&](const std::string& y) {
-    return is_old ? router::lower_case(y) == "keep-alive"
-                  : router::lower_case(y) != "close";
+    return is_old ? lower_case(y) == "keep-alive" : lower_case(y) != "close";
   });
 }
 
@@ -177,7 +176,7 @@ bool names_upgrade(symbolic_request& request, const directive* x) {
   if (x == nullptr || x->arguments[1].empty())
     return false;
   auto& context = request.context;
-  const auto text = router::lower_case(x->arguments[1]);
+  const auto text = lower_case(x->arguments[1]);
   // The usual map needs no condition, and a part of a configuration often lacks it.
   const auto* map = context.maps.find(context, text.substr(1));
   const auto agrees = [](const auto& y) {
@@ -223,7 +222,7 @@ void add_request_fields(
   fields["Host"] = toml_text(url.host);
   auto seen = std::set<std::string>{};
   for (const auto* x : block.inherited("proxy_set_header")) {
-    const auto key = router::lower_case(x->arguments[0]);
+    const auto key = lower_case(x->arguments[0]);
     const auto& text = x->arguments[1];
     const auto& name = request.context.field_name(x->arguments[0]);
     book.keep(*x);
@@ -244,8 +243,7 @@ void add_request_fields(
   auto hides_server = true;
   for (const auto* x : block.inherited("proxy_pass_header")) {
     book.keep(*x);
-    hides_server
-      = hides_server && !router::equals_ignoring_case(x->arguments[0], "server");
+    hides_server = hides_server && !equals_ignoring_case(x->arguments[0], "server");
     if (!block.inherited("proxy_hide_header").empty())
       book.differ(*x, "it does not undo proxy_hide_header");
   }
@@ -356,10 +354,10 @@ void add_switches(import_context& context, const directive& block, route_draft& 
   route.set("accel_redirect", "");
   for (const auto* x : block.inherited("proxy_ignore_headers"))
     for (const auto& word : x->arguments)
-      if (router::equals_ignoring_case(word, "x-accel-redirect")) {
+      if (equals_ignoring_case(word, "x-accel-redirect")) {
         context.book.keep(*x);
         route.set("accel_redirect", "false");
-      } else if (router::equals_ignoring_case(word, "x-accel-buffering"))
+      } else if (equals_ignoring_case(word, "x-accel-buffering"))
         context.book.differ(*x, "X-Accel-Buffering is obeyed");
 }
 
@@ -388,7 +386,7 @@ void answer_with_servers(
   if (url->has_tls)
     wish.lines += tls_lines(request, block, *url);
   for (const auto* x : context.http.own("upstream"))
-    if (router::lower_case(x->arguments[0]) == router::lower_case(url->address))
+    if (lower_case(x->arguments[0]) == lower_case(url->address))
       wish.upstream = x;
   if (wish.upstream != nullptr && context.book.is_closed(*wish.upstream)) {
     context.book.refuse(pass, "it needs the upstream at " + wish.upstream->place());
@@ -411,4 +409,4 @@ void answer_with_servers(
   add_cache(context, block, route);
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

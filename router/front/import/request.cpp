@@ -8,7 +8,7 @@
 #include <array>
 #include <utility>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -43,9 +43,9 @@ bool only_informs(std::string_view name) {
 } // namespace
 
 symbolic_request::symbolic_request(
-  import_context& shared, server_facts& site, const location_facts& place, choices& ways)
+  import_context& shared, server_info& site, const location_info& place, choices& ways)
     : context{shared}, server{site}, location{place}, choices_{ways} {
-  using kind = location_facts::kind;
+  using kind = location_info::kind;
   now_.path = location.how == kind::exact ? location.text : placeholder("path");
   now_.groups.is_lost
     = std::ranges::any_of(server.hosts, [](const auto& x) { return x.starts_with('~'); });
@@ -152,7 +152,7 @@ std::string symbolic_request::variable(const directive& by, const std::string& n
     return {};
   }
   context.spend(by, 1);
-  const auto key = router::lower_case(name);
+  const auto key = lower_case(name);
   const auto saved = now_;
   ++depth_;
   const auto lookups = path_lookups_;
@@ -178,7 +178,7 @@ std::string symbolic_request::variable(const directive& by, const std::string& n
 void symbolic_request::check_other_blocks(
   const directive& by, const std::string& name, bool is_set, bool reads_path) {
   const auto& all = *server.block;
-  const auto is_early = location.how == location_facts::kind::server;
+  const auto is_early = location.how == location_info::kind::server;
   if (!server.checked_reads.emplace(location.block, name, is_set, reads_path).second)
     return;
   const auto captures = [&](const directive* x) {
@@ -290,10 +290,10 @@ std::string symbolic_request::extended(const directive& set, const std::string& 
   auto other = without_groups(set, variable(set, name));
   auto matched = without_groups(
     set, context.expand(set, set.arguments[1], [&](const std::string& x) {
-      if (number_of(x) || names_group(*set.parent, router::lower_case(x)))
+      if (number_of(x) || names_group(*set.parent, lower_case(x)))
         context.book.refuse(
           set, "so many `if` cannot add groups to a variable; use `map`");
-      return router::lower_case(x) == name ? other : variable(set, x);
+      return lower_case(x) == name ? other : variable(set, x);
     }));
   if (!test.holds)
     std::swap(matched, other);
@@ -417,7 +417,7 @@ std::string symbolic_request::mapped(const directive& by, const map_source& map)
 std::string symbolic_request::unknown(const directive& by, const std::string& name) {
   const auto is_set_here
     = !follows_other_location() && sets_variable(*location.block, name)
-      && (location.how == location_facts::kind::server
+      && (location.how == location_info::kind::server
           || (!is_carried_by_rewrite(*server.block, name)
               && !is_passed_on(*server.block, *location.block, name)));
   const auto is_part_of_host
@@ -455,8 +455,8 @@ bool symbolic_request::fits(
     return true;
   const auto start = subject == placeholder("target") ? "/"
                      : !is_path                       ? constant_start(subject)
-                     : location.how == location_facts::kind::prefix ? location.text
-                                                                    : "/";
+                     : location.how == location_info::kind::prefix ? location.text
+                                                                   : "/";
   return test.may_match(start)
          && (test.must_match(start) || choices_.decide(subject, test, values));
 }
@@ -491,7 +491,7 @@ void symbolic_request::assign(const directive& x) {
     else if (set->arguments[0] == "$args" || !set->arguments[0].starts_with('$'))
       context.book.refuse(
         *set, "only own variables can be set; `rewrite` can change the query");
-  const auto name = x.name == "set" ? router::lower_case(x.arguments[0]) : "";
+  const auto name = x.name == "set" ? lower_case(x.arguments[0]) : "";
   now_.last = &assignments_.emplace_back(
     assignment{&x, name.substr(name.empty() ? 0 : 1), 0, now_});
   if (x.name == "set")
@@ -553,7 +553,7 @@ std::string symbolic_request::path_after(const directive& by, const std::string&
 }
 
 bool symbolic_request::follows_other_location() const {
-  return location.how == location_facts::kind::named
+  return location.how == location_info::kind::named
          || !location.block->own("internal").empty();
 }
 
@@ -562,4 +562,4 @@ bool symbolic_request::may_have_tls(const directive& by) {
          && (!server.has_http || !equals(by, placeholder("scheme"), {"http"}));
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -15,17 +15,16 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 class symbolic_request {
 public:
   symbolic_request(
-    import_context& shared, server_facts& site, const location_facts& place,
-    choices& ways);
+    import_context& shared, server_info& site, const location_info& place, choices& ways);
 
   import_context& context;
-  server_facts& server;
-  const location_facts& location;
+  server_info& server;
+  const location_info& location;
 
   /// A `rewrite` that has put the encoded target into the path. Only `proxy_pass` can use that.
   const directive* raw_rewrite = nullptr;
@@ -150,4 +149,4 @@ private:
   std::string missing_; // A variable that the field lacks.
 };
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

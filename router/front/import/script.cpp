@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -30,7 +30,7 @@ class script_run {
 public:
   explicit script_run(symbolic_request& request)
       : request_{request}, book_{request.context.book}, block_{request.location.block},
-        is_early_{request.location.how == location_facts::kind::server} {
+        is_early_{request.location.how == location_info::kind::server} {
     route_.origin = block_;
   }
 
@@ -72,7 +72,7 @@ private:
       book_.keep(*x);
       auto methods = std::vector<std::string>{};
       for (const auto& word : x->arguments)
-        methods.push_back(router::upper_case(word));
+        methods.push_back(upper_case(word));
       if (std::ranges::count(methods, "GET") > std::ranges::count(methods, "HEAD"))
         methods.emplace_back("HEAD");
       if (!request_.equals(*x, placeholder("method"), methods)) {
@@ -244,7 +244,7 @@ private:
     if (text.empty() || *status == 204 || *status == 304)
       return flow::answered;
     route_.add("text", toml_text(template_of(text)));
-    if (request_.location.how != location_facts::kind::exact)
+    if (request_.location.how != location_info::kind::exact)
       book_.differ(x, "the text has one type, whatever the ending of the path");
     route_.add("content_type", toml_text(text_type(request_, *block_)));
     return flow::answered;
@@ -294,7 +294,7 @@ private:
   }
 
   symbolic_request& request_;
-  verdict_book& book_;
+  verdict_table& book_;
   const directive* block_;                  // Whose settings apply.
   std::vector<const directive*> undecided_; // The `if` after that block.
   bool is_early_;
@@ -316,11 +316,11 @@ route_draft redirect_to_slash(symbolic_request& request) {
     return closed_route(*place.block);
   auto result = route_draft{.origin = place.block};
   auto path = std::string{};
-  router::append_encoded(place.text, path);
+  append_encoded(place.text, path);
   result.add("redirect", toml_text(path + "{?query}"));
   add_response_options(request, *place.block, result);
   add_no_checks(result);
   return result;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -6,7 +6,7 @@
 
 #include <optional>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// The route for the request in its location. Before a location is chosen, it is nothing if the
 /// server lets the request pass unchanged.
@@ -15,4 +15,4 @@ namespace troupe::nginx {
 /// The 301 with which nginx answers `/api` if the location `/api/` has `proxy_pass`.
 [[nodiscard]] route_draft redirect_to_slash(symbolic_request& request);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

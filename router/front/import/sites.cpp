@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -29,13 +29,13 @@ struct server_port {
 };
 
 struct server_draft {
-  server_facts facts;
+  server_info info;
   std::vector<server_port> ports{};
   std::vector<route_draft> routes{};
   bool has_all_names = true;
 };
 
-std::optional<server_port> read_listen(verdict_book& book, const directive& x) {
+std::optional<server_port> read_listen(verdict_table& book, const directive& x) {
   const auto& text = x.arguments[0];
   const auto colon = text.find(':', text.rfind(']') + 1);
   const auto host = number_of(text) ? "*" : text.substr(0, colon);
@@ -69,14 +69,14 @@ std::optional<server_port> read_listen(verdict_book& book, const directive& x) {
 }
 
 /// Returns false if a name is refused.
-bool read_names(import_context& context, server_facts& into) {
+bool read_names(import_context& context, server_info& into) {
   auto has_all = std::ranges::none_of(into.block->children, [](const auto& x) {
     return x->name == "server_name" && !x->is_valid;
   });
   for (const auto* x : into.block->own("server_name"))
     for (const auto& word : x->arguments) {
       context.book.keep(*x);
-      const auto name = router::lower_case(word);
+      const auto name = lower_case(word);
       if (x == into.block->own("server_name")[0] && &word == x->arguments.data())
         into.first_name = name.substr(name.starts_with('.') ? 1 : 0);
       const auto stem = name.starts_with("*.") ? name.substr(2)
@@ -123,13 +123,12 @@ public:
         close_heirs(x);
     const auto settings = node_settings(context_, addresses);
     for (auto& x : servers_) {
-      x.facts.has_right_address
-        = address_settings(context_, *x.facts.block) == context_.address_settings;
+      x.info.has_right_address
+        = address_settings(context_, *x.info.block) == context_.address_settings;
       for (const auto& port : x.ports)
         for (const auto& host : hosts_at(x, port.number))
-          x.facts.takes_no_host
-            = x.facts.takes_no_host || host.empty() || host == no_host;
-      x.routes = routes_of_server(context_, x.facts);
+          x.info.takes_no_host = x.info.takes_no_host || host.empty() || host == no_host;
+      x.routes = routes_of_server(context_, x.info);
     }
     into.append(nullptr, settings);
     context_.groups.write(into);
@@ -144,8 +143,8 @@ private:
     book_.keep(block);
     auto& server = servers_.emplace_back(server_draft{{&block}});
     for (const auto* x : everywhere(block, "set"))
-      server.facts.own_variables.insert(router::lower_case(x->arguments[0]).erase(0, 1));
-    server.has_all_names = read_names(context_, server.facts);
+      server.info.own_variables.insert(lower_case(x->arguments[0]).erase(0, 1));
+    server.has_all_names = read_names(context_, server.info);
     for (const auto* x : block.own("listen"))
       if (const auto port = read_listen(book_, *x))
         server.ports.push_back(*port);
@@ -172,8 +171,8 @@ private:
   void check_ports(server_draft& server, std::vector<listen_address>& addresses) {
     for (const auto& x : server.ports) {
       const auto has_tls = ports_.at(x.number).has_tls;
-      (has_tls ? server.facts.has_https : server.facts.has_http) = true;
-      if (is_misplaced(server.facts.block, x.number))
+      (has_tls ? server.info.has_https : server.info.has_http) = true;
+      if (is_misplaced(server.info.block, x.number))
         book_.refuse(
           *x.origin, "other servers have this port at other addresses, and sites cannot "
                      "tell addresses apart; give this server a port of its own");
@@ -193,12 +192,12 @@ private:
     for (const auto& port : server.ports)
       for (const auto& x : servers_)
         if (
-          &x != &server && ports_.at(port.number).addresses.contains(x.facts.block)
+          &x != &server && ports_.at(port.number).addresses.contains(x.info.block)
           && std::ranges::any_of(hosts_at(x, port.number), takes_others))
           book_.refuse_block(
-            *x.facts.block,
+            *x.info.block,
             "it could get the requests for a refused name of the server at "
-              + server.facts.block->place() + "; correct that name");
+              + server.info.block->place() + "; correct that name");
   }
 
   /// The hosts of a server at a port. An empty one stands for all others.
@@ -208,20 +207,20 @@ private:
     for (const auto misplaced : {false, true})
       for (const auto& x : servers_)
         if (
-          ports_.at(number).addresses.contains(x.facts.block)
-          && is_misplaced(x.facts.block, number) == misplaced)
+          ports_.at(number).addresses.contains(x.info.block)
+          && is_misplaced(x.info.block, number) == misplaced)
           rivals.push_back(&x);
     const auto own_place = std::ranges::find(rivals, &server);
     auto result = std::vector<std::string>{};
-    for (const auto& host : server.facts.hosts)
+    for (const auto& host : server.info.hosts)
       if (
         std::ranges::count(result, host) == 0
         && std::none_of(rivals.begin(), own_place, [&](const auto* x) {
-             return std::ranges::count(x->facts.hosts, host) > 0;
+             return std::ranges::count(x->info.hosts, host) > 0;
            }))
         result.push_back(host);
     const auto marked = std::ranges::find_if(rivals, [&](const auto* x) {
-      return !is_misplaced(x->facts.block, number)
+      return !is_misplaced(x->info.block, number)
              && std::ranges::any_of(x->ports, [&](const server_port& y) {
                   return y.number == number && y.is_default;
                 });
@@ -302,7 +301,7 @@ private:
 
   /// A server becomes several sites if its hosts differ between its ports.
   void write_server(const server_draft& server, routes_text& into) {
-    const auto& block = *server.facts.block;
+    const auto& block = *server.info.block;
     auto sites = std::map<std::vector<std::string>, std::set<std::uint64_t>>{};
     for (const auto& x : server.ports)
       if (const auto hosts = hosts_at(server, x.number); !hosts.empty())
@@ -331,16 +330,16 @@ private:
     }
   }
 
-  struct port_facts {
+  struct port_info {
     bool has_tls = false;
     bool has_certificate = false;
     std::map<const directive*, std::set<std::string>> addresses; // Of each server.
   };
 
   import_context& context_;
-  verdict_book& book_;
+  verdict_table& book_;
   std::vector<server_draft> servers_;
-  std::map<std::uint64_t, port_facts> ports_;
+  std::map<std::uint64_t, port_info> ports_;
 };
 
 } // namespace
@@ -349,4 +348,4 @@ void write_sites(import_context& context, routes_text& into) {
   site_writer{context}.write(into);
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

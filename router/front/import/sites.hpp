@@ -4,9 +4,9 @@
 #include "router/front/import/context.hpp"
 #include "router/front/import/draft.hpp"
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// Writes the settings of the node as a comment, then the groups and the sites.
 void write_sites(import_context& context, routes_text& into);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

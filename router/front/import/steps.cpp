@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -40,7 +40,7 @@ bool is_url(std::string_view text) {
 
 bool sets_variable(const directive& x, const std::string& name) {
   if (x.is_valid && x.name == "set")
-    return router::lower_case(x.arguments[0]) == "$" + name;
+    return lower_case(x.arguments[0]) == "$" + name;
   return std::ranges::any_of(
     x.children, [&](const auto& y) { return sets_variable(*y, name); });
 }
@@ -48,7 +48,7 @@ bool sets_variable(const directive& x, const std::string& name) {
 bool reads_variable(const directive& x, const std::string& name) {
   const auto first = x.arguments.begin() + (x.is_valid && x.name == "set" ? 1 : 0);
   return std::any_of(first, x.arguments.end(), [&](const std::string& y) {
-    return replaced(router::lower_case(y), "${", "$").find("$" + name) != y.npos;
+    return replaced(lower_case(y), "${", "$").find("$" + name) != y.npos;
   });
 }
 
@@ -63,7 +63,7 @@ bool is_extended_often(const directive& block, const std::string& name) {
 
 bool names_group(const directive& x, const std::string& name) {
   return std::ranges::any_of(x.arguments, [&](const std::string& y) {
-    return router::lower_case(y).find("<" + name + ">") != std::string::npos;
+    return lower_case(y).find("<" + name + ">") != std::string::npos;
   });
 }
 
@@ -142,4 +142,4 @@ bool is_deferred(const directive& x) {
          || (x.name == "if" && everywhere(x, "rewrite return break").empty());
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// All valid directives with one of the names, in all blocks.
 [[nodiscard]] std::vector<const directive*>
@@ -53,4 +53,4 @@ is_passed_on(const directive& block, const directive& here, const std::string& n
 /// Whether the import evaluates `x` only if a route needs a variable that it sets.
 [[nodiscard]] bool is_deferred(const directive& x);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -8,7 +8,7 @@
 #include <array>
 #include <map>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -203,7 +203,7 @@ bool has_clean_words(const directive& x) {
 
 class surveyor {
 public:
-  explicit surveyor(verdict_book& book) : book_{book} {
+  explicit surveyor(verdict_table& book) : book_{book} {
     for (const auto& row : fixed_rows)
       for (const auto& name : split(row.names, ' '))
         fixed_.emplace_back(name, &row);
@@ -309,13 +309,13 @@ private:
       book_.refuse(cause, "its block is left out");
   }
 
-  verdict_book& book_;
+  verdict_table& book_;
   std::vector<std::pair<std::string, const fixed_row*>> fixed_;
   std::multimap<std::string, const translated_row*> translated_;
 };
 
 } // namespace
 
-void survey(directive& root, verdict_book& book) { surveyor{book}.visit_children(root); }
+void survey(directive& root, verdict_table& book) { surveyor{book}.visit_children(root); }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -12,7 +12,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -382,4 +382,4 @@ parse(std::string_view text, const std::string& path, const file_source& files) 
   return result;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

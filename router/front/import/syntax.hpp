@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct directive {
   std::string name{};
@@ -68,4 +68,4 @@ struct configuration {
 [[nodiscard]] expected<configuration>
 parse(std::string_view text, const std::string& path, const file_source& files);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <array>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -29,13 +29,13 @@ constexpr auto steps_of_import = std::size_t{500'000};
 
 /// What `front set` would refuse, each as "routes:LINE: sentence".
 std::vector<std::string> mistakes_in(const std::string& routes) {
-  const auto rules = apps::parse_front_rules(routes, "routes");
+  const auto rules = parse_front_rules(routes, "routes");
   return rules ? rules->doubts : std::vector{sentence_of(rules.error())};
 }
 
 /// Refuses the directive behind a line that the reader of routes does not accept.
 void refuse_mistake(
-  const std::string& mistake, const routes_text& text, verdict_book& book) {
+  const std::string& mistake, const routes_text& text, verdict_table& book) {
   const auto parts = split(mistake, ':');
   const auto line = parts.size() > 2 ? number_of(parts[1]) : std::nullopt;
   const auto* origin = line ? text.origin_of(*line) : nullptr;
@@ -56,7 +56,7 @@ translate(std::string_view text, const std::string& path, const import_options& 
   const auto files = parse(text, path, options.files);
   if (!files)
     return files.error();
-  auto book = verdict_book{};
+  auto book = verdict_table{};
   auto& root = *files->root;
   survey(root, book);
   const auto blocks
@@ -97,4 +97,4 @@ translate(std::string_view text, const std::string& path, const import_options& 
   }
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

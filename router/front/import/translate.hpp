@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 struct import_options {
   file_source files;
@@ -34,4 +34,4 @@ struct translation {
 [[nodiscard]] expected<translation>
 translate(std::string_view text, const std::string& path, const import_options& options);
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

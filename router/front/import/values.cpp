@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 namespace {
 
@@ -200,4 +200,4 @@ std::string template_of(std::string_view pattern) {
   return result;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// Whether `word` is one of `words`, which blanks separate.
 [[nodiscard]] bool is_among(std::string_view word, std::string_view words);
@@ -59,4 +59,4 @@ using toml_entries = std::map<std::string, std::string>;
 /// The placeholder `{?query}`. Its name has no `?`, which would be taken for the query's start.
 inline constexpr auto marked_query = std::string_view{"\x01marked_query\x02"};
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 std::string_view to_string(verdict_kind x) {
   switch (x) {
@@ -28,7 +28,7 @@ std::string to_string(const verdict& x) {
     x.reason));
 }
 
-void verdict_book::judge(
+void verdict_table::judge(
   const directive& x, verdict_kind kind, const std::string& reason) {
   if (x.parent == nullptr)
     return; // The root is in no file.
@@ -42,7 +42,7 @@ void verdict_book::judge(
     old.reason += "; " + reason;
 }
 
-void verdict_book::refuse(const directive& x, const std::string& why) {
+void verdict_table::refuse(const directive& x, const std::string& why) {
   judge(x, verdict_kind::refused, why);
   const auto* block
     = x.name == "map" ? &x : x.parent; // Who reads a closed map is refused.
@@ -54,22 +54,22 @@ void verdict_book::refuse(const directive& x, const std::string& why) {
     closed_.push_back(block);
 }
 
-void verdict_book::refuse_block(const directive& x, const std::string& why) {
+void verdict_table::refuse_block(const directive& x, const std::string& why) {
   judge(x, verdict_kind::refused, why);
   if (std::ranges::count(closed_, &x) == 0)
     closed_.push_back(&x);
 }
 
-bool verdict_book::is_closed(const directive& block) const {
+bool verdict_table::is_closed(const directive& block) const {
   return std::ranges::count(closed_, &block) > 0
          || (block.parent != nullptr && is_closed(*block.parent));
 }
 
-std::vector<verdict> verdict_book::all() const {
+std::vector<verdict> verdict_table::all() const {
   auto result = std::vector<verdict>{};
   for (const auto& x : verdicts_)
     result.push_back(x.second);
   return result;
 }
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::nginx {
+namespace troupe::router::front::nginx {
 
 /// A later one replaces an earlier one.
 enum class verdict_kind : std::uint8_t { not_needed, kept, differs, refused };
@@ -29,7 +29,7 @@ struct verdict {
 
 /// A directive can count for many routes. It ends with the gravest of its verdicts, and with all
 /// reasons for that one.
-class verdict_book {
+class verdict_table {
 public:
   void judge(const directive& x, verdict_kind kind, const std::string& reason);
 
@@ -58,4 +58,4 @@ private:
   std::vector<const directive*> closed_;
 };
 
-} // namespace troupe::nginx
+} // namespace troupe::router::front::nginx

@@ -1,6 +1,6 @@
 troupe_library(NAME router_front_limits
   SOURCES
-    courier_actor.cpp
+    sync_actor.cpp
     gate_io.cpp
     key_io.cpp
     key_table.cpp

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -151,7 +151,7 @@ limits_gate::passage limits_gate::passage_of(const gate_request& x) const {
     if (
       (x.met_limits & kind_of_limit(rule)) != 0 || (x.denial != 0 && !rule.counts_denied))
       return;
-    if (const auto value = counted_as(rule, x.facts)) {
+    if (const auto value = counted_as(rule, x.info)) {
       const auto bit = bit_of_carried(x, name);
       if (((x.met_limits | way.result.met_limits) & bit) == 0)
         way.steps.emplace_back(found->second, sip_hash(used->salt, name + " " + *value));
@@ -263,7 +263,7 @@ time_point limits_gate::tick() {
 
 // -- changes
 
-void limits_gate::join(const node_id& self, const cluster_id& cluster, courier send) {
+void limits_gate::join(const node_id& self, const cluster_id& cluster, dispatcher send) {
   const auto text = to_string(cluster);
   const auto salt = sip_key{sip_hash({0, 0}, text), sip_hash({0, 1}, text)};
   const auto lock = std::lock_guard{mutex_};
@@ -282,7 +282,7 @@ void limits_gate::release() {
   setup_ = std::make_shared<const setup>(setup{});
 }
 
-void limits_gate::rules_are(const front_rules& rules) {
+void limits_gate::rules_are(const front::rules& rules) {
   auto lock = std::unique_lock{mutex_};
   auto next = *setup_;
   auto former = std::exchange(next.limits, {});
@@ -344,4 +344,4 @@ std::vector<limit_row> limits_gate::rows() const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// What the gate needs done.
 struct limits_errand {
@@ -35,9 +35,9 @@ struct limit_row {
   limit_counts counts; ///< Since this node has had a limit of this name.
 };
 
-class limits_gate final : public front_gate {
+class limits_gate final : public gate {
 public:
-  using courier = std::function<void(limits_errand)>;
+  using dispatcher = std::function<void(limits_errand)>;
 
   /// The nodes that have each limit.
   using fronts_by_limit = std::map<std::string, std::set<node_id>>;
@@ -45,7 +45,7 @@ public:
   limits_gate(std::function<time_point()> clock, metrics_registry& metrics);
 
   /// Until then, the node is the only front. `send` is called on any thread.
-  void join(const node_id& self, const cluster_id& cluster, courier send);
+  void join(const node_id& self, const cluster_id& cluster, dispatcher send);
 
   /// All clients come to one node at a time, so it gets the whole of an `active_max`.
   /// Call it before `join`.
@@ -54,7 +54,7 @@ public:
   /// Drops the courier.
   void release();
 
-  void rules_are(const front_rules& rules) override;
+  void rules_are(const front::rules& rules) override;
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x) override;
 
   void fronts_are(fronts_by_limit all);
@@ -79,7 +79,7 @@ private:
   struct setup {
     std::map<std::string, std::shared_ptr<limit>> limits{};
     sip_key salt{}; // Clients do not know it, so they cannot choose keys that collide.
-    courier send = [](const limits_errand&) {};
+    dispatcher send = [](const limits_errand&) {};
   };
 
   [[nodiscard]] std::shared_ptr<const setup> current() const;
@@ -99,4 +99,4 @@ private:
   fronts_by_limit fronts_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

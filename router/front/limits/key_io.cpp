@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -71,7 +71,7 @@ sole_argument(std::string_view query, const std::string& wanted) {
   return result.get();
 }
 
-std::optional<std::string> counted_value(const request_key& key, const request_facts& x) {
+std::optional<std::string> counted_value(const request_key& key, const request_info& x) {
   switch (key.which) {
     case request_key::part::address:
       break;
@@ -91,7 +91,7 @@ std::optional<std::string> counted_value(const request_key& key, const request_f
 
 } // namespace
 
-std::optional<std::string> counted_as(const limit_rule& rule, const request_facts& x) {
+std::optional<std::string> counted_as(const limit_rule& rule, const request_info& x) {
   if (!rule.key)
     return "";
   const auto value = rule.composed_key
@@ -104,4 +104,4 @@ std::optional<std::string> counted_as(const limit_rule& rule, const request_fact
                                   : "a" + network_of(std::string{x.client});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

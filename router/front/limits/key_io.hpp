@@ -2,12 +2,12 @@
 #pragma once
 
 #include "router/front/routes/limit_rule.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Returns the same text for requests that count together, however they encode the value.
 ///
@@ -15,6 +15,6 @@ namespace troupe::router {
 /// has different values for it, because servers disagree on which of them is valid.
 /// Returns nothing if the rule does not count the request.
 [[nodiscard]] std::optional<std::string>
-counted_as(const limit_rule& rule, const request_facts& x);
+counted_as(const limit_rule& rule, const request_info& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 // The second lets a key that is in use keep its tokens, and an answer find its question.
 bool key_record::is_idle(time_point now) const {
@@ -40,4 +40,4 @@ void key_table::drop_oldest() {
   records_.pop_back();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

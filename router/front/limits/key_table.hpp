@@ -14,7 +14,7 @@
 #include <list>
 #include <unordered_map>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct key_record {
   static constexpr auto long_ago = time_point{duration::min() / 2};
@@ -29,7 +29,7 @@ struct key_record {
   /// When the first of `tokens` becomes valid. Without tokens: the owner has none before.
   time_point next = long_ago;
   time_point asked_at = long_ago;
-  std::uint64_t open_question = 0; ///< Its number, or 0.
+  std::uint64_t open_query = 0; ///< Its number, or 0.
   std::uint32_t tokens = 0;
   std::uint32_t unreported = 0; ///< Admitted from the own share.
   std::uint64_t seen = 0;       ///< Requests since `asked_at`.
@@ -65,4 +65,4 @@ private:
   std::uint64_t forgotten_count_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

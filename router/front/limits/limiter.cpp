@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -82,12 +82,12 @@ limiter::outcome limiter::request_token(limit_key key, time_point now, output& o
   if (const auto verdict = use_token(x, now))
     return {verdict};
   const auto is_open
-    = x.open_question != 0 && now < x.asked_at + ask_again_after && fronts_.size() > 1;
+    = x.open_query != 0 && now < x.asked_at + ask_again_after && fronts_.size() > 1;
   if (waiters_.size() >= waiting_max || (is_open && now >= x.asked_at + wait_max))
     return {use_share(x, now)};
   if (!is_open) {
     ask(x, 1, now, out);
-    if (x.open_question == 0) // This node is the owner.
+    if (x.open_query == 0) // This node is the owner.
       return {use_token(x, now)};
   }
   const auto number = ++last_number_;
@@ -111,8 +111,8 @@ limiter::answered(const node_id& from, const token_answer& x, time_point now) {
   if (x.number == 0)
     return result;
   auto& record = keys_.at(x.key, now);
-  if (record.open_question == x.number)
-    record.open_question = 0;
+  if (record.open_query == x.number)
+    record.open_query = 0;
   // The owner may still have another version of the rule, with larger numbers.
   take(
     record, {std::min(x.granted, rule_.burst + lease_size()),
@@ -222,7 +222,7 @@ void limiter::serve_waiters(key_record& x, time_point now, output& out) {
       out.verdicts.emplace_back(at->second, *verdict);
       waiters_.erase(at->second);
       at = waiters_by_key_.erase(at);
-    } else if (x.open_question == 0) {
+    } else if (x.open_query == 0) {
       ask(x, static_cast<std::size_t>(std::distance(at, end)), now, out);
     } else {
       break;
@@ -261,11 +261,11 @@ void limiter::ask(key_record& x, std::size_t waiting, time_point now, output& ou
   x.seen = 0;
   x.asked_at = now;
   const auto owner = choose_owner(x.key, now, out);
-  x.open_question = owner == self_ ? 0 : ++last_number_;
+  x.open_query = owner == self_ ? 0 : ++last_number_;
   if (owner == self_)
     take(x, give(x, wanted, used, now));
   else
-    send(owner, {name_, x.key, x.open_question, wanted, used}, now, out);
+    send(owner, {name_, x.key, x.open_query, wanted, used}, now, out);
 }
 
 void limiter::send(const node_id& to, token_question x, time_point now, output& out) {
@@ -298,4 +298,4 @@ node_id limiter::choose_owner(limit_key key, time_point now, output& out) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

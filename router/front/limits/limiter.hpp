@@ -31,7 +31,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct limit_verdict {
   bool is_admitted = false;
@@ -146,4 +146,4 @@ private:
   limit_counts counts_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -1,8 +1,8 @@
 #include "cluster/founding/founding.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/front/limits/admin.pb.h"
-#include "router/front/limits/courier_actor.hpp"
 #include "router/front/limits/parts.hpp"
+#include "router/front/limits/sync_actor.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/routes/address_lease.hpp"
 
@@ -17,7 +17,7 @@
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -29,34 +29,34 @@ void prepare_limits(parts::environment& in) {
     [&in] { return in.context.clock->now(); }, *in.context.metrics);
   if (!in.config_of<address_config>().public_address.empty())
     gate->has_moving_address();
-  in.board->put(gate);
-  in.board->get<front_gates*>()->limits = gate;
+  in.locator->put(gate);
+  in.locator->get<gates*>()->limits = gate;
 }
 
 std::vector<actors::child_spec> limits_children(parts::environment& in) {
-  if (in.loops == nullptr || !in.config_of<front_config>().is_on())
+  if (in.loops == nullptr || !in.config_of<config>().is_on())
     return {};
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(
-      make_limits_courier,
-      limits_courier_environment{
-        &in.context, in.board->get<limits_gate*>(), in.board->get<cluster::links_actor>(),
-        in.board->get<registry::registry_actor>(),
-        in.board->get<cluster::stored_identity>().id,
-        in.board->get<cluster::charter>().cluster});
-    in.names->put(limits_courier_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
+      make_limits_sync, limits_sync_environment{
+                          &in.context, in.locator->get<limits_gate*>(),
+                          in.locator->get<cluster::links_actor>(),
+                          in.locator->get<registry::registry_actor>(),
+                          in.locator->get<cluster::stored_identity>().id,
+                          in.locator->get<cluster::charter>().cluster});
+    in.names->put(limits_sync_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
     return actors::child_handle{actor};
   };
-  return {{limits_courier_name, start}};
+  return {{limits_sync_name, start}};
 }
 
 // -- questions
 
 void tell_own_limits(
-  const parts::asked& in, const v1::OwnFrontLimitsQuery&,
+  const parts::rpc_context& in, const v1::OwnFrontLimitsQuery&,
   const parts::answer<v1::OwnFrontLimitsQuery>& to) {
   auto reply = v1::OwnFrontLimitsQuery::Reply{};
-  for (const auto& x : in.node->board->get<limits_gate*>()->rows()) {
+  for (const auto& x : in.node->locator->get<limits_gate*>()->rows()) {
     auto& row = *reply.add_limits();
     row.set_name(x.name);
     row.set_key(x.rule.key_text());
@@ -121,7 +121,7 @@ private:
 };
 
 void gather_limits(
-  const parts::asked& in, const v1::FrontLimitsQuery&,
+  const parts::rpc_context& in, const v1::FrontLimitsQuery&,
   const parts::answer<v1::FrontLimitsQuery>& to) {
   const auto sums = std::make_shared<limit_sums>();
   cluster::ask_all<v1::OwnFrontLimitsQuery>(
@@ -199,12 +199,12 @@ parts::part front_limits_part() {
     .register_codecs = register_token_codecs,
     .prepare = prepare_limits,
     .children = limits_children,
-    .questions
-    = {parts::seeing(parts::answering(gather_limits)), parts::among_nodes(parts::answering(tell_own_limits))},
+    .rpcs
+    = {parts::for_viewers(parts::answering(gather_limits)), parts::among_nodes(parts::answering(tell_own_limits))},
   };
 }
 
-std::vector<apps::front_action> front_limits_actions() {
+std::vector<action> limits_actions() {
   return {
     {.name = "limits",
      .arguments = "",
@@ -212,4 +212,4 @@ std::vector<apps::front_action> front_limits_actions() {
      .run = parts::showing(ask_limits, view_limits)}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

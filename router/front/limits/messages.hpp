@@ -6,11 +6,11 @@
 
 #include <caf/allowed_unsafe_message_type.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 void register_token_codecs(actors::message_codecs& codecs);
 
-} // namespace troupe::router
+} // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::token_question)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::token_answer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::token_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::token_answer)

@@ -6,9 +6,9 @@
 
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 [[nodiscard]] parts::part front_limits_part();
-[[nodiscard]] std::vector<apps::front_action> front_limits_actions();
+[[nodiscard]] std::vector<action> limits_actions();
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The hash of what makes requests count together. It is the same on all nodes.
 using limit_key = std::uint64_t;
@@ -35,4 +35,4 @@ struct token_answer {
   friend bool operator==(const token_answer&, const token_answer&) = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -48,4 +48,4 @@ void register_token_codecs(actors::message_codecs& codecs) {
     codecs, actors::lane::bulk, to_wire, from_wire);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -1,6 +1,6 @@
 troupe_library(NAME router_front_proxy
   SOURCES
-    book_io.cpp
+    request_log_io.cpp
     call_io.cpp
     departure_io.cpp
     exchange_io.cpp
@@ -22,10 +22,10 @@ troupe_library(NAME router_front_proxy
     thread_io.cpp
     tls_client_io.cpp
     spool_io.cpp
-    visit_cache_io.cpp
-    visit_gates_io.cpp
-    visit_io.cpp
-    visit_routing_io.cpp
+    request_context_cache_io.cpp
+    request_context_gates_io.cpp
+    request_context_io.cpp
+    request_context_routing_io.cpp
     whole_request.proto
     whole_request_wire.cpp
     worker_io.cpp

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
-struct front_action {
+struct action {
   std::string_view name;      ///< The first argument of the command.
   std::string_view arguments; ///< Shown in the help: "[URL] [--tag TAG]".
   std::string_view about;     ///< Continues "front NAME ...", without a full stop.
@@ -16,4 +16,4 @@ struct front_action {
   parts::command_run run{};
 };
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
@@ -99,14 +99,14 @@ void address_actor_state::perform(const output& out) {
 
 // -- the catalog
 
-void address_actor_state::write(const router::address_lease::write& x) {
+void address_actor_state::write(const address_lease::write& x) {
   auto put = storage::catalog_put{key_, x.value, storage::is_absent{}};
   if (x.expected)
     put.expected = storage::has_version{*x.expected};
-  auto request = router::write_catalog("front/address/", put, core_->answer_within());
+  auto request = write_catalog("front/address/", put, core_->answer_within());
   self_->request(environment_.data, 2 * core_->answer_within(), std::move(request))
     .then(
-      [this](const router::data_reply& answer) {
+      [this](const data_reply& answer) {
         const auto reply = storage::decode_catalog_reply(answer.reply);
         if (reply && reply->status == catalog_status::ok)
           perform(core_->written(answer.at.seq.value(), now()));
@@ -117,11 +117,10 @@ void address_actor_state::write(const router::address_lease::write& x) {
 }
 
 void address_actor_state::read() {
-  auto request
-    = router::read_catalog(storage::catalog_get{key_}, environment_.config.lease);
+  auto request = read_catalog(storage::catalog_get{key_}, environment_.config.lease);
   self_->request(environment_.data, 2 * environment_.config.lease, std::move(request))
     .then(
-      [this](const router::data_reply& answer) {
+      [this](const data_reply& answer) {
         const auto reply = storage::decode_catalog_reply(answer.reply);
         if (!reply)
           return perform(core_->failed(now()));
@@ -154,7 +153,7 @@ void address_actor_state::set_address(bool has_moved) {
 void address_actor_state::run(const std::vector<std::string>& command) {
   // After this time another node may have the address, and the command must not take effect.
   const auto done
-    = router::run_program({.command = command}, {}, environment_.config.lease);
+    = actors::run_program({.command = command}, {}, environment_.config.lease);
   if (!done)
     environment_.context->log.error(
       "the public address cannot be set; the node needs CAP_NET_ADMIN, and the packages "
@@ -189,4 +188,4 @@ void drain_front(
     release_address{sure_reply(std::move(close), [](const auto& x) { x(); }), vacate});
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -23,7 +23,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// The node leaves: gives the address to another one, and then calls `done`.
 struct release_address {
@@ -43,9 +43,9 @@ using address_actor = caf::typed_actor<
 
 struct address_environment {
   const actors::actor_context* context = nullptr;
-  router::data_client_actor data;
+  data_client_actor data;
   registry::registry_actor registry;
-  router::address_config config;
+  address_config config;
   std::string self; ///< The name of this node.
   random_source random{0};
 };
@@ -63,12 +63,12 @@ public:
   std::uint64_t on(const registry::push& x);
 
 private:
-  using output = router::address_lease::output;
+  using output = address_lease::output;
 
   void subscribe();
   void perform(const output& out);
   void announce(const std::string& value);
-  void write(const router::address_lease::write& x);
+  void write(const address_lease::write& x);
   void read();
   void set_address(bool has_moved);
   void run(const std::vector<std::string>& command);
@@ -77,7 +77,7 @@ private:
   pointer self_;
   address_environment environment_;
   std::string key_; // Of the entry in the catalog.
-  std::optional<router::address_lease> core_;
+  std::optional<address_lease> core_;
   actors::wake_timer alarm_;
   time_point has_address_until_ = time_point::min(); // A failed renewal does not end it.
   std::function<void()> released_ = [] {};
@@ -95,6 +95,6 @@ void drain_front(
   const open_front& front, const address_actor& holder, duration within,
   std::function<void()> done);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::release_address)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::release_address)

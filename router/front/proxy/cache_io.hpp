@@ -1,4 +1,4 @@
-/// What the front needs of the response cache. Its part enters it in `front_gates`.
+/// What the front needs of the response cache. Its part enters it in `gates`.
 #pragma once
 
 #include "router/front/proxy/request.hpp"
@@ -13,7 +13,7 @@ namespace troupe::actors {
 class event_loop;
 } // namespace troupe::actors
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// A request at a route with a cache. Its *origin* is the route's group or service.
 class cache_client : public front_client {
@@ -61,19 +61,19 @@ public:
 };
 
 /// Thread-safe.
-class front_cache {
+class cache {
 public:
-  front_cache() = default;
-  front_cache(const front_cache&) = delete;
-  front_cache& operator=(const front_cache&) = delete;
+  cache() = default;
+  cache(const cache&) = delete;
+  cache& operator=(const cache&) = delete;
 
-  /// As `front_gate::rules_are`.
-  virtual void rules_are(const front_rules& rules) = 0;
+  /// As `gate::rules_are`.
+  virtual void rules_are(const front::rules& rules) = 0;
 
   [[nodiscard]] virtual std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) = 0;
 
 protected:
-  ~front_cache() = default;
+  ~cache() = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

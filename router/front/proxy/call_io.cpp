@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -28,7 +28,7 @@ bool is_ascii(std::string_view text) {
 call_exchange::~call_exchange() { all_held_bytes_ -= held_bytes_; }
 
 void call_exchange::prepare(
-  const request_head& head, std::string_view path, const request_facts& facts,
+  const request_head& head, std::string_view path, const request_info& info,
   bool is_from_proxy) {
   const auto& about = client_.about();
   const auto& rule = *about.where->rule;
@@ -39,10 +39,10 @@ void call_exchange::prepare(
   is_head_ = head.method == "HEAD";
   if (rule.whole_request) {
     call_.is_whole = true;
-    call_.is_encrypted = facts.is_encrypted;
+    call_.is_encrypted = info.is_encrypted;
     call_.may_repeat = rule.retry_unsafe || is_head_ || head.method == "GET";
-    call_.request.path = facts.bare;
-    call_.request.query = facts.query.value_or("");
+    call_.request.path = info.bare;
+    call_.request.query = info.query.value_or("");
     correct_origin(call_.request.fields, head.host, is_from_proxy);
     std::erase_if(call_.request.fields, [&](const auto& x) {
       return !is_allowed_name(x.first, rule.field_names);
@@ -109,4 +109,4 @@ void call_exchange::respond(const http_response& x) {
   client_.finish();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,7 +6,7 @@
 
 #include "actors/engine/asio_loop.hpp"
 #include "router/front/proxy/request.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/handler_io.hpp"
 
@@ -20,9 +20,9 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-struct front_call {
+struct call {
   std::string service;
   std::string method; ///< Of the service.
   http_request request;
@@ -41,7 +41,7 @@ struct front_call {
 };
 
 /// Must not block.
-using front_caller = std::function<void(front_call, http_responder)>;
+using front_caller = std::function<void(call, http_responder)>;
 
 class call_exchange final : public http_exchange {
 public:
@@ -54,7 +54,7 @@ public:
 
   /// Call it first. `path` names the method, unless the route does.
   void prepare(
-    const request_head& head, std::string_view path, const request_facts& facts,
+    const request_head& head, std::string_view path, const request_info& info,
     bool is_from_proxy);
 
   void receive(std::string_view payload, bool last) override;
@@ -70,7 +70,7 @@ private:
   std::atomic<std::size_t>& all_held_bytes_; // Bodies in memory, of all exchanges.
   actors::event_loop& loop_;
   front_client& client_;
-  front_call call_;
+  front::call call_;
   std::size_t held_bytes_ = 0;
   bool called_ = false;
   bool is_head_ = false;
@@ -78,4 +78,4 @@ private:
   std::shared_ptr<call_exchange*> self_ = std::make_shared<call_exchange*>(this);
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

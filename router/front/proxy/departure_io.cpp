@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <memory>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -82,4 +82,4 @@ void front_departure::await(condition holds, time_point until, const callback& n
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -15,7 +15,7 @@
 #include <mutex>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class front_departure {
 public:
@@ -55,4 +55,4 @@ private:
   std::vector<share> shares_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

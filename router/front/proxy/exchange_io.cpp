@@ -8,7 +8,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -49,11 +49,11 @@ std::string_view method_and_path(std::string_view request_line) {
 
 } // namespace
 
-front_exchange::front_exchange(front_client& client)
+exchange::exchange(front_client& client)
     : client_{client}, rule_{*client.about().where->rule},
       servers_{*client.about().where->servers} {}
 
-front_exchange::~front_exchange() {
+exchange::~exchange() {
   if (waiting_)
     servers_.stop_waiting(*this);
   if (server_) {
@@ -64,7 +64,7 @@ front_exchange::~front_exchange() {
 
 // -- the request
 
-void front_exchange::prepare(
+void exchange::prepare(
   const request_head& head, std::string_view target, bool from_proxy,
   const std::vector<field_rule>& fields) {
   const auto& about = client_.about();
@@ -94,7 +94,7 @@ void front_exchange::prepare(
     request_, {upgrade_, rule_.field_names, servers_.config().kept_connections_max == 0});
 }
 
-void front_exchange::receive(std::string_view payload, bool last) {
+void exchange::receive(std::string_view payload, bool last) {
   request_complete_ = last;
   auto chunk = std::string{};
   if (has_chunks_ && !tunnel_) {
@@ -115,26 +115,26 @@ void front_exchange::receive(std::string_view payload, bool last) {
   }
   if (!server_->send(payload, last)) {
     server_->release(false);
-    return lose_server(server_trouble::broken);
+    return lose_server(server_failure::broken);
   }
   if (tunnel_ && last)
     server_->end_output();
 }
 
 // The first piece of the body starts the exchange, however large the head is.
-bool front_exchange::wants_body() const {
+bool exchange::wants_body() const {
   if (!begun_)
     return true;
   return connected_ ? server_->unsent_bytes() < buffered_bytes_max
                     : request_.size() < buffered_bytes_max;
 }
 
-void front_exchange::request_moved() {
+void exchange::request_moved() {
   if (wants_body())
     client_.resume();
 }
 
-server_group::choice front_exchange::pick() {
+server_group::choice exchange::pick() {
   return servers_.pick(
     {.key = key_,
      .bound = bound_,
@@ -142,7 +142,7 @@ server_group::choice front_exchange::pick() {
      .has_turn = waiting_ || attempts_ > 0});
 }
 
-void front_exchange::try_next_server() {
+void exchange::try_next_server() {
   auto picked = pick();
   if (picked.why == server_group::refusal::busy) {
     waiting_ = servers_.wait(*this, tried_.empty() ? bound_ : std::nullopt);
@@ -153,7 +153,7 @@ void front_exchange::try_next_server() {
   use(std::move(picked));
 }
 
-bool front_exchange::try_again() {
+bool exchange::try_again() {
   auto picked = pick();
   if (picked.why == server_group::refusal::busy)
     return false;
@@ -162,12 +162,12 @@ bool front_exchange::try_again() {
   return true;
 }
 
-void front_exchange::give_up() {
+void exchange::give_up() {
   waiting_ = false;
   client_.refuse(503);
 }
 
-void front_exchange::use(server_group::choice picked) {
+void exchange::use(server_group::choice picked) {
   if (picked.why != server_group::refusal::none)
     return client_.refuse(attempts_ == 0 ? 503 : late_ ? 504 : 502);
   ++attempts_;
@@ -189,7 +189,7 @@ void front_exchange::use(server_group::choice picked) {
   server_ = servers_.connect(asked_.server, *this);
 }
 
-std::shared_ptr<front_connection> front_exchange::take_kept() {
+std::shared_ptr<front_connection> exchange::take_kept() {
   auto own = has_own_connection_ ? login_connections::find(client_, servers_) : nullptr;
   if (!own || own->server() != asked_.server)
     return servers_.take_idle(asked_.server, *this);
@@ -197,7 +197,7 @@ std::shared_ptr<front_connection> front_exchange::take_kept() {
   return own;
 }
 
-void front_exchange::release(
+void exchange::release(
   const std::shared_ptr<front_connection>& server, bool server_stays) {
   if (binds_login_)
     server->make_private();
@@ -206,36 +206,36 @@ void front_exchange::release(
     && (!server->is_private() || login_connections::keep(client_, server)));
 }
 
-void front_exchange::connected() {
+void exchange::connected() {
   connected_ = true;
   send_request();
 }
 
-void front_exchange::send_request() {
+void exchange::send_request() {
   sent_ = server_->send(request_, request_complete_);
   if (sent_)
     return client_.resume();
   server_->release(false);
-  lose_server(server_trouble::broken);
+  lose_server(server_failure::broken);
 }
 
-void front_exchange::server_failed(server_trouble why) { lose_server(why); }
+void exchange::server_failed(server_failure why) { lose_server(why); }
 
 /// The connection to the server is closed. Asks another server, or tells the client.
-void front_exchange::lose_server(server_trouble why) {
+void exchange::lose_server(server_failure why) {
   const auto lost = std::exchange(server_, nullptr);
   connected_ = false;
-  if (why == server_trouble::no_descriptor && !responding_) {
+  if (why == server_failure::no_descriptor && !responding_) {
     servers_.ended(std::move(asked_), server_group::outcome::cancelled);
     return client_.refuse(503);
   }
   // The server may close a connection that it has served before at any time.
-  fresh_ = why == server_trouble::broken && lost->is_used() && partial_head_.empty()
+  fresh_ = why == server_failure::broken && lost->is_used() && partial_head_.empty()
            && !responding_;
-  late_ = why == server_trouble::late;
+  late_ = why == server_failure::late;
   // A stream may be quiet for long, and its server has answered.
   const auto blames_server
-    = !fresh_ && !(late_ && responding_) && why != server_trouble::no_descriptor;
+    = !fresh_ && !(late_ && responding_) && why != server_failure::no_descriptor;
   if (blames_server) {
     servers_.log_failure(
       asked_.server, why, method_and_path(client_.about().subject.request()));
@@ -254,14 +254,14 @@ void front_exchange::lose_server(server_trouble why) {
 }
 
 // A kept connection that the server had closed is no attempt, unless that happens all the time.
-bool front_exchange::may_repeat() const {
+bool exchange::may_repeat() const {
   return attempts_ < std::max<std::size_t>(rule_.attempts_max, fresh_ ? 2 : 1)
          && repeatable_ && (is_safe_ || rule_.retry_unsafe || !sent_);
 }
 
 // -- the response
 
-void front_exchange::received(std::string_view bytes) {
+void exchange::received(std::string_view bytes) {
   if (responding_)
     return pass_on(bytes, nullptr);
   if (partial_head_.empty())
@@ -271,7 +271,7 @@ void front_exchange::received(std::string_view bytes) {
   take_head(input);
 }
 
-void front_exchange::take_head(std::string_view input) {
+void exchange::take_head(std::string_view input) {
   thread_local auto head = response_head{}; // Keeps its memory.
   for (;;) {
     const auto parsed
@@ -282,7 +282,7 @@ void front_exchange::take_head(std::string_view input) {
     }
     if (parsed.is == head_result::state::rejected) {
       server_->release(false);
-      return lose_server(server_trouble::malformed);
+      return lose_server(server_failure::malformed);
     }
     input.remove_prefix(head.bytes);
     if (head.status == 101)
@@ -298,7 +298,7 @@ void front_exchange::take_head(std::string_view input) {
   }
 }
 
-bool front_exchange::asks_another(unsigned status) {
+bool exchange::asks_another(unsigned status) {
   if (std::ranges::find(rule_.retry_statuses, status) == rule_.retry_statuses.end())
     return false;
   fresh_ = false;
@@ -312,7 +312,7 @@ bool front_exchange::asks_another(unsigned status) {
 }
 
 /// The client will not get this response. `rest` is what has arrived of its body.
-void front_exchange::leave_response(
+void exchange::leave_response(
   const response_head& head, std::string_view rest, server_group::outcome how) {
   const auto is_whole
     = head.body == body_kind::none
@@ -324,7 +324,7 @@ void front_exchange::leave_response(
   release(server, is_whole && head.keep_alive && head.status != 101);
 }
 
-void front_exchange::begin_response(const response_head& head, std::string_view rest) {
+void exchange::begin_response(const response_head& head, std::string_view rest) {
   using outcome = server_group::outcome;
   binds_login_ = binds_login_ || binds_login(head);
   if (const auto idle_time = announced_idle_time(head))
@@ -361,11 +361,11 @@ void front_exchange::begin_response(const response_head& head, std::string_view 
   pass_on(rest, &start);
 }
 
-void front_exchange::change_protocol(const response_head& head, std::string_view rest) {
+void exchange::change_protocol(const response_head& head, std::string_view rest) {
   // A tunnel cannot begin within a chunk. The server is not blamed, because a client may be the cause.
   if (!switches_to_offered(head, upgrade_) || (has_chunks_ && !request_complete_)) {
     servers_.log_failure(
-      asked_.server, server_trouble::malformed,
+      asked_.server, server_failure::malformed,
       method_and_path(client_.about().subject.request()));
     leave_response(head, rest, server_group::outcome::cancelled);
     return client_.refuse(502);
@@ -383,7 +383,7 @@ void front_exchange::change_protocol(const response_head& head, std::string_view
 }
 
 /// Sends `head`, if there is one, and the payload in `input`.
-void front_exchange::pass_on(std::string_view input, const response_start* head) {
+void exchange::pass_on(std::string_view input, const response_start* head) {
   auto joined = std::string{}; // Only several pieces need a copy.
   auto last = std::string_view{};
   while (!input.empty() && !body_.done() && !body_.broken()) {
@@ -397,7 +397,7 @@ void front_exchange::pass_on(std::string_view input, const response_start* head)
   client_.send({.head = head, .data = last, .last = body_.done()});
   if (body_.broken()) {
     server_->release(false);
-    return lose_server(server_trouble::malformed);
+    return lose_server(server_failure::malformed);
   }
   if (body_.done())
     return complete(server_keeps_ && input.empty());
@@ -405,24 +405,24 @@ void front_exchange::pass_on(std::string_view input, const response_start* head)
     server_->pause();
 }
 
-void front_exchange::output_moved() {
+void exchange::output_moved() {
   if (server_ && client_.unsent_bytes() <= buffered_bytes_max)
     server_->go_on();
 }
 
-void front_exchange::client_ended() {
+void exchange::client_ended() {
   if (!tunnel_)
     client_.abort();
 }
 
-void front_exchange::server_ended() {
+void exchange::server_ended() {
   if (responding_ && body_.until_close())
     return complete(false);
   server_->release(false);
-  lose_server(server_trouble::broken);
+  lose_server(server_failure::broken);
 }
 
-void front_exchange::complete(bool server_stays) {
+void exchange::complete(bool server_stays) {
   const auto server = std::exchange(server_, nullptr);
   // The life of a tunnel is no response time.
   servers_.ended(
@@ -432,4 +432,4 @@ void front_exchange::complete(bool server_stays) {
   client_.finish();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -20,15 +20,15 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-class front_exchange final : public http_exchange,
-                             public front_server_user,
-                             public waiting_request {
+class exchange final : public http_exchange,
+                       public front_server_user,
+                       public waiting_request {
 public:
   /// @pre the route of `client` has a group.
-  explicit front_exchange(front_client& client);
-  ~front_exchange() override;
+  explicit exchange(front_client& client);
+  ~exchange() override;
 
   /// Call it first. `from_proxy`: as `forwarded_client::trusted`.
   void prepare(
@@ -44,7 +44,7 @@ public:
   void received(std::string_view bytes) override;
   void request_moved() override;
   void server_ended() override;
-  void server_failed(server_trouble why) override;
+  void server_failed(server_failure why) override;
 
   bool try_again() override;
   void give_up() override;
@@ -54,7 +54,7 @@ private:
   void try_next_server();
   void use(server_group::choice picked);
   void send_request();
-  void lose_server(server_trouble why);
+  void lose_server(server_failure why);
   void take_head(std::string_view input);
   void begin_response(const response_head& head, std::string_view rest);
   void change_protocol(const response_head& head, std::string_view rest);
@@ -70,7 +70,7 @@ private:
   [[nodiscard]] bool asks_another(unsigned status);
 
   front_client& client_;
-  const front_route& rule_;
+  const route& rule_;
   front_servers& servers_;
 
   std::shared_ptr<front_connection> server_; // Null before the first and after the last.
@@ -105,4 +105,4 @@ private:
   bool server_keeps_ = false; // It accepts another request after this one.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -14,14 +14,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
 constexpr std::size_t piece_bytes = std::size_t{128} << 10;
 
 /// Empty: the usual one.
-std::string_view own_type_of(const front_route& route, std::string_view name) {
+std::string_view own_type_of(const front::route& route, std::string_view name) {
   const auto& types = route.file_types;
   if (types.empty())
     return {};
@@ -47,22 +47,22 @@ front_file::entry front_file::open(const std::string& file) {
   const auto opened = ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (opened < 0) {
     if (errno == EMFILE || errno == ENFILE)
-      trouble_ = outcome::no_room;
-    else if (errno == EACCES && trouble_ == outcome::nothing)
-      trouble_ = outcome::forbidden;
+      failure_ = outcome::no_room;
+    else if (errno == EACCES && failure_ == outcome::nothing)
+      failure_ = outcome::forbidden;
     return entry::none;
   }
-  struct stat facts {};
-  if (::fstat(opened, &facts) != 0 || !S_ISREG(facts.st_mode)) {
+  struct stat info {};
+  if (::fstat(opened, &info) != 0 || !S_ISREG(info.st_mode)) {
     ::close(opened);
-    return S_ISDIR(facts.st_mode) ? entry::folder : entry::none;
+    return S_ISDIR(info.st_mode) ? entry::folder : entry::none;
   }
   if (const auto former = std::exchange(descriptor_, opened); former >= 0)
     ::close(former);
-  bytes = static_cast<std::uint64_t>(facts.st_size);
+  bytes = static_cast<std::uint64_t>(info.st_size);
   changed = wall_point{
-    std::chrono::seconds{facts.st_mtim.tv_sec}
-    + std::chrono::nanoseconds{facts.st_mtim.tv_nsec}};
+    std::chrono::seconds{info.st_mtim.tv_sec}
+    + std::chrono::nanoseconds{info.st_mtim.tv_nsec}};
   return entry::file;
 }
 
@@ -103,11 +103,11 @@ void front_file::choose_variant() {
 void front_file::search() {
   for (const auto& x : candidates) {
     found = look_at(x);
-    if (found != outcome::nothing || trouble_ == outcome::no_room)
+    if (found != outcome::nothing || failure_ == outcome::no_room)
       break;
   }
-  if (found == outcome::nothing || trouble_ == outcome::no_room)
-    found = trouble_;
+  if (found == outcome::nothing || failure_ == outcome::no_room)
+    found = failure_;
   if (found != outcome::file && found != outcome::index)
     return;
   if (has_variants)
@@ -124,7 +124,7 @@ void front_file::read(std::uint64_t first, std::size_t count) {
 
 // -- the response
 
-void file_exchange::start(const request_head& head, const front_route* route) {
+void file_exchange::start(const request_head& head, const front::route* route) {
   auto answer = answer_with_file(
     file_wish{head}, {file_->name, file_->bytes, file_->changed,
                       route != nullptr ? own_type_of(*route, file_->name) : ""});
@@ -180,4 +180,4 @@ error check_front_user(bool allows_root) {
     "front.allow_root is false; run the node as another user than root");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

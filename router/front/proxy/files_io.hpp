@@ -1,6 +1,6 @@
 /// Finds files for the routes of the front, and sends them.
 ///
-/// A `front_worker` does all that may wait for the disk. A file is read in pieces, and no faster
+/// A `worker` does all that may wait for the disk. A file is read in pieces, and no faster
 /// than its client takes them.
 #pragma once
 
@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The search for a file, and then that file. One thread at a time uses it: the loop waits while
 /// the worker does.
@@ -68,7 +68,7 @@ private:
   void choose_variant();
 
   int descriptor_ = -1;
-  outcome trouble_ = outcome::nothing;
+  outcome failure_ = outcome::nothing;
 };
 
 /// Answers one request with a file that was found.
@@ -76,11 +76,11 @@ class file_exchange final : public http_exchange {
 public:
   /// @pre the references outlive it.
   file_exchange(
-    front_worker& worker, front_client& client, std::shared_ptr<front_file> file)
+    front::worker& worker, front_client& client, std::shared_ptr<front_file> file)
       : worker_{worker}, client_{client}, file_{std::move(file)} {}
 
   /// May finish the exchange, so this is the last action. `route` may be null.
-  void start(const request_head& head, const front_route* route);
+  void start(const request_head& head, const front::route* route);
 
   void receive(std::string_view, bool) override {}
   [[nodiscard]] bool wants_body() const override { return false; }
@@ -91,7 +91,7 @@ private:
   void read_on();
   void take_piece();
 
-  front_worker& worker_;
+  front::worker& worker_;
   front_client& client_;
   std::shared_ptr<front_file> file_;
   std::shared_ptr<bool> life_ = std::make_shared<bool>();
@@ -103,4 +103,4 @@ private:
 /// Fails with ec::invalid_config if this process runs as root, but must not.
 [[nodiscard]] error check_front_user(bool allows_root);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

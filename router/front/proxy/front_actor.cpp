@@ -14,12 +14,12 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
 using namespace std::chrono_literals;
-using router::down_servers_name;
+using front::down_servers_name;
 
 constexpr auto snapshot_deadline = 10s;
 
@@ -38,7 +38,7 @@ registry::entry_key registered_servers_key() {
   return {registry::entry_kind::config, std::string{registered_servers_name}, {}};
 }
 
-void front_actor_state::start(const front_actor_environment& environment) {
+void actor_state::start(const actor_environment& environment) {
   environment_ = environment;
   if (!environment.servers.empty())
     announce();
@@ -53,8 +53,8 @@ void front_actor_state::start(const front_actor_environment& environment) {
   subscribe(down_servers_name);
 }
 
-void front_actor_state::announce() {
-  const auto text = print_value(environment_.servers);
+void actor_state::announce() {
+  const auto text = troupe::print_value(environment_.servers);
   const auto bytes = as_bytes(text);
   self_
     ->request(
@@ -63,7 +63,7 @@ void front_actor_state::announce() {
     .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
 }
 
-void front_actor_state::subscribe(std::string_view entries) {
+void actor_state::subscribe(std::string_view entries) {
   auto wanted = registry::subscribe_entries{
     {registry::entry_kind::config, std::string{entries}},
     caf::actor_cast<registry::registry_listener>(self_)};
@@ -72,28 +72,26 @@ void front_actor_state::subscribe(std::string_view entries) {
 }
 
 /// Looks up the names of servers in the background.
-void front_actor_state::check(
-  router::front_rules rules, router::rules_origin origin, callback done) {
+void actor_state::check(front::rules rules, rules_origin origin, callback done) {
   const auto number = ++check_count_;
   checks_.emplace(number, std::move(done));
   const auto self = caf::actor_cast<front_actor>(self_);
   environment_.front->check(std::move(rules), origin, [self, number](auto x) {
     caf::anon_send(
-      self, front_rules_checked{
-              number,
-              std::make_shared<const expected<router::checked_rules_ptr>>(std::move(x))});
+      self, rules_checked{
+              number, std::make_shared<const expected<checked_rules_ptr>>(std::move(x))});
   });
 }
 
-void front_actor_state::on(const front_rules_checked& x) {
+void actor_state::on(const rules_checked& x) {
   const auto done = checks_.extract(x.number);
   if (!done.empty())
     done.mapped()(*x.result);
 }
 
-caf::result<caf::ok_atom> front_actor_state::on(const check_front_rules& x) {
+caf::result<caf::ok_atom> actor_state::on(const check_front_rules& x) {
   auto promise = self_->make_response_promise<caf::ok_atom>();
-  check(x.rules, router::rules_origin::proposed, [promise](const auto& checked) mutable {
+  check(x.rules, rules_origin::proposed, [promise](const auto& checked) mutable {
     if (checked)
       promise.deliver(caf::ok_atom_v);
     else
@@ -103,7 +101,7 @@ caf::result<caf::ok_atom> front_actor_state::on(const check_front_rules& x) {
 }
 
 // The others probe the server themselves. So it does not matter if an entry is lost.
-void front_actor_state::on(const server_health_news& x) {
+void actor_state::on(const server_health_news& x) {
   const auto key = registry::entry_key{
     registry::entry_kind::config, std::string{down_servers_name}, x.server};
   const auto ignore = [](const error&) {};
@@ -119,7 +117,7 @@ void front_actor_state::on(const server_health_news& x) {
       .then([](caf::ok_atom) {}, ignore);
 }
 
-std::uint64_t front_actor_state::on(const registry::push& x) {
+std::uint64_t actor_state::on(const registry::push& x) {
   if (x.wanted.name == registered_servers_name)
     take_servers(x);
   else
@@ -129,23 +127,23 @@ std::uint64_t front_actor_state::on(const registry::push& x) {
 }
 
 // Another node has found a server down.
-void front_actor_state::suspect(const registry::view_change& x) const {
+void actor_state::suspect(const registry::view_change& x) const {
   if (x.removed || x.entry.owner == registry::owner_id{environment_.self})
     return;
   environment_.front->suspect(x.entry.key.instance);
 }
 
-void front_actor_state::take_servers(const registry::push& x) {
+void actor_state::take_servers(const registry::push& x) {
   auto& registered = environment_.front->registered;
   const auto before = registered;
   if (x.snapshot)
     registered.clear();
   for (const auto& [entry, removed] : *x.changes) {
     registered.erase(entry.owner);
-    auto servers = std::vector<router::registration>{};
+    auto servers = std::vector<front::registration>{};
     if (removed || entry.owner.is_catalog())
       continue;
-    if (const auto wrong = read_value(as_text(entry.value), servers))
+    if (const auto wrong = troupe::read_value(as_text(entry.value), servers))
       environment_.context->log.error(
         "registered servers of the load balancer cannot be read", "owner",
         to_string(entry.owner), "why", sentence_of(wrong));
@@ -156,10 +154,10 @@ void front_actor_state::take_servers(const registry::push& x) {
     apply();
 }
 
-void front_actor_state::on(const parts::document_text& x) {
+void actor_state::on(const parts::document_text& x) {
   if (x.name == registered_servers_name) {
-    auto added = std::vector<router::registration>{};
-    if (const auto wrong = x.version == 0 ? error{} : read_value(x.text, added))
+    auto added = std::vector<front::registration>{};
+    if (const auto wrong = x.version == 0 ? error{} : troupe::read_value(x.text, added))
       return x.done(wrong);
     environment_.front->added = std::move(added);
     x.done({});
@@ -169,10 +167,10 @@ void front_actor_state::on(const parts::document_text& x) {
     next_ = written_rules{environment_.front->file_rules, 0, x.done};
     return apply();
   }
-  actors::in_worker<router::front_rules>(
+  actors::in_worker<front::rules>(
     self_, *environment_.context, actors::work_kind::documents,
     [text = x.text] { return parse_front_rules(text, "front"); },
-    [this, x](expected<router::front_rules> rules) {
+    [this, x](expected<front::rules> rules) {
       if (!rules)
         return cannot_use(x.version, rules.error());
       next_ = written_rules{std::move(*rules), x.version, x.done};
@@ -181,27 +179,27 @@ void front_actor_state::on(const parts::document_text& x) {
 }
 
 // One look-up at a time. What changes meanwhile is applied after it.
-void front_actor_state::apply() {
+void actor_state::apply() {
   has_news_ = true;
   if (checked_)
     return;
   has_news_ = false;
   checked_ = next_ ? std::exchange(next_, std::nullopt) : used_;
-  auto servers = std::set<router::registration>{}; // In the same order on all nodes.
+  auto servers = std::set<front::registration>{}; // In the same order on all nodes.
   for (const auto& [_, registered] : environment_.front->registered)
     servers.insert(registered.begin(), registered.end());
   servers.insert(environment_.front->added.begin(), environment_.front->added.end());
   auto rules = checked_->rules;
-  for (const auto& x : router::add_registered(servers, rules))
+  for (const auto& x : add_registered(servers, rules))
     environment_.context->log.warn(
       "no group of the load balancer accepts a registered server", "server",
       print_value(x));
-  check(std::move(rules), router::rules_origin::stored, [this](const auto& checked) {
+  check(std::move(rules), rules_origin::stored, [this](const auto& checked) {
     applied(checked);
   });
 }
 
-void front_actor_state::applied(const expected<router::checked_rules_ptr>& checked) {
+void actor_state::applied(const expected<checked_rules_ptr>& checked) {
   const auto rules = *std::exchange(checked_, std::nullopt);
   const auto is_new = rules.version != used_.version;
   if (checked) {
@@ -229,7 +227,7 @@ void front_actor_state::applied(const expected<router::checked_rules_ptr>& check
     apply();
 }
 
-void front_actor_state::cannot_use(std::uint64_t version, const error& why) {
+void actor_state::cannot_use(std::uint64_t version, const error& why) {
   unusable_version_ = std::max(unusable_version_, version);
   environment_.context->log.error(
     "the new rules of the load balancer cannot be used; the former ones stay", "version",
@@ -247,9 +245,9 @@ void front_actor_state::cannot_use(std::uint64_t version, const error& why) {
 }
 
 // Stored rules are the same on all nodes, so they raise one alert.
-void front_actor_state::show_doubts() const {
+void actor_state::show_doubts() const {
   const auto is_file = used_.version == 0;
-  const auto stored = std::string{front_rules_key};
+  const auto stored = std::string{rules_key};
   const auto& subject = is_file ? environment_.node : stored;
   const auto& doubts = used_.rules.doubts;
   auto& troubles = *environment_.troubles;
@@ -267,7 +265,7 @@ void front_actor_state::show_doubts() const {
   troubles.raise({.condition = routes_doubtful, .subject = subject, .text = text});
 }
 
-void front_actor_state::show_unreadable(const std::vector<std::string>& sentences) {
+void actor_state::show_unreadable(const std::vector<std::string>& sentences) {
   if (sentences.empty())
     return environment_.troubles->end(authorities_unreadable, environment_.node);
   environment_.troubles->raise(
@@ -282,14 +280,13 @@ void front_actor_state::show_unreadable(const std::vector<std::string>& sentence
     environment_.context->clock->after(self_, retry_after, caf::tick_atom_v);
 }
 
-void front_actor_state::on(caf::tick_atom) {
+void actor_state::on(caf::tick_atom) {
   will_read_again_ = false;
   apply();
 }
 
 front_actor::behavior_type make_front(
-  front_actor::stateful_pointer<front_actor_state> self,
-  const front_actor_environment& environment) {
+  front_actor::stateful_pointer<actor_state> self, const actor_environment& environment) {
   actors::install_defaults(self, environment.context);
   self->state.start(environment);
   return {
@@ -297,9 +294,9 @@ front_actor::behavior_type make_front(
     [self](const server_health_news& x) { self->state.on(x); },
     [self](const registry::push& x) { return self->state.on(x); },
     [self](const parts::document_text& x) { self->state.on(x); },
-    [self](const front_rules_checked& x) { self->state.on(x); },
+    [self](const rules_checked& x) { self->state.on(x); },
     [self](caf::tick_atom) { self->state.on(caf::tick_atom_v); },
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

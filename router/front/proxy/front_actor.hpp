@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/engine/behavior.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/document.hpp"
-#include "actors/parts/troubles.hpp"
 #include "registry/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/front/proxy/port_io.hpp"
@@ -26,10 +26,10 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// The entry of the catalog with the rules, as the text of their file.
-inline constexpr auto front_rules_key = std::string_view{"front"};
+inline constexpr auto rules_key = std::string_view{"front"};
 
 /// The name of the entries in the registry with servers that register themselves: one of each
 /// node and one of the catalog, each with a list of `router::registration`.
@@ -39,24 +39,24 @@ inline constexpr auto registered_servers_name = std::string_view{"front.servers"
 /// The front of the node, as long as its port is open. Thread-safe.
 class open_front {
 public:
-  router::front_rules file_rules; ///< Set before the port opens.
+  front::rules file_rules; ///< Set before the port opens.
 
   // These outlive the actor, which alone uses them.
   std::uint64_t used_version = 0;
-  std::map<registry::owner_id, std::vector<router::registration>> registered;
-  std::vector<router::registration> added; ///< Those of the catalog.
+  std::map<registry::owner_id, std::vector<front::registration>> registered;
+  std::vector<front::registration> added; ///< Those of the catalog.
 
   /// Whether it uses the stored rules, or knows that there are none. It serves nobody before.
   std::atomic<bool> has_rules = false;
 
   /// At first those of the file.
-  [[nodiscard]] std::shared_ptr<const router::front_rules> used_rules() const {
+  [[nodiscard]] std::shared_ptr<const front::rules> used_rules() const {
     const auto lock = std::lock_guard{mutex_};
     return used_rules_;
   }
 
-  void use(const router::front_rules& rules) {
-    auto copy = std::make_shared<const router::front_rules>(rules);
+  void use(const front::rules& rules) {
+    auto copy = std::make_shared<const front::rules>(rules);
     const auto lock = std::lock_guard{mutex_};
     used_rules_.swap(copy);
   }
@@ -66,7 +66,7 @@ public:
     return port_ != nullptr;
   }
 
-  void is(router::front_port* port) {
+  void is(front_port* port) {
     const auto lock = std::lock_guard{mutex_};
     port_ = port;
   }
@@ -74,14 +74,14 @@ public:
   // These do nothing if the port is closed.
 
   void check(
-    router::front_rules rules, router::rules_origin origin,
-    std::function<void(expected<router::checked_rules_ptr>)> done) const {
+    front::rules rules, rules_origin origin,
+    std::function<void(expected<checked_rules_ptr>)> done) const {
     const auto lock = std::lock_guard{mutex_};
     if (port_ != nullptr)
       port_->check(std::move(rules), origin, std::move(done));
   }
 
-  void change(router::checked_rules_ptr rules) const {
+  void change(checked_rules_ptr rules) const {
     const auto lock = std::lock_guard{mutex_};
     if (port_ != nullptr)
       port_->change(std::move(rules));
@@ -108,28 +108,28 @@ public:
   }
 
   /// Empty if the port is closed.
-  [[nodiscard]] std::vector<router::front_server_row> servers() const {
+  [[nodiscard]] std::vector<server_row> servers() const {
     const auto lock = std::lock_guard{mutex_};
-    return port_ != nullptr ? port_->servers() : std::vector<router::front_server_row>{};
+    return port_ != nullptr ? port_->servers() : std::vector<server_row>{};
   }
 
 private:
   mutable std::mutex mutex_;
-  router::front_port* port_ = nullptr;
-  std::shared_ptr<const router::front_rules> used_rules_
-    = std::make_shared<const router::front_rules>();
+  front_port* port_ = nullptr;
+  std::shared_ptr<const front::rules> used_rules_
+    = std::make_shared<const front::rules>();
 };
 
 struct check_front_rules {
-  router::front_rules rules;
+  front::rules rules;
 };
 
-struct front_rules_checked {
+struct rules_checked {
   std::uint64_t number = 0;
-  std::shared_ptr<const expected<router::checked_rules_ptr>> result;
+  std::shared_ptr<const expected<checked_rules_ptr>> result;
 };
 
-using router::server_health_news;
+using front::server_health_news;
 
 using front_actor = caf::typed_actor<
   // Fails with ec::invalid_config if this node could not use the rules, or has doubts.
@@ -141,59 +141,59 @@ using front_actor = caf::typed_actor<
   // The rules or the added servers in the catalog. Only for a node with a port.
   caf::reacts_to<parts::document_text>,
   // Private: the names of servers have been looked up, or files should be read again.
-  caf::reacts_to<front_rules_checked>, caf::reacts_to<caf::tick_atom>>;
+  caf::reacts_to<rules_checked>, caf::reacts_to<caf::tick_atom>>;
 
-struct front_actor_environment {
+struct actor_environment {
   const actors::actor_context* context = nullptr;
   registry::registry_actor registry;
-  std::shared_ptr<parts::troubles> troubles;
+  std::shared_ptr<parts::alerts> troubles;
   std::string node; ///< Its name.
   open_front* front = nullptr;
   node_id self;
   bool has_port = false; ///< Otherwise the node only announces `servers`.
-  std::vector<router::registration> servers{}; ///< They belong to this node.
+  std::vector<front::registration> servers{}; ///< They belong to this node.
 };
 
-class front_actor_state {
+class actor_state {
 public:
   static inline constexpr const char* name = "front";
-  using pointer = front_actor::stateful_pointer<front_actor_state>;
+  using pointer = front_actor::stateful_pointer<actor_state>;
 
-  explicit front_actor_state(pointer self) : self_{self} {}
+  explicit actor_state(pointer self) : self_{self} {}
 
-  void start(const front_actor_environment& environment);
+  void start(const actor_environment& environment);
   caf::result<caf::ok_atom> on(const check_front_rules& x);
   void on(const server_health_news& x);
   std::uint64_t on(const registry::push& x);
   void on(const parts::document_text& x);
-  void on(const front_rules_checked& x);
+  void on(const rules_checked& x);
   void on(caf::tick_atom);
 
   /// Gives the newest rules and all registered servers to the front.
   void apply();
 
 private:
-  using callback = std::function<void(const expected<router::checked_rules_ptr>&)>;
+  using callback = std::function<void(const expected<checked_rules_ptr>&)>;
 
   /// Rules as they were written, without registered servers.
   struct written_rules {
-    router::front_rules rules;
+    front::rules rules;
     std::uint64_t version = 0;                // 0 for those of the node's own file.
     std::function<void(const error&)> done{}; // Of the document, until they are in use.
   };
 
   void announce();
   void subscribe(std::string_view entries);
-  void check(router::front_rules rules, router::rules_origin origin, callback done);
+  void check(front::rules rules, rules_origin origin, callback done);
   void take_servers(const registry::push& x);
   void suspect(const registry::view_change& x) const;
-  void applied(const expected<router::checked_rules_ptr>& checked);
+  void applied(const expected<checked_rules_ptr>& checked);
   void cannot_use(std::uint64_t version, const error& why);
   void show_doubts() const;
   void show_unreadable(const std::vector<std::string>& sentences);
 
   pointer self_;
-  front_actor_environment environment_;
+  actor_environment environment_;
   written_rules used_;
   std::optional<written_rules> next_;
   std::optional<written_rules> checked_; // Their names are being looked up.
@@ -206,11 +206,10 @@ private:
 
 /// Spawn function.
 front_actor::behavior_type make_front(
-  front_actor::stateful_pointer<front_actor_state> self,
-  const front_actor_environment& environment);
+  front_actor::stateful_pointer<actor_state> self, const actor_environment& environment);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::check_front_rules)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::apps::front_rules_checked)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::server_health_news)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::check_front_rules)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::rules_checked)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::server_health_news)

@@ -20,16 +20,18 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
 using parts::tone;
 using receiver = parts::receiver<parts::shown>;
 
-error run_servers(const parts::asked& in, const parts::invocation&, const receiver& to) {
+error run_servers(
+  const parts::rpc_context& in, const parts::invocation&, const receiver& to) {
   in.ask(
-    v1::FrontServersQuery{}, [to](const expected<v1::FrontServersQuery::Reply>& all) {
+    apps::v1::FrontServersQuery{},
+    [to](const expected<apps::v1::FrontServersQuery::Reply>& all) {
       if (!all)
         return to(all.error());
       auto table = parts::text_table{
@@ -63,15 +65,15 @@ error run_servers(const parts::asked& in, const parts::invocation&, const receiv
 }
 
 constexpr auto front_document = catalog_document{
-  front_rules_key, "rules of the load balancer", "'front set FILE' writes them", false,
-  [](const parts::asked& in) { return in.node->board->get<front_file_text>().text; }};
+  rules_key, "rules of the load balancer", "'front set FILE' writes them", false,
+  [](const parts::rpc_context& in) { return in.node->locator->get<file_text>().text; }};
 
 constexpr auto server_flag = std::string_view{"--server"};
 
-using registrations = std::vector<router::registration>;
+using registrations = std::vector<front::registration>;
 
 /// Adds `x` to the list, or removes it. Fails if nothing would change.
-error change(registrations& all, const router::registration& x, bool add) {
+error change(registrations& all, const front::registration& x, bool add) {
   const auto found = std::ranges::find(all, x);
   if ((found == all.end()) != add)
     return add ? fail(ec::already_exists, print_value(x) + " was added before")
@@ -87,30 +89,31 @@ error change(registrations& all, const router::registration& x, bool add) {
 
 /// Changes the list of servers that operators have added to groups.
 error run_change(
-  const parts::asked& in, const parts::invocation& x, const receiver& to, bool add) {
-  auto server = router::registration{};
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to,
+  bool add) {
+  auto server = front::registration{};
   if (auto wrong = read_value(x.value_of(server_flag), server))
     return wrong;
-  auto query = v1::DocumentQuery{};
+  auto query = apps::v1::DocumentQuery{};
   query.set_name(std::string{registered_servers_name});
-  in.ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
+  in.ask(query, [=](const expected<apps::v1::DocumentQuery::Reply>& found) {
     if (!found)
       return to(found.error());
     auto all = registrations{};
-    auto what = v1::SetDocument{};
+    auto what = apps::v1::SetDocument{};
     what.set_name(std::string{registered_servers_name});
     what.set_expected(0);
     auto wrong = error{};
     if (found->versions_size() > 0) {
       what.set_expected(found->versions(0).version());
-      wrong = read_value(found->versions(0).text(), all);
+      wrong = troupe::read_value(found->versions(0).text(), all);
     }
     if (!wrong)
       wrong = change(all, server, add);
     if (wrong)
       return to(std::move(wrong));
-    what.set_text(print_value(all));
-    in.ask(what, [=](const expected<v1::SetDocument::Reply>& done) {
+    what.set_text(troupe::print_value(all));
+    in.ask(what, [=](const expected<apps::v1::SetDocument::Reply>& done) {
       if (!done)
         return to(done.error());
       const auto text = (add ? "added " : "removed ") + print_value(server)
@@ -125,7 +128,7 @@ constexpr auto method_flag = std::string_view{"--method"};
 constexpr auto client_flag = std::string_view{"--client"};
 constexpr auto field_flag = std::string_view{"--field"};
 
-parts::shown view_steps(const std::vector<router::explained_step>& steps) {
+parts::shown view_steps(const std::vector<explained_step>& steps) {
   auto table = parts::text_table{{{}, {}}, {}, {}};
   auto json = std::string{"["};
   for (const auto& [step, text] : steps) {
@@ -140,7 +143,7 @@ parts::shown view_steps(const std::vector<router::explained_step>& steps) {
 // After this time, `front explain` takes the rules that the node uses.
 constexpr auto explain_catalog_deadline = duration{std::chrono::seconds{3}};
 
-parts::asked as_node(parts::asked in, duration deadline) {
+parts::rpc_context as_node(parts::rpc_context in, duration deadline) {
   in.others = [self = in.self, deadline](
                 const std::string& method, const std::string& body,
                 const parts::receiver<std::string>& done) {
@@ -155,51 +158,52 @@ parts::asked as_node(parts::asked in, duration deadline) {
 }
 
 error run_explain(
-  const parts::asked& in, const parts::invocation& x, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
   if (x.arguments.size() < 2)
     return fail(ec::invalid_argument, "write 'front explain URL'");
-  auto request = router::explained_request{x.arguments[1]};
+  auto request = explained_request{x.arguments[1]};
   for (const auto& [flag, value] :
        {std::pair{method_flag, &request.method}, std::pair{client_flag, &request.client},
         std::pair{field_flag, &request.field}})
     if (x.has_flag(flag))
       *value = x.value_of(flag);
-  auto query = v1::DocumentQuery{};
-  query.set_name(std::string{front_rules_key});
+  auto query = apps::v1::DocumentQuery{};
+  query.set_name(std::string{rules_key});
   query.set_limit(1);
-  const auto* front = in.node->board->get<open_front*>();
+  const auto* front = in.node->locator->get<open_front*>();
   request.is_for_viewer = in.is_viewer;
   const auto deadline = front->has_rules
                           ? std::min(in.deadline / 2, explain_catalog_deadline)
                           : in.deadline;
   // The way of a request depends on the values that a viewer's copy of the routes lacks.
-  as_node(in, deadline).ask(query, [=](const expected<v1::DocumentQuery::Reply>& found) {
-    if (!found && !front->has_rules)
-      return to(found.error());
-    const auto explain = [=]() -> expected<parts::shown> {
-      const auto rules = found && found->versions_size() > 0
-                           ? parse_front_rules(found->versions(0).text(), "front")
-                           : expected<router::front_rules>{
-                             found ? front->file_rules : *front->used_rules()};
-      if (!rules)
-        return rules.error();
-      auto steps = router::explain_request(*rules, request);
-      if (!steps)
-        return steps.error();
-      if (!found)
-        steps->insert(
-          steps->begin(),
-          {"rules", "those that this node uses, because the catalog does not answer"});
-      return view_steps(*steps);
-    };
-    actors::in_worker<parts::shown>(
-      in.self, in.node->context, actors::kind_of_check(in.is_viewer), explain, to);
-  });
+  as_node(in, deadline)
+    .ask(query, [=](const expected<apps::v1::DocumentQuery::Reply>& found) {
+      if (!found && !front->has_rules)
+        return to(found.error());
+      const auto explain = [=]() -> expected<parts::shown> {
+        const auto rules
+          = found && found->versions_size() > 0
+              ? parse_front_rules(found->versions(0).text(), "front")
+              : expected<front::rules>{found ? front->file_rules : *front->used_rules()};
+        if (!rules)
+          return rules.error();
+        auto steps = explain_request(*rules, request);
+        if (!steps)
+          return steps.error();
+        if (!found)
+          steps->insert(
+            steps->begin(),
+            {"rules", "those that this node uses, because the catalog does not answer"});
+        return view_steps(*steps);
+      };
+      actors::in_worker<parts::shown>(
+        in.self, in.node->context, actors::kind_of_check(in.is_viewer), explain, to);
+    });
   return {};
 }
 
 error run_front(
-  const std::vector<front_action>& more, const parts::asked& in,
+  const std::vector<front::action>& more, const parts::rpc_context& in,
   const parts::invocation& x, const receiver& to) {
   if (const auto done = run_document_action(front_document, in, x, to))
     return *done;
@@ -224,7 +228,7 @@ error run_front(
       action, names));
 }
 
-std::vector<parts::flag> flags_of_front(const std::vector<front_action>& more) {
+std::vector<parts::flag> flags_of_front(const std::vector<front::action>& more) {
   auto result = std::vector<parts::flag>{
     document_version_flag(),  {server_flag, "GROUP=ADDRESS"}, {method_flag, "NAME"},
     {client_flag, "ADDRESS"}, {field_flag, "LINE"},           document_parsed_flag(),
@@ -236,7 +240,7 @@ std::vector<parts::flag> flags_of_front(const std::vector<front_action>& more) {
   return result;
 }
 
-std::string help_of_front(const std::vector<front_action>& more) {
+std::string help_of_front(const std::vector<action>& more) {
   auto result = std::string{
     "front set FILE       replaces the rules\n"
     "front check FILE     looks for mistakes, and changes nothing\n"
@@ -259,12 +263,12 @@ std::string help_of_front(const std::vector<front_action>& more) {
 
 } // namespace
 
-parts::command front_command(std::vector<front_action> actions) {
+parts::command front_command(std::vector<action> actions) {
   // A command only refers to its texts. The function keeps this one alive.
   const auto details = std::make_shared<const std::string>(help_of_front(actions));
   return {
     .name = "front",
-    .parameters = {{"ACTION", "", true}, {"FILE", file_parameter}},
+    .parameters = {{"ACTION", "", true}, {"FILE", actors::file_parameter}},
     .flags = flags_of_front(actions),
     .about = "show or change the rules of the load balancer on all nodes",
     .details = *details,
@@ -274,4 +278,4 @@ parts::command front_command(std::vector<front_action> actions) {
     }};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

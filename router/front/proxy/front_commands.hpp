@@ -8,13 +8,13 @@
 #include <string>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
-/// On the board: the file `front.routes`, as the node has read it at its start.
-struct front_file_text {
+/// In the locator: the file `front.routes`, as the node has read it at its start.
+struct file_text {
   std::optional<std::string> text;
 };
 
-[[nodiscard]] parts::command front_command(std::vector<front_action> actions);
+[[nodiscard]] parts::command front_command(std::vector<action> actions);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

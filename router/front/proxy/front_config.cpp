@@ -5,14 +5,14 @@
 #include <algorithm>
 #include <iterator>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 using namespace std::chrono_literals;
 
 namespace {
 
 std::vector<config_key> keys_of_ports() {
-  using c = front_config;
+  using c = config;
   constexpr auto key = config_section<c>{"front"};
   return {
     key(
@@ -51,7 +51,7 @@ std::vector<config_key> keys_of_ports() {
 }
 
 std::vector<config_key> keys_of_requests() {
-  using c = front_config;
+  using c = config;
   constexpr auto key = config_section<c>{"front"};
   return {
     key(
@@ -105,7 +105,7 @@ std::vector<config_key> keys_of_requests() {
 }
 
 std::vector<config_key> keys_of_proxies() {
-  using c = front_config;
+  using c = config;
   constexpr auto key = config_section<c>{"front"};
   return {
     key(
@@ -132,7 +132,7 @@ std::vector<config_key> keys_of_proxies() {
 
 } // namespace
 
-const std::vector<config_key>& front_config::keys() {
+const std::vector<config_key>& config::keys() {
   static const auto result = [] {
     auto all = keys_of_ports();
     std::ranges::move(keys_of_requests(), std::back_inserter(all));
@@ -142,11 +142,11 @@ const std::vector<config_key>& front_config::keys() {
   return result;
 }
 
-std::size_t front_config::loops_for(std::size_t core_count) const {
+std::size_t config::loops_for(std::size_t core_count) const {
   return loops > 0 ? loops : std::clamp<std::size_t>(core_count, 1, 32);
 }
 
-error front_config::validate() const {
+error config::validate() const {
   if (!more_listen.empty() && listen.host.empty())
     return fail(ec::invalid_config, "front.more_listen needs front.listen");
   if (!more_tls_listen.empty() && tls_listen.host.empty())
@@ -158,4 +158,4 @@ error front_config::validate() const {
   return check_ranges(keys(), *this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-struct front_config {
+struct config {
   actors::address listen{};
   actors::address tls_listen{};
   std::vector<actors::address> more_listen{};
@@ -60,4 +60,4 @@ struct front_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -12,7 +12,7 @@ metric_labels labels_of(const std::string& group, const front_server& server) {
 
 } // namespace
 
-front_metrics::front_metrics(metrics_registry& registry)
+metrics::metrics(metrics_registry& registry)
     : retries{registry.make_counter(
       "troupe_router_front_retries_total",
       "Attempts after the first one to have a request answered.")},
@@ -25,7 +25,7 @@ front_metrics::front_metrics(metrics_registry& registry)
       {{"status", std::to_string(i + 1) + "xx"}});
 }
 
-front_server_metrics::front_server_metrics(
+server_metrics::server_metrics(
   metrics_registry& registry, const std::string& group, const front_server& server)
     : name{server.name()}, seconds{registry.own_histogram(
                              "troupe_router_front_server_seconds",
@@ -39,11 +39,11 @@ front_server_metrics::front_server_metrics(
         "0 while a server is avoided because it is down, otherwise 1.",
         labels_of(group, server))} {}
 
-histogram& request_seconds(metrics_registry& registry, const front_route& route) {
+histogram& request_seconds(metrics_registry& registry, const front::route& route) {
   return registry.make_histogram(
     "troupe_router_front_request_seconds",
     "Time from the head of a request to the end of its response.",
     {{"host", route.host.empty() ? "*" : route.host}, {"location", route.location}});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,10 +8,10 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-struct front_metrics {
-  explicit front_metrics(metrics_registry& registry);
+struct metrics {
+  explicit metrics(metrics_registry& registry);
 
   std::array<counter*, 5> responses{}; ///< 1xx to 5xx.
   counter& retries;
@@ -19,8 +19,8 @@ struct front_metrics {
 };
 
 /// Servers come and go. So these metrics end with the last group that has the server.
-struct front_server_metrics {
-  front_server_metrics(
+struct server_metrics {
+  server_metrics(
     metrics_registry& registry, const std::string& group, const front_server& server);
 
   std::string name;
@@ -31,6 +31,6 @@ struct front_server_metrics {
 
 /// The time of all requests of a route.
 [[nodiscard]] histogram&
-request_seconds(metrics_registry& registry, const front_route& route);
+request_seconds(metrics_registry& registry, const front::route& route);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,10 +6,10 @@
 #include "actors/engine/posix_cores.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/net/tls_io.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/awaited_rules.hpp"
 #include "actors/parts/data_path.hpp"
 #include "actors/parts/own_name.hpp"
-#include "actors/parts/troubles.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/calls/service_http.hpp"
@@ -40,7 +40,7 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
@@ -49,68 +49,66 @@ using namespace std::chrono_literals;
 // -- the port
 
 /// The node leaves: load balancers must not use its servers any more.
-void withdraw_servers(const parts::board& board) {
-  if (const auto registry = board.get<registry::registry_actor>())
+void withdraw_servers(const parts::locator& locator) {
+  if (const auto registry = locator.get<registry::registry_actor>())
     caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
 }
 
-class front_port_of_node final : public parts::port {
+class port_of_node final : public parts::port {
 public:
-  front_port_of_node(
-    open_front& front, const parts::board& board,
-    std::unique_ptr<router::front_port> opened)
-      : front_{front}, board_{board}, port_{std::move(opened)} {
+  port_of_node(
+    open_front& front, const parts::locator& locator, std::unique_ptr<front_port> opened)
+      : front_{front}, locator_{locator}, port_{std::move(opened)} {
     front_.is(port_.get());
   }
-  ~front_port_of_node() override { front_.is(nullptr); }
+  ~port_of_node() override { front_.is(nullptr); }
   void drain(duration deadline, std::function<void()> done) override {
-    withdraw_servers(board_);
-    drain_front(front_, board_.get<address_actor>(), deadline, std::move(done));
+    withdraw_servers(locator_);
+    drain_front(front_, locator_.get<address_actor>(), deadline, std::move(done));
   }
 
 private:
   open_front& front_;
-  const parts::board& board_;
-  std::unique_ptr<router::front_port> port_;
+  const parts::locator& locator_;
+  std::unique_ptr<front_port> port_;
 };
 
 /// The port of a node without a load balancer.
 class no_port final : public parts::port {
 public:
-  explicit no_port(const parts::board& board) : board_{board} {}
+  explicit no_port(const parts::locator& locator) : locator_{locator} {}
   void drain(duration, std::function<void()> done) override {
-    withdraw_servers(board_);
+    withdraw_servers(locator_);
     done();
   }
 
 private:
-  const parts::board& board_;
+  const parts::locator& locator_;
 };
 
 void prepare_front(parts::environment& in) {
-  in.board->put(in.make<open_front>());
-  in.board->put(in.make<router::front_gates>());
+  in.locator->put(in.make<open_front>());
+  in.locator->put(in.make<gates>());
 }
 
 /// Calls a service for anybody. A token shows who it is, if its issuer is known.
 void call_for_visitor(
-  const parts::environment& in, router::front_call x,
-  const router::http_responder& respond) {
+  const parts::environment& in, call x, const http_responder& respond) {
   constexpr auto scheme = std::string_view{"Bearer "};
   const auto sent = x.request.field("authorization");
-  const auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
   auto user = expected<std::string>{std::string{}};
   if (gate && sent.starts_with(scheme))
     user = gate->user_of(sent.substr(scheme.size()), "a client of the load balancer");
   if (user)
-    router::call_for_front(
-      in.board->get<router::external_calls_actor>(), std::move(x),
-      {.name = std::move(*user)}, respond);
+    call_for_front(
+      in.locator->get<external_calls_actor>(), std::move(x), {.name = std::move(*user)},
+      respond);
   else
     respond(
       {401,
        "application/json",
-       router::response_to(user.error()).body,
+       response_to(user.error()).body,
        {{"WWW-Authenticate", "Bearer error=\"invalid_token\""}}});
 }
 
@@ -118,7 +116,7 @@ void call_for_visitor(
 void show_name(
   const parts::environment& in, const std::string& host, const std::string& failure) {
   constexpr auto condition = "front_name_unknown";
-  const auto troubles = parts::troubles_of(*in.board);
+  const auto troubles = parts::alerts_of(*in.locator);
   if (failure.empty())
     return troubles->end(condition, host);
   in.context.log.warn("the name of a server is not known", "name", host, "why", failure);
@@ -128,31 +126,31 @@ void show_name(
      .text = fmt::format(
        "The load balancer of {} cannot look up the server {}: {}. It tries again every few "
        "seconds. Check the name and the name server.",
-       in.board->get<parts::own_name>().text, host, failure)});
+       in.locator->get<parts::own_name>().text, host, failure)});
 }
 
-bool lacks_rules(const parts::board& board) {
-  const auto* certificates = board.get<router::site_certificates*>();
-  return !board.get<open_front*>()->has_rules || board.get<parts::awaited_rules>()()
+bool lacks_rules(const parts::locator& locator) {
+  const auto* certificates = locator.get<site_certificates*>();
+  return !locator.get<open_front*>()->has_rules || locator.get<parts::awaited_rules>()()
          || (certificates != nullptr && !certificates->has_caught_up());
 }
 
-router::front_callbacks callbacks_of(const parts::environment& in) {
+callbacks callbacks_of(const parts::environment& in) {
   return {
     .health_changed =
       [&in](const server_health_news& news) {
-        if (const auto actor = in.board->get<front_actor>())
+        if (const auto actor = in.locator->get<front_actor>())
           caf::anon_send(actor, news);
       },
     .name_failed
     = [&in](const auto& host, const auto& failure) { show_name(in, host, failure); },
     .call =
-      [&in](router::front_call x, const router::http_responder& respond) {
+      [&in](front::call x, const http_responder& respond) {
         call_for_visitor(in, std::move(x), respond);
       },
-    .certificates = in.board->get<router::site_certificates*>(),
-    .gates = *in.board->get<router::front_gates*>(),
-    .is_held = [&in] { return lacks_rules(*in.board); }};
+    .certificates = in.locator->get<site_certificates*>(),
+    .gates = *in.locator->get<front::gates*>(),
+    .is_held = [&in] { return lacks_rules(*in.locator); }};
 }
 
 /// An actor may post an answer to a thread after the port has closed, so the node keeps the
@@ -172,7 +170,7 @@ start_threads(parts::environment& in, std::size_t count) {
 
 void tell_of_few_descriptors(
   const parts::environment& in, const actors::port_budget& budget) {
-  const auto wanted = in.config_of<router::front_config>().connections_max;
+  const auto wanted = in.config_of<config>().connections_max;
   if (budget.clients_max() < wanted / 2)
     in.context.log.warn(
       "the limit of file descriptors allows far fewer clients than front.connections_max",
@@ -181,44 +179,44 @@ void tell_of_few_descriptors(
 }
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
-  const auto& config = in.config_of<router::front_config>();
+  const auto& config = in.config_of<front::config>();
   if (!config.is_on())
-    return {std::make_unique<no_port>(*in.board)};
-  if (auto why = router::check_front_user(config.allow_root))
+    return {std::make_unique<no_port>(*in.locator)};
+  if (auto why = check_front_user(config.allow_root))
     return why;
-  auto file = front_file_text{};
+  auto file = file_text{};
   auto rules = config.routes.empty()
-                 ? expected<router::front_rules>{router::front_rules{}}
+                 ? expected<front::rules>{front::rules{}}
                  : read_front_file(config.routes, &file.text.emplace());
   if (!rules)
     return rules.error();
-  in.board->put(std::move(file));
-  auto& shared = *in.board->get<open_front*>();
+  in.locator->put(std::move(file));
+  auto& shared = *in.locator->get<open_front*>();
   shared.file_rules = *rules;
   shared.use(*rules);
-  auto checked = router::check_rules(std::move(*rules), router::rules_origin::stored);
+  auto checked = check_rules(std::move(*rules), rules_origin::stored);
   if (!checked)
     return checked.error();
-  auto* budget = in.board->get<actors::port_budget*>();
+  auto* budget = in.locator->get<actors::port_budget*>();
   if (budget != nullptr)
     tell_of_few_descriptors(in, *budget);
-  auto port = router::front_port::open(
+  auto port = front_port::open(
     config, std::move(*checked),
     {.loops = start_threads(in, config.loops_for(actors::usable_core_count())),
      .clock = in.context.clock,
      .log = in.context.log,
      .account = actors::open_account(budget, actors::port_kind::front),
-     .buffer_folder = in.board->get<parts::data_path>().folder,
+     .buffer_folder = in.locator->get<parts::data_path>().folder,
      // Bodies of clients must not make the shards refuse writes.
      .disk_has_room =
-       [room = in.board->get<storage::disk_room*>()] {
+       [room = in.locator->get<storage::disk_room*>()] {
          return room == nullptr || room->level() == storage::disk_level::ample;
        }},
     *in.context.metrics, in.random(), callbacks_of(in));
   if (!port)
     return port.error();
-  return {std::make_unique<front_port_of_node>(
-    *in.board->get<open_front*>(), *in.board, std::move(*port))};
+  return {std::make_unique<port_of_node>(
+    *in.locator->get<open_front*>(), *in.locator, std::move(*port))};
 }
 
 actors::child_spec address_holder(parts::environment& in) {
@@ -226,42 +224,42 @@ actors::child_spec address_holder(parts::environment& in) {
     const auto actor = in.spawn_blocking(
       make_address_holder,
       address_environment{
-        &in.context, in.board->get<router::data_client_actor>(),
-        in.board->get<registry::registry_actor>(), in.config_of<router::address_config>(),
-        in.board->get<cluster::stored_identity>().name.value(), in.random.fork()});
-    in.board->put(actor);
+        &in.context, in.locator->get<data_client_actor>(),
+        in.locator->get<registry::registry_actor>(), in.config_of<address_config>(),
+        in.locator->get<cluster::stored_identity>().name.value(), in.random.fork()});
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {"public-address", start};
 }
 
 std::vector<actors::child_spec> front_children(parts::environment& in) {
-  const auto& config = in.config_of<router::front_config>();
+  const auto& config = in.config_of<front::config>();
   if (in.loops == nullptr || (!config.is_on() && config.servers.empty()))
     return {};
   const auto start
     = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(
       make_front,
-      front_actor_environment{
-        &in.context, in.board->get<registry::registry_actor>(),
-        parts::troubles_of(*in.board), in.board->get<parts::own_name>().text,
-        in.board->get<open_front*>(), in.board->get<cluster::stored_identity>().id,
+      actor_environment{
+        &in.context, in.locator->get<registry::registry_actor>(),
+        parts::alerts_of(*in.locator), in.locator->get<parts::own_name>().text,
+        in.locator->get<open_front*>(), in.locator->get<cluster::stored_identity>().id,
         config.is_on(), config.servers});
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   auto result = std::vector<actors::child_spec>{{"front", start}};
-  if (config.is_on() && !in.config_of<router::address_config>().public_address.empty())
+  if (config.is_on() && !in.config_of<address_config>().public_address.empty())
     result.push_back(address_holder(in));
   return result;
 }
 
 void servers(
-  const parts::asked& in, const v1::FrontServersQuery&,
-  const parts::answer<v1::FrontServersQuery>& to) {
-  auto reply = v1::FrontServersQuery::Reply{};
-  for (const auto& x : in.node->board->get<open_front*>()->servers()) {
+  const parts::rpc_context& in, const apps::v1::FrontServersQuery&,
+  const parts::answer<apps::v1::FrontServersQuery>& to) {
+  auto reply = apps::v1::FrontServersQuery::Reply{};
+  for (const auto& x : in.node->locator->get<open_front*>()->servers()) {
     auto& row = *reply.add_servers();
     row.set_group(x.group);
     row.set_server(x.server);
@@ -281,29 +279,29 @@ void servers(
 /// A rollback may go back to rules with doubts, or with names that are unknown now.
 error check_stored_front_text(const std::string& text) {
   const auto rules = parse_front_rules(text, "front");
-  return rules ? router::check_routes(*rules) : rules.error();
+  return rules ? check_routes(*rules) : rules.error();
 }
 
-constexpr auto front_rules_form = parts::document_form{
+constexpr auto rules_form = parts::document_form{
   [](const std::string& text) { return expected<std::string>{text}; },
   [](const std::string& text) { return text; }, check_stored_front_text};
 
 /// Files that this node lacks only get a warning, because they may come later.
-error check_site_certificates(const router::front_rules& rules) {
+error check_site_certificates(const front::rules& rules) {
   for (const auto& route : rules.routes) {
-    if (route.how != router::front_route::match::rest)
+    if (route.how != front::route::match::rest)
       continue;
     const auto& tls = rules.sites[route.site].tls;
     auto paths = std::vector{tls.certificate};
     if (!tls.key.empty() && tls.key != tls.certificate)
       paths.push_back(tls.key);
     const auto is_there = [](const std::string& x) {
-      auto trouble = std::error_code{};
-      return std::filesystem::exists(x, trouble);
+      auto failure = std::error_code{};
+      return std::filesystem::exists(x, failure);
     };
     if (!std::ranges::all_of(paths, is_there))
       continue;
-    if (const auto loaded = router::tls_certificates::load(paths); !loaded)
+    if (const auto loaded = actors::tls_certificates::load(paths); !loaded)
       return fail(ec::invalid_config, route.origin + ": " + sentence_of(loaded.error()));
   }
   return {};
@@ -316,26 +314,24 @@ struct checked_patterns {
 
 /// Only a node with a load balancer looks up the names of servers, and reads their authorities.
 void check_front_text(
-  const parts::asked& in, const std::string& text,
+  const parts::rpc_context& in, const std::string& text,
   const std::function<void(const error&)>& done) {
-  const auto front = in.node->config_of<router::front_config>().is_on() && !in.is_viewer
-                       ? in.node->board->get<front_actor>()
+  const auto front = in.node->config_of<config>().is_on() && !in.is_viewer
+                       ? in.node->locator->get<front_actor>()
                        : front_actor{};
   const auto read = [text, has_port = static_cast<bool>(front)] {
     auto rules = parse_front_rules(text, "front", true);
     if (rules)
-      if (
-        auto why
-        = has_port ? check_site_certificates(*rules) : router::refuse_doubts(*rules))
+      if (auto why = has_port ? check_site_certificates(*rules) : refuse_doubts(*rules))
         rules = std::move(why);
     return rules;
   };
-  actors::in_worker<router::front_rules>(
+  actors::in_worker<front::rules>(
     in.self, in.node->context, actors::kind_of_check(in.is_viewer), read,
-    [in, front, done](expected<router::front_rules> rules) {
+    [in, front, done](expected<front::rules> rules) {
       if (!rules)
         return done(rules.error());
-      in.node->board->put(checked_patterns{rules->patterns});
+      in.node->locator->put(checked_patterns{rules->patterns});
       if (!front)
         return done({});
       in.self->request(front, in.deadline, check_front_rules{std::move(*rules)})
@@ -345,9 +341,9 @@ void check_front_text(
 }
 
 void warn_of_front_text(
-  const parts::asked& in, const std::string& text,
+  const parts::rpc_context& in, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done) {
-  const auto& config = in.node->config_of<router::front_config>();
+  const auto& config = in.node->config_of<front::config>();
   auto ports = std::vector{config.listen.port, config.tls_listen.port};
   for (const auto* more : {&config.more_listen, &config.more_tls_listen})
     for (const auto& x : *more)
@@ -367,13 +363,13 @@ void warn_of_front_text(
 }
 
 void check_added_servers(
-  const parts::asked&, const std::string& text,
+  const parts::rpc_context&, const std::string& text,
   const std::function<void(const error&)>& done) {
-  auto added = std::vector<router::registration>{};
-  done(read_value(text, added));
+  auto added = std::vector<front::registration>{};
+  done(troupe::read_value(text, added));
 }
 
-parts::document_apply sent_to_front(const parts::board& on) {
+parts::document_apply sent_to_front(const parts::locator& on) {
   return on.get<open_front*>()->has_port() ? parts::sent_to<front_actor>(on) : nullptr;
 }
 
@@ -384,25 +380,25 @@ std::vector<parts::document> front_documents() {
      .journal_kind = "front",
      .check = check_added_servers,
      .apply = sent_to_front},
-    {.name = front_rules_key,
+    {.name = rules_key,
      .journal_kind = "front",
      .check = check_front_text,
      .apply = sent_to_front,
      .shows_use = true,
      .warnings = warn_of_front_text,
-     .form = &front_rules_form,
+     .form = &rules_form,
      .without_secrets = without_field_values}};
 }
 
 error check_front_files(const config_set& all) {
-  const auto& config = all.of<router::front_config>();
+  const auto& config = all.of<front::config>();
   if (!config.is_on())
     return {};
-  if (auto why = router::check_front_user(config.allow_root))
+  if (auto why = check_front_user(config.allow_root))
     return why;
   if (!config.routes.empty()) {
     const auto rules = read_front_file(config.routes);
-    if (auto why = rules ? router::check_routes(*rules) : rules.error())
+    if (auto why = rules ? check_routes(*rules) : rules.error())
       return why;
   }
   if (!config.access_log.empty())
@@ -410,26 +406,26 @@ error check_front_files(const config_set& all) {
       return fail(code_of(why), "front.access_log: " + sentence_of(why));
   if (config.tls_listen.host.empty() || config.certificates.empty())
     return {};
-  const auto certificates = router::tls_certificates::load(config.certificates);
+  const auto certificates = actors::tls_certificates::load(config.certificates);
   return certificates ? error{} : certificates.error();
 }
 
 std::string_view front_port_setting(const config_set& config) {
-  return config.of<router::front_config>().is_on() ? "front.listen" : "";
+  return config.of<front::config>().is_on() ? "front.listen" : "";
 }
 
 } // namespace
 
-parts::part front_part(std::vector<front_action> actions) {
+parts::part front_part(std::vector<action> actions) {
   return {
     .name = "front",
     .stage = parts::part_stage::member,
     .needs = {"data"},
-    .config = {schema_of<router::front_config>(), schema_of<router::address_config>()},
+    .config = {schema_of<front::config>(), schema_of<address_config>()},
     .prepare = prepare_front,
     .children = front_children,
     .open_port = open_port,
-    .questions = {parts::seeing(parts::answering(servers))},
+    .rpcs = {parts::for_viewers(parts::answering(servers))},
     .commands = {front_command(std::move(actions))},
     .documents = front_documents(),
     .port_setting = front_port_setting,
@@ -437,4 +433,4 @@ parts::part front_part(std::vector<front_action> actions) {
   };
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -1,10 +1,10 @@
 /// A check that a request must pass before its route answers, and that may have to ask another
-/// node: the named limits and the waiting rooms. Their parts enter them in `front_gates`.
+/// node: the named limits and the waiting rooms. Their parts enter them in `gates`.
 #pragma once
 
 #include "actors/base/time.hpp"
 #include "router/front/routes/own_answer.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/rules.hpp"
 
 #include <functional>
@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The request goes on if it has neither a status nor an answer.
 struct gate_verdict {
@@ -35,11 +35,11 @@ struct gate_verdict {
 /// Any thread may call it, once. It does nothing if the client has left.
 using gate_reply = std::function<void(gate_verdict)>;
 
-/// Valid only during `front_gate::check`.
+/// Valid only during `gate::check`.
 struct gate_request {
-  const front_rules& rules;
-  const front_route& route;
-  const request_facts& facts;
+  const front::rules& rules;
+  const front::route& route;
+  const request_info& info;
   time_point now;
 
   /// Lets the request wait for the reply that it returns. The gate must call that within a
@@ -52,29 +52,29 @@ struct gate_request {
 };
 
 /// Thread-safe. No function may block.
-class front_gate {
+class gate {
 public:
-  front_gate() = default;
-  front_gate(const front_gate&) = delete;
-  front_gate& operator=(const front_gate&) = delete;
+  gate() = default;
+  gate(const gate&) = delete;
+  gate& operator=(const gate&) = delete;
 
   /// The front is about to use these rules. Requests may still come with the former ones.
-  virtual void rules_are(const front_rules& rules) = 0;
+  virtual void rules_are(const front::rules& rules) = 0;
 
   /// Returns nothing if it has called `x.wait`.
   [[nodiscard]] virtual std::optional<gate_verdict> check(const gate_request& x) = 0;
 
 protected:
-  ~front_gate() = default;
+  ~gate() = default;
 };
 
-class front_cache;
+class cache;
 
-/// The board has a pointer to it, which parts use in `prepare`. The gates outlive the port.
-struct front_gates {
-  front_gate* limits = nullptr;
-  front_gate* room = nullptr;
-  front_cache* cache = nullptr;
+/// The locator has a pointer to it, which parts use in `prepare`. The gates outlive the port.
+struct gates {
+  gate* limits = nullptr;
+  gate* room = nullptr;
+  front::cache* cache = nullptr;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@
 #include <array>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -57,7 +57,7 @@ bool is_odd_head(const request_head& x) {
 
 } // namespace
 
-unsigned status_of_unfit(const request_head& x, const front_config& config) {
+unsigned status_of_unfit(const request_head& x, const front::config& config) {
   const auto line_bytes_max = config.header_line_max.bytes;
   // The front would check the first login, and a server might use the last.
   auto login_count = 0;
@@ -71,4 +71,4 @@ unsigned status_of_unfit(const request_head& x, const front_config& config) {
   return x.method == "CONNECT" ? 405 : 0;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

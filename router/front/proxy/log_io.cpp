@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -85,4 +85,4 @@ void front_log::run() {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

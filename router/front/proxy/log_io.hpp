@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class front_log {
 public:
@@ -42,4 +42,4 @@ private:
   std::thread thread_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

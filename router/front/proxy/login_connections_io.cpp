@@ -1,6 +1,6 @@
 #include "router/front/proxy/login_connections_io.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 login_connections::~login_connections() {
   for (const auto& x : all_)
@@ -35,4 +35,4 @@ bool login_connections::keep(
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

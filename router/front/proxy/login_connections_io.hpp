@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class login_connections final : public connection_attachment {
 public:
@@ -27,4 +27,4 @@ private:
   std::vector<std::weak_ptr<front_connection>> all_; // Their groups own them.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

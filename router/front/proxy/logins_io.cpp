@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -22,12 +22,12 @@ std::string key_of_login(const std::string& file, const basic_login& x) {
 
 } // namespace
 
-bool front_logins::knows(const std::string& file, const basic_login& x) const {
+bool logins::knows(const std::string& file, const basic_login& x) const {
   const auto found = passed_.find(key_of_login(file, x));
   return found != passed_.end() && clock_.now() < found->second;
 }
 
-bool front_logins::check(
+bool logins::check(
   const std::string& file, const basic_login& x, std::weak_ptr<void> owner,
   std::function<void(unsigned)> done) {
   if (waiter_count_ >= logins_max)
@@ -44,14 +44,14 @@ bool front_logins::check(
     [file, x, status, until = std::chrono::steady_clock::now() + login_wait_max] {
       if (std::chrono::steady_clock::now() > until)
         return;
-      const auto text = apps::read_regular_file("the passwords", file);
+      const auto text = actors::read_regular_file("the passwords", file);
       *status = !text ? 500 : has_password(*text, x) ? 0 : 401;
     },
     [this, key, status] { checked(key, *status); });
   return true;
 }
 
-void front_logins::checked(const std::string& key, unsigned status) {
+void logins::checked(const std::string& key, unsigned status) {
   if (passed_.size() >= logins_max)
     passed_.clear();
   if (status == 0)
@@ -63,4 +63,4 @@ void front_logins::checked(const std::string& key, unsigned status) {
       x.done(status);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/worker_io.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <cstddef>
 #include <functional>
@@ -16,12 +16,12 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-class front_logins {
+class logins {
 public:
   /// @pre the references outlive it.
-  front_logins(actors::event_loop& loop, const actors::node_clock& clock)
+  logins(actors::event_loop& loop, const actors::node_clock& clock)
       : clock_{clock}, worker_{loop, "troupe-logins"} {}
 
   /// Whether a recent check has passed.
@@ -46,7 +46,7 @@ private:
   std::map<std::string, std::vector<waiter>> waiting_;
   std::size_t waiter_count_ = 0;
   std::shared_ptr<bool> life_ = std::make_shared<bool>();
-  front_worker worker_;
+  worker worker_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

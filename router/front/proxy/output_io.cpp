@@ -5,7 +5,7 @@
 
 #include <limits>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -50,7 +50,7 @@ void front_output::begin(
   if (head.status == 304 && route != nullptr && route->gzip) {
     head.fields = fields = not_modified_fields(*how.request, head.fields);
   } else if (route != nullptr && (keeps_ || route->gzip)) {
-    auto body = body_facts{head.fields};
+    auto body = body_info{head.fields};
     if (last && how.request->method != "HEAD")
       body.bytes = data.size();
     keeps_ = keeps_ && !body.is_stream;
@@ -104,4 +104,4 @@ std::size_t front_output::unsent_bytes() const {
   return kept_.is_full() ? std::numeric_limits<std::size_t>::max() : 0;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

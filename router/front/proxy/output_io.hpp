@@ -13,10 +13,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// What the threads of a front share. Thread-safe.
-struct front_resources {
+struct resources {
   spool_space spools{};
   std::atomic<std::size_t> compressor_count = 0;
   std::atomic<std::size_t> call_bytes = 0; ///< Bodies for services.
@@ -25,7 +25,7 @@ struct front_resources {
 class front_output {
 public:
   /// @pre the references outlive it.
-  front_output(http_client& client, front_resources& shared)
+  front_output(http_client& client, resources& shared)
       : client_{client}, shared_{shared}, kept_{shared.spools, spool::content::response} {
   }
   front_output(const front_output&) = delete;
@@ -33,7 +33,7 @@ public:
   ~front_output() { end_compression(); }
 
   struct treatment {
-    const front_route* route = nullptr; ///< Null: the response stays as it is.
+    const front::route* route = nullptr; ///< Null: the response stays as it is.
     const request_head* request = nullptr;
     bool may_keep
       = false; ///< Its sender is a server, which should not wait for the client.
@@ -63,7 +63,7 @@ private:
   compressed(std::string_view data, bool last, std::string& space);
 
   http_client& client_;
-  front_resources& shared_;
+  resources& shared_;
   std::optional<gzip_stream> compressor_;
   spool kept_;
   std::uint64_t body_bytes_ = 0;
@@ -71,4 +71,4 @@ private:
   bool is_complete_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

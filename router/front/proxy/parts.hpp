@@ -6,9 +6,9 @@
 
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// The HTTP load balancer. Off unless front.listen is set. `actions` are added to its command.
-[[nodiscard]] parts::part front_part(std::vector<front_action> actions = {});
+[[nodiscard]] parts::part front_part(std::vector<action> actions = {});
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

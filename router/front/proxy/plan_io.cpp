@@ -6,7 +6,7 @@
 #include <list>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -78,7 +78,7 @@ void read_authorities(checked_rules& x) {
   for (const auto& [name, group] : x.rules.groups) {
     if (!group.tls)
       continue;
-    if (auto client = front_tls_client::of(group))
+    if (auto client = tls_client::of(group))
       x.tls.emplace(name, std::move(*client));
     else
       x.unreadable.push_back("group " + name + ": " + sentence_of(client.error()));
@@ -95,12 +95,12 @@ entry_of(const std::map<std::string, std::shared_ptr<T>>& all, const std::string
 
 } // namespace
 
-error check_routes(const front_rules& rules) {
+error check_routes(const front::rules& rules) {
   const auto finder = route_finder::make(rules);
   return finder ? error{} : finder.error();
 }
 
-error refuse_doubts(const front_rules& rules) {
+error refuse_doubts(const front::rules& rules) {
   auto text = std::string{};
   for (const auto& x : rules.doubts)
     text += (text.empty() ? "" : "\n") + x;
@@ -122,7 +122,7 @@ name_answer name_answer_of(const std::string& host, const actors::lookup_result&
 }
 
 void check_rules(
-  boost::asio::io_context& context, front_rules rules, rules_origin origin,
+  boost::asio::io_context& context, front::rules rules, rules_origin origin,
   const std::shared_ptr<actors::name_lookup>& lookup, name_search::callback done) {
   if (auto wrong = origin == rules_origin::proposed ? refuse_doubts(rules) : error{})
     return done(std::move(wrong));
@@ -142,7 +142,7 @@ void check_rules(
 }
 
 expected<checked_rules_ptr> check_rules(
-  front_rules rules, rules_origin origin,
+  front::rules rules, rules_origin origin,
   const std::shared_ptr<actors::name_lookup>& lookup) {
   auto result = expected<checked_rules_ptr>{ec::internal};
   auto context = boost::asio::io_context{};
@@ -176,8 +176,7 @@ shared_plan::shared_plan(
       }
 }
 
-front_plan::front_plan(
-  front_environment& environment, const shared_plan& shared, const front_plan* former)
+plan::plan(front::environment& environment, const shared_plan& shared, const plan* former)
     : checked_{shared.checked} {
   const auto& rules = checked_->rules;
   for (const auto& [name, pool] : shared.pools) {
@@ -195,7 +194,7 @@ front_plan::front_plan(
   }
 }
 
-std::string front_plan::client_of(std::string_view peer, const request_head& head) const {
+std::string plan::client_of(std::string_view peer, const request_head& head) const {
   const auto& proxies = checked_->real_ip_from;
   const auto& table = *rules().real_ip;
   return proxies.contains(peer)
@@ -203,8 +202,8 @@ std::string front_plan::client_of(std::string_view peer, const request_head& hea
            : std::string{peer};
 }
 
-bool front_plan::uses(const std::shared_ptr<front_servers>& group) const {
+bool plan::uses(const std::shared_ptr<front_servers>& group) const {
   return std::ranges::any_of(groups_, [&](const auto& x) { return x.second == group; });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -22,14 +22,14 @@
 
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Rules that are known to work.
 struct checked_rules {
-  front_rules rules;
+  front::rules rules;
   route_finder finder;
   std::map<std::string, name_answer> names{}; ///< By the host of a server.
-  std::map<std::string, std::shared_ptr<const front_tls_client>> tls{}; ///< By group.
+  std::map<std::string, std::shared_ptr<const tls_client>> tls{}; ///< By group.
 
   /// Why groups with TLS are missing in `tls`. Their servers are down.
   std::vector<std::string> unreadable{};
@@ -40,7 +40,7 @@ struct checked_rules {
 using checked_rules_ptr = std::shared_ptr<const checked_rules>;
 
 /// Checks the rules, but not the names of their servers.
-[[nodiscard]] error check_routes(const front_rules& rules);
+[[nodiscard]] error check_routes(const front::rules& rules);
 
 enum class rules_origin : std::uint8_t {
   /// An operator wants to set them. Doubts, unknown names and unreadable files are mistakes.
@@ -50,7 +50,7 @@ enum class rules_origin : std::uint8_t {
 };
 
 /// Fails with ec::invalid_config, naming all doubts, if there are any.
-[[nodiscard]] error refuse_doubts(const front_rules& rules);
+[[nodiscard]] error refuse_doubts(const front::rules& rules);
 
 [[nodiscard]] name_answer
 name_answer_of(const std::string& host, const actors::lookup_result& found);
@@ -58,13 +58,13 @@ name_answer_of(const std::string& host, const actors::lookup_result& found);
 /// Checks the rules, reads their authorities, and looks up the names of the servers. Then calls
 /// `done` on the thread of `context`, with ec::invalid_config if there is a mistake.
 void check_rules(
-  boost::asio::io_context& context, front_rules rules, rules_origin origin,
+  boost::asio::io_context& context, front::rules rules, rules_origin origin,
   const std::shared_ptr<actors::name_lookup>& lookup,
   std::function<void(expected<checked_rules_ptr>)> done);
 
 /// The same, but waits for the result.
 [[nodiscard]] expected<checked_rules_ptr> check_rules(
-  front_rules rules, rules_origin origin = rules_origin::proposed,
+  front::rules rules, rules_origin origin = rules_origin::proposed,
   const std::shared_ptr<actors::name_lookup>& lookup = actors::name_lookup::of_process());
 
 /// What the plans of all threads share.
@@ -79,27 +79,26 @@ struct shared_plan {
   std::map<std::string, std::shared_ptr<server_pool>> pools;
 };
 
-struct front_location {
-  const front_route* rule = nullptr;
+struct location {
+  const route* rule = nullptr;
   std::shared_ptr<front_servers> servers{}; ///< Null if the route has no group.
   histogram* seconds = nullptr;
 };
 
 /// Belongs to one thread.
-class front_plan {
+class plan {
 public:
   /// Groups that `former` has too, unchanged, keep their connections. `former` may be null.
-  front_plan(
-    front_environment& environment, const shared_plan& shared, const front_plan* former);
-  front_plan(const front_plan&) = delete;
-  front_plan& operator=(const front_plan&) = delete;
+  plan(front::environment& environment, const shared_plan& shared, const plan* former);
+  plan(const plan&) = delete;
+  plan& operator=(const plan&) = delete;
 
   [[nodiscard]] const std::map<std::string, std::shared_ptr<front_servers>>&
   groups() const {
     return groups_;
   }
 
-  [[nodiscard]] const front_rules& rules() const { return checked_->rules; }
+  [[nodiscard]] const front::rules& rules() const { return checked_->rules; }
   [[nodiscard]] const route_finder& finder() const { return checked_->finder; }
 
   /// The address of the client behind `peer`.
@@ -107,17 +106,15 @@ public:
   [[nodiscard]] std::string
   client_of(std::string_view peer, const request_head& head) const;
 
-  /// `route` is an index into `front_rules::routes`.
-  [[nodiscard]] const front_location& at(std::size_t route) const {
-    return locations_[route];
-  }
+  /// `route` is an index into `rules::routes`.
+  [[nodiscard]] const location& at(std::size_t route) const { return locations_[route]; }
 
   [[nodiscard]] bool uses(const std::shared_ptr<front_servers>& group) const;
 
 private:
   checked_rules_ptr checked_;
   std::map<std::string, std::shared_ptr<front_servers>> groups_;
-  std::vector<front_location> locations_; // By the index of the route.
+  std::vector<location> locations_; // By the index of the route.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

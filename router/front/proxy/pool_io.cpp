@@ -7,7 +7,7 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/post.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -30,7 +30,7 @@ server_pool::endpoint endpoint_for(const front_server& x) {
 
 server_pool::server_pool(
   const pool_environment& environment, std::string name, front_group config,
-  std::shared_ptr<const front_tls_client> tls, std::uint64_t seed, server_pool* former)
+  std::shared_ptr<const tls_client> tls, std::uint64_t seed, server_pool* former)
     : environment_{environment}, name_{std::move(name)}, config_{std::move(config)},
       tls_{std::move(tls)}, sticky_{config_},
       idle_counts_(config_.servers.size()), group_{succeed(former, seed)},
@@ -213,8 +213,8 @@ void server_pool::retire() {
   tell_noted(); // The news of a successor must come after ours.
 }
 
-std::vector<front_server_row> server_pool::rows() const {
-  auto result = std::vector<front_server_row>{};
+std::vector<server_row> server_pool::rows() const {
+  auto result = std::vector<server_row>{};
   for (std::size_t i = 0; i < config_.servers.size(); ++i) {
     const auto& x = config_.servers[i];
     const auto is_down = x.state == server_state::ready && (x.is_unusable || !is_up(i));
@@ -274,4 +274,4 @@ void server_pool::pass_turn() {
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

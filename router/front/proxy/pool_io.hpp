@@ -28,10 +28,10 @@
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// A server of a front, for operators.
-struct front_server_row {
+struct server_row {
   std::string group;
   std::string server;
   std::string state; ///< As `server_state`, or "down".
@@ -81,19 +81,17 @@ public:
   /// TLS or no usable server.
   server_pool(
     const pool_environment& environment, std::string name, front_group config,
-    std::shared_ptr<const front_tls_client> tls, std::uint64_t seed, server_pool* former);
+    std::shared_ptr<const tls_client> tls, std::uint64_t seed, server_pool* former);
 
   // -- These never change.
 
   [[nodiscard]] const front_group& config() const { return config_; }
   [[nodiscard]] const sticky_clients& sticky() const { return sticky_; }
-  [[nodiscard]] const std::shared_ptr<const front_tls_client>& tls() const {
-    return tls_;
-  }
+  [[nodiscard]] const std::shared_ptr<const tls_client>& tls() const { return tls_; }
   [[nodiscard]] const endpoint& endpoint_of(std::size_t server) const {
     return endpoints_[server];
   }
-  [[nodiscard]] front_server_metrics& metrics_of(std::size_t server) {
+  [[nodiscard]] server_metrics& metrics_of(std::size_t server) {
     return metrics_[server];
   }
 
@@ -124,7 +122,7 @@ public:
   /// Takes back the news that these servers are down, because the rules have them no more.
   void withdraw(const std::set<std::string>& down) const;
 
-  [[nodiscard]] std::vector<front_server_row> rows() const;
+  [[nodiscard]] std::vector<server_row> rows() const;
 
   // -- Idle connections, of all threads.
 
@@ -171,11 +169,11 @@ private:
   const pool_environment& environment_;
   const std::string name_;
   const front_group config_;
-  const std::shared_ptr<const front_tls_client> tls_;
+  const std::shared_ptr<const tls_client> tls_;
   const sticky_clients sticky_;
   std::weak_ptr<server_pool> former_;
   std::vector<endpoint> endpoints_;
-  std::vector<front_server_metrics> metrics_;
+  std::vector<server_metrics> metrics_;
   std::vector<std::atomic<std::uint32_t>> idle_counts_;
 
   std::mutex telling_; // Keeps the news in order. Take it before `mutex_`.
@@ -190,4 +188,4 @@ private:
   bool retired_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -30,7 +30,7 @@ struct wanted_address {
   bool is_encrypted = false;
 };
 
-std::vector<wanted_address> addresses_of(const front_config& config) {
+std::vector<wanted_address> addresses_of(const front::config& config) {
   auto result = std::vector<wanted_address>{};
   if (!config.listen.host.empty())
     result.push_back({config.listen, "front.listen", false});
@@ -44,7 +44,7 @@ std::vector<wanted_address> addresses_of(const front_config& config) {
 }
 
 // The `client_quota` keeps the sum of all connections within `connections_max`.
-http_client_limits client_limits_of(const front_config& config) {
+http_client_limits client_limits_of(const front::config& config) {
   auto result = http_client_limits{
     .head = {.bytes_max = config.header_max.bytes, .fields_max = client_fields_max},
     .connections_max = config.connections_max,
@@ -66,8 +66,9 @@ http_client_limits client_limits_of(const front_config& config) {
 class entrance_share final : public http_service {
 public:
   entrance_share(
-    front_thread& thread, const front_entrance& entrance, const actors::node_clock& clock,
-    const http_client_limits& limits, const http_preface& preface)
+    proxy_thread& thread, const front::entrance& entrance,
+    const actors::node_clock& clock, const http_client_limits& limits,
+    const http_preface& preface)
       : clients{thread.loop().sockets(), clock, *this, limits, preface}, thread_{thread},
         entrance_{entrance} {}
 
@@ -84,12 +85,12 @@ public:
   http_connections clients;
 
 private:
-  front_thread& thread_;
-  const front_entrance& entrance_;
+  proxy_thread& thread_;
+  const front::entrance& entrance_;
 };
 
 struct open_address {
-  front_entrance entrance{};
+  front::entrance entrance{};
   std::list<entrance_share> shares{};
   std::optional<actors::port_server> server{};
 };
@@ -99,8 +100,8 @@ using check_callback = std::function<void(expected<checked_rules_ptr>)>;
 class asio_front final : public front_port {
 public:
   asio_front(
-    const front_config& config, const front_host& host, metrics_registry& metrics,
-    std::uint64_t seed, front_callbacks callbacks)
+    const front::config& config, const front::host& host, metrics_registry& metrics,
+    std::uint64_t seed, front::callbacks callbacks)
       : commons_{config, host, metrics, std::move(callbacks)},
         pools_{*host.clock, metrics, host.log, commons_.callbacks.health_changed},
         limits_{client_limits_of(config)}, random_{seed} {}
@@ -138,7 +139,7 @@ public:
     }
     for (std::size_t i = 0; i < commons_.host.loops.size(); ++i)
       threads_.push_back(
-        std::make_unique<front_thread>(commons_, i, random_.fork(), [this] { tick(); }));
+        std::make_unique<proxy_thread>(commons_, i, random_.fork(), [this] { tick(); }));
     change(std::move(rules));
     if (auto why = open_addresses())
       return why;
@@ -147,7 +148,7 @@ public:
     return {};
   }
 
-  void check(front_rules rules, rules_origin origin, check_callback done) override {
+  void check(front::rules rules, rules_origin origin, check_callback done) override {
     first_loop().post([this, rules = std::move(rules), origin, done = std::move(done)] {
       const auto kept = *checks_.insert(std::make_shared<check_callback>(done)).first;
       check_rules(
@@ -184,8 +185,8 @@ public:
     });
   }
 
-  [[nodiscard]] std::vector<front_server_row> servers() const override {
-    auto result = std::vector<front_server_row>{};
+  [[nodiscard]] std::vector<server_row> servers() const override {
+    auto result = std::vector<server_row>{};
     const auto plan = commons_.plan.get();
     for (const auto& [_, pool] : plan->pools)
       for (auto& row : pool->rows())
@@ -332,7 +333,7 @@ private:
     tell_failed_names();
   }
 
-  front_commons commons_;
+  commons commons_;
   pool_environment pools_;
   http_client_limits limits_;
 
@@ -348,7 +349,7 @@ private:
   actors::port_budget no_budget_{{.limit = std::size_t{1} << 30}, std::size_t{1} << 40};
   std::optional<actors::client_quota> quota_;
   std::unique_ptr<front_certificates> certificates_;
-  std::vector<std::unique_ptr<front_thread>> threads_;
+  std::vector<std::unique_ptr<proxy_thread>> threads_;
   front_departure departure_{*commons_.host.clock};
   std::list<open_address> addresses_;
 };
@@ -356,8 +357,8 @@ private:
 } // namespace
 
 expected<std::unique_ptr<front_port>> front_port::open(
-  const front_config& config, checked_rules_ptr rules, const front_host& host,
-  metrics_registry& metrics, std::uint64_t seed, front_callbacks callbacks) {
+  const front::config& config, checked_rules_ptr rules, const front::host& host,
+  metrics_registry& metrics, std::uint64_t seed, front::callbacks callbacks) {
   auto port
     = std::make_unique<asio_front>(config, host, metrics, seed, std::move(callbacks));
   if (auto why = port->start(std::move(rules)))
@@ -365,4 +366,4 @@ expected<std::unique_ptr<front_port>> front_port::open(
   return std::unique_ptr<front_port>{std::move(port)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -23,10 +23,10 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// What a front needs of its node. Everything pointed to must outlive the port.
-struct front_host {
+struct host {
   std::vector<actors::event_loop*> loops; ///< At least one. Nothing else should use them.
   const actors::node_clock* clock = nullptr;
   logger log{};
@@ -39,7 +39,7 @@ struct front_host {
 };
 
 /// What a front asks of its node, on any of its threads. None of these may block.
-struct front_callbacks {
+struct callbacks {
   std::function<void(const server_health_news&)> health_changed{};
 
   /// The look-up of a server's name has failed. `failure` is empty when that is over.
@@ -48,10 +48,10 @@ struct front_callbacks {
   /// A route leads to a service.
   front_caller call{};
 
-  /// Outlives the port. Null: the port reads `front_config::certificates` itself.
+  /// Outlives the port. Null: the port reads `config::certificates` itself.
   site_certificates* certificates = nullptr;
 
-  front_gates gates{};
+  front::gates gates{};
 
   std::function<bool()> is_held{}; ///< See `port_server::start`.
 };
@@ -63,8 +63,8 @@ public:
   /// @param seed for the choice of servers.
   /// @pre `config` is valid, and `callbacks` has `call` if a route has a service.
   [[nodiscard]] static expected<std::unique_ptr<front_port>> open(
-    const front_config& config, checked_rules_ptr rules, const front_host& host,
-    metrics_registry& metrics, std::uint64_t seed, front_callbacks callbacks = {});
+    const front::config& config, checked_rules_ptr rules, const front::host& host,
+    metrics_registry& metrics, std::uint64_t seed, front::callbacks callbacks = {});
 
   front_port() = default;
   front_port(const front_port&) = delete;
@@ -76,7 +76,7 @@ public:
   /// Runs `check_rules` on the first loop, and calls `done` there, unless the port is destroyed
   /// before. Any thread may call this.
   virtual void check(
-    front_rules rules, rules_origin origin,
+    front::rules rules, rules_origin origin,
     std::function<void(expected<checked_rules_ptr>)> done)
     = 0;
 
@@ -89,7 +89,7 @@ public:
   virtual void suspect(const std::string& server) = 0;
 
   /// Any thread may call this.
-  [[nodiscard]] virtual std::vector<front_server_row> servers() const = 0;
+  [[nodiscard]] virtual std::vector<server_row> servers() const = 0;
 
   /// Ends all connections like `drain`, but lets new clients wait instead of refusing them.
   /// After `done`, the IP address can move to another node, and `drain` may follow.
@@ -104,4 +104,4 @@ public:
   [[nodiscard]] const actors::address& where() const { return where(0); }
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The probes of one server.
-class front_prober::probe final : public front_server_user {
+class prober::probe final : public front_server_user {
 public:
   probe(front_servers& servers, std::size_t server)
       : servers_{servers}, server_{server} {}
@@ -47,7 +47,7 @@ public:
     auto head = response_head{};
     const auto parsed = parse_response(answer_, {}, "GET", head);
     if (parsed.is == head_result::state::rejected)
-      return fail(servers_.cause_of(server_, server_trouble::malformed));
+      return fail(servers_.cause_of(server_, server_failure::malformed));
     if (parsed.is != head_result::state::complete)
       return;
     if (head.status >= 200 && head.status < 400)
@@ -57,11 +57,11 @@ public:
 
   void request_moved() override {}
   void server_ended() override {
-    fail(servers_.cause_of(server_, server_trouble::broken));
+    fail(servers_.cause_of(server_, server_failure::broken));
   }
-  void server_failed(server_trouble why) override {
+  void server_failed(server_failure why) override {
     connection_ = nullptr;
-    if (why == server_trouble::no_descriptor)
+    if (why == server_failure::no_descriptor)
       stop();
     else
       fail(servers_.cause_of(server_, why));
@@ -112,22 +112,20 @@ private:
   bool verifies_ = false; // What another front has found.
 };
 
-front_prober::front_prober(front_servers& servers) {
+prober::prober(front_servers& servers) {
   for (std::size_t i = 0; i < servers.config().servers.size(); ++i)
     all_.push_back(std::make_unique<probe>(servers, i));
 }
 
-front_prober::~front_prober() = default;
+prober::~prober() = default;
 
-void front_prober::sweep(time_point now) {
+void prober::sweep(time_point now) {
   for (const auto& x : all_)
     x->sweep(now);
 }
 
-void front_prober::probe_soon(std::size_t server) { all_[server]->hurry(); }
+void prober::probe_soon(std::size_t server) { all_[server]->hurry(); }
 
-void front_prober::verify(std::size_t server, time_point now) {
-  all_[server]->verify(now);
-}
+void prober::verify(std::size_t server, time_point now) { all_[server]->verify(now); }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

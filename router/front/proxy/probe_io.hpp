@@ -12,13 +12,13 @@
 #include <memory>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-class front_prober {
+class prober {
 public:
   /// @pre `servers` outlives it.
-  explicit front_prober(front_servers& servers);
-  ~front_prober();
+  explicit prober(front_servers& servers);
+  ~prober();
 
   /// Starts the probes that are due, and ends those that take too long.
   void sweep(time_point now);
@@ -35,4 +35,4 @@ private:
   std::vector<std::unique_ptr<probe>> all_; // By server.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -12,11 +12,11 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-struct front_request {
-  std::shared_ptr<const front_plan> plan; ///< Keeps what the next members refer to.
-  const front_location* where = nullptr;  ///< Null if no route fits.
+struct request {
+  std::shared_ptr<const front::plan> plan; ///< Keeps what the next members refer to.
+  const location* where = nullptr;         ///< Null if no route fits.
   access_subject subject;
   std::string client; ///< Its address.
   time_point since{};
@@ -25,34 +25,34 @@ struct front_request {
 };
 
 /// How a request ended: for log and metrics.
-struct front_report {
-  const front_request& request;
+struct report {
+  const front::request& request;
   access_result result{};
-  front_server_metrics* server = nullptr; ///< The latest, if there were attempts.
-  std::size_t attempts = 0;               ///< At servers.
-  bool answered = false;                  ///< By the server.
+  server_metrics* server = nullptr; ///< The latest, if there were attempts.
+  std::size_t attempts = 0;         ///< At servers.
+  bool answered = false;            ///< By the server.
 };
 
-class front_reporter {
+class reporter {
 public:
-  front_reporter() = default;
-  front_reporter(const front_reporter&) = delete;
-  front_reporter& operator=(const front_reporter&) = delete;
+  reporter() = default;
+  reporter(const reporter&) = delete;
+  reporter& operator=(const reporter&) = delete;
 
-  virtual void ended(const front_report& x) = 0;
+  virtual void ended(const report& x) = 0;
 
 protected:
-  ~front_reporter() = default;
+  ~reporter() = default;
 };
 
 /// The client, as the exchanges for servers, files and services see it. The front may answer a
 /// request with several of them in turn.
 class front_client : public http_client {
 public:
-  [[nodiscard]] virtual const front_request& about() const = 0;
+  [[nodiscard]] virtual const request& about() const = 0;
 
   /// For the exchange to fill in whom it has asked.
-  [[nodiscard]] virtual front_report& report() = 0;
+  [[nodiscard]] virtual front::report& report() = 0;
 
   /// Answers with an error or its page. As `finish`, it must be the last action.
   /// @pre nothing has been sent.
@@ -72,4 +72,4 @@ protected:
   ~front_client() = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -9,7 +9,7 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -31,7 +31,7 @@ http_response whole_response_to(const external_answer& x) {
 
 /// `request` passes the checks of all calls over HTTP, as a POST with the message as its body.
 void call_with_whole_request(
-  const external_calls_actor& calls, service_request request, const front_call& x,
+  const external_calls_actor& calls, service_request request, const front::call& x,
   actors::client_identity who, const http_responder& respond) {
   // The same-origin policy keeps the responses to these from other sites.
   if (request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS")
@@ -50,15 +50,15 @@ void call_with_whole_request(
   call.idempotent = x.may_repeat;
   call.who = std::move(who);
   caf::anon_send(
-    calls, external_order{std::move(call), [respond](const external_answer& answer) {
-                            respond(whole_response_to(answer));
-                          }});
+    calls, external_request{std::move(call), [respond](const external_answer& answer) {
+                              respond(whole_response_to(answer));
+                            }});
 }
 
 } // namespace
 
 void call_for_front(
-  const external_calls_actor& calls, front_call x, actors::client_identity who,
+  const external_calls_actor& calls, call x, actors::client_identity who,
   const http_responder& respond) {
   if (x.is_whole)
     x.request.body = whole_request_to_wire(x.request, x.is_encrypted);
@@ -78,4 +78,4 @@ void call_for_front(
     std::move(who), x.sender, respond);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,11 +5,11 @@
 #include "router/front/proxy/call_io.hpp"
 #include "router/http/handler_io.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Calls the service of a route.
 void call_for_front(
-  const external_calls_actor& calls, front_call x, actors::client_identity who,
+  const external_calls_actor& calls, call x, actors::client_identity who,
   const http_responder& respond);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

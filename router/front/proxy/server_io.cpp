@@ -10,7 +10,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -23,17 +23,17 @@ bool is_lack_of_node(const boost::system::error_code& x) {
          || code == ENOSPC; // The last is the limit of epoll.
 }
 
-std::string_view general_cause(server_trouble x) {
+std::string_view general_cause(server_failure x) {
   switch (x) {
-    case server_trouble::unreachable:
+    case server_failure::unreachable:
       return "cannot connect";
-    case server_trouble::broken:
+    case server_failure::broken:
       return "it has closed the connection";
-    case server_trouble::late:
+    case server_failure::late:
       return "it has taken too long";
-    case server_trouble::malformed:
+    case server_failure::malformed:
       return "its response is not valid HTTP/1.1";
-    case server_trouble::no_descriptor:
+    case server_failure::no_descriptor:
       return "this node lacks file descriptors or memory";
   }
   return "?";
@@ -69,8 +69,8 @@ void front_connection::on_connect(boost::system::error_code failure) {
     failure = open_stream();
   if (failure)
     return fail(
-      is_lack_of_node(failure) ? server_trouble::no_descriptor
-                               : server_trouble::unreachable,
+      is_lack_of_node(failure) ? server_failure::no_descriptor
+                               : server_failure::unreachable,
       "cannot connect: " + failure.message());
   const auto& config = all_.config();
   if (!config.tls)
@@ -80,37 +80,37 @@ void front_connection::on_connect(boost::system::error_code failure) {
   ssl_ = all_.pool().tls()->begin(
     config.tls_name.empty() ? host : config.tls_name, all_.servers_[server_].resumption);
   if (ssl_ == nullptr)
-    return fail(server_trouble::unreachable, "TLS cannot begin with this name");
+    return fail(server_failure::unreachable, "TLS cannot begin with this name");
   stream_.encrypt_as_client(ssl_);
   shake_hands();
 }
 
 boost::system::error_code front_connection::open_stream() {
-  auto trouble = boost::system::error_code{};
+  auto failure = boost::system::error_code{};
   if (all_.config().servers[server_].socket_path().empty()) {
-    socket_.set_option(boost::asio::ip::tcp::no_delay{true}, trouble);
-    if (!trouble) // Otherwise a silent tunnel would outlive a peer without power.
-      socket_.set_option(boost::asio::socket_base::keep_alive{true}, trouble);
+    socket_.set_option(boost::asio::ip::tcp::no_delay{true}, failure);
+    if (!failure) // Otherwise a silent tunnel would outlive a peer without power.
+      socket_.set_option(boost::asio::socket_base::keep_alive{true}, failure);
   } else { // Asio reports success if the queue of a Unix socket is full.
-    socket_.remote_endpoint(trouble);
-    if (trouble == boost::asio::error::not_connected)
-      trouble = boost::asio::error::try_again;
+    socket_.remote_endpoint(failure);
+    if (failure == boost::asio::error::not_connected)
+      failure = boost::asio::error::try_again;
   }
-  if (!trouble)
-    socket_.non_blocking(true, trouble);
-  const auto descriptor = trouble ? -1 : socket_.release(trouble);
-  if (!trouble && !stream_.open(descriptor))
-    trouble = boost::asio::error::no_memory;
-  return trouble;
+  if (!failure)
+    socket_.non_blocking(true, failure);
+  const auto descriptor = failure ? -1 : socket_.release(failure);
+  if (!failure && !stream_.open(descriptor))
+    failure = boost::asio::error::no_memory;
+  return failure;
 }
 
 void front_connection::shake_hands() {
   const auto in = stream_.read();
-  if (in.end == socket_stream::ending::broken)
-    return fail(server_trouble::unreachable, failure_of_stream());
-  if (in.end == socket_stream::ending::orderly || !in.bytes.empty())
-    return fail(server_trouble::unreachable, "TLS: it does not wait for a request");
-  if (front_tls_client::is_established(ssl_))
+  if (in.end == actors::socket_stream::ending::broken)
+    return fail(server_failure::unreachable, failure_of_stream());
+  if (in.end == actors::socket_stream::ending::orderly || !in.bytes.empty())
+    return fail(server_failure::unreachable, "TLS: it does not wait for a request");
+  if (tls_client::is_established(ssl_))
     on_established();
   else
     stream_.await_input();
@@ -160,7 +160,7 @@ bool front_connection::send(std::string_view text, bool last) {
 
 // The failure also makes the socket readable, and the read reports the end.
 void front_connection::stop_writing() {
-  all_.note(server_, server_trouble::broken, failure_of_stream());
+  all_.note(server_, server_failure::broken, failure_of_stream());
   write_failed_ = true;
   asked_ = true;
   stream_.drop_output();
@@ -183,7 +183,7 @@ void front_connection::output_failed() {
 }
 
 void front_connection::broken() {
-  fail(server_trouble::no_descriptor, "this node needs the memory of the connection");
+  fail(server_failure::no_descriptor, "this node needs the memory of the connection");
 }
 
 void front_connection::readable() {
@@ -195,16 +195,16 @@ void front_connection::readable() {
   if (paused_)
     return;
   const auto in = stream_.read();
-  if (in.end == socket_stream::ending::broken)
-    return fail(server_trouble::broken, failure_of_stream());
-  if (in.end == socket_stream::ending::orderly) {
+  if (in.end == actors::socket_stream::ending::broken)
+    return fail(server_failure::broken, failure_of_stream());
+  if (in.end == actors::socket_stream::ending::orderly) {
     if (!write_failed_)
-      all_.note(server_, server_trouble::broken, {});
+      all_.note(server_, server_failure::broken, {});
     return user_->server_ended();
   }
   if (!in.bytes.empty()) {
     if (ssl_ != nullptr && !std::exchange(has_received_, true))
-      all_.servers_[server_].resumption = front_tls_client::resumption_of(ssl_);
+      all_.servers_[server_].resumption = tls_client::resumption_of(ssl_);
     set_deadline();
     user_->received(in.bytes);
   }
@@ -215,7 +215,7 @@ void front_connection::readable() {
 /// Call it directly after the read or write that has failed.
 std::string front_connection::failure_of_stream() const {
   const auto code = errno;
-  auto result = ssl_ != nullptr ? front_tls_client::failure_of(ssl_) : std::string{};
+  auto result = ssl_ != nullptr ? tls_client::failure_of(ssl_) : std::string{};
   if (result.empty())
     result = "the connection is broken: " + std::generic_category().message(code);
   return result;
@@ -259,14 +259,14 @@ void front_connection::check(time_point now) {
   if (now < deadline_)
     return;
   if (connecting_)
-    fail(server_trouble::unreachable, "no connection within connect_deadline");
+    fail(server_failure::unreachable, "no connection within connect_deadline");
   else if (unsent_bytes() > 0)
-    fail(server_trouble::late, "it has read nothing within send_deadline");
+    fail(server_failure::late, "it has read nothing within send_deadline");
   else
-    fail(server_trouble::late, "it has sent nothing within read_deadline");
+    fail(server_failure::late, "it has sent nothing within read_deadline");
 }
 
-void front_connection::fail(server_trouble why, std::string_view cause) {
+void front_connection::fail(server_failure why, std::string_view cause) {
   const auto self = shared_from_this();
   const auto all = all_.shared_from_this();
   auto* user = std::exchange(user_, nullptr);
@@ -274,7 +274,7 @@ void front_connection::fail(server_trouble why, std::string_view cause) {
   if (user == nullptr)
     return;
   all->note(server_, why, cause);
-  all->is_own_fault_ = why == server_trouble::no_descriptor;
+  all->is_own_fault_ = why == server_failure::no_descriptor;
   user->server_failed(why);
   all->is_own_fault_ = false;
 }
@@ -294,11 +294,11 @@ void front_connection::close() {
 // -- all servers
 
 front_servers::front_servers(
-  front_environment& environment, std::shared_ptr<server_pool> shared)
+  front::environment& environment, std::shared_ptr<server_pool> shared)
     : environment_{environment}, pool_{std::move(shared)},
       servers_(config().servers.size()) {
   if (environment.probes)
-    prober_ = std::make_unique<front_prober>(*this);
+    prober_ = std::make_unique<prober>(*this);
 }
 
 front_servers::~front_servers() = default;
@@ -313,23 +313,23 @@ void front_servers::ended(server_request x, server_group::outcome how) {
   if (how == server_group::outcome::failed && std::exchange(is_own_fault_, false))
     how = server_group::outcome::cancelled;
   if (how == server_group::outcome::failed)
-    cause = cause_of(x.server, servers_[x.server].trouble);
+    cause = cause_of(x.server, servers_[x.server].failure);
   pool_->ended(std::move(x), how, cause);
 }
 
-void front_servers::note(std::size_t server, server_trouble why, std::string_view cause) {
-  servers_[server].trouble = why;
+void front_servers::note(std::size_t server, server_failure why, std::string_view cause) {
+  servers_[server].failure = why;
   servers_[server].cause = cause;
 }
 
-std::string_view front_servers::cause_of(std::size_t server, server_trouble why) const {
+std::string_view front_servers::cause_of(std::size_t server, server_failure why) const {
   const auto& x = servers_[server];
-  return x.trouble == why && !x.cause.empty() ? x.cause : general_cause(why);
+  return x.failure == why && !x.cause.empty() ? x.cause : general_cause(why);
 }
 
 void front_servers::log_failure(
-  std::size_t server, server_trouble why, std::string_view request) {
-  if (servers_[server].trouble != why)
+  std::size_t server, server_failure why, std::string_view request) {
+  if (servers_[server].failure != why)
     note(server, why, {});
   pool_->log_failure(server, cause_of(server, why), request);
 }
@@ -475,4 +475,4 @@ void front_servers::close() {
     x->close();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

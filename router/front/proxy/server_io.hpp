@@ -27,12 +27,12 @@
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class front_servers;
 
 /// Why a server does not answer a request.
-enum class server_trouble : std::uint8_t {
+enum class server_failure : std::uint8_t {
   unreachable,
   broken, ///< It has closed the connection.
   late,
@@ -56,13 +56,13 @@ public:
   /// The server has closed its side in an orderly way.
   virtual void server_ended() = 0;
 
-  virtual void server_failed(server_trouble why) = 0;
+  virtual void server_failed(server_failure why) = 0;
 
 protected:
   ~front_server_user() = default;
 };
 
-class front_connection final : public socket_stream_owner,
+class front_connection final : public actors::socket_stream_owner,
                                public std::enable_shared_from_this<front_connection> {
 public:
   front_connection(front_servers& all, std::size_t server);
@@ -127,14 +127,14 @@ private:
   void broken() override;
   void stop_writing();
   [[nodiscard]] std::string failure_of_stream() const;
-  void fail(server_trouble why, std::string_view cause);
+  void fail(server_failure why, std::string_view cause);
   void set_deadline();
   void deadline_is(time_point at);
 
   front_servers& all_;
   std::size_t server_;
   boost::asio::generic::stream_protocol::socket socket_; // Until it is connected.
-  socket_stream stream_;
+  actors::socket_stream stream_;
   SSL* ssl_ = nullptr; // Belongs to the stream.
   front_server_user* user_ = nullptr;
   time_point deadline_ = time_point::max();
@@ -151,10 +151,10 @@ private:
   bool timeless_ = false;
 };
 
-class front_prober;
+class prober;
 
 /// What the groups of one thread share. Must outlive them.
-struct front_environment {
+struct environment {
   boost::asio::io_context& context;
   const actors::node_clock& clock;
   metrics_registry& metrics;
@@ -165,7 +165,7 @@ struct front_environment {
   std::function<void()> start_sweeping{};
   bool is_sweeping = false;
 
-  socket_poller poller{context};
+  actors::socket_poller poller{context};
 
   void needs_sweeps() const {
     if (!is_sweeping)
@@ -176,7 +176,7 @@ struct front_environment {
 class front_servers final : public pool_member,
                             public std::enable_shared_from_this<front_servers> {
 public:
-  front_servers(front_environment& environment, std::shared_ptr<server_pool> shared);
+  front_servers(front::environment& environment, std::shared_ptr<server_pool> shared);
   ~front_servers();
 
   /// Chooses a server. Returns `refusal::busy` if the request has to wait (`wait`).
@@ -191,11 +191,11 @@ public:
 
   /// Logs a warning with the cause that the connection has found, at a limited rate. Call it
   /// before `ended`, which passes the cause on to the journal. `request`: "GET /path".
-  void log_failure(std::size_t server, server_trouble why, std::string_view request);
+  void log_failure(std::size_t server, server_failure why, std::string_view request);
 
   /// The text for the latest failure of a connection to this server, if that was `why`.
   /// Otherwise a general one.
-  [[nodiscard]] std::string_view cause_of(std::size_t server, server_trouble why) const;
+  [[nodiscard]] std::string_view cause_of(std::size_t server, server_failure why) const;
 
   /// Another front has found this server down. Probes it, and believes it if the probe fails.
   void suspect(std::string_view server);
@@ -225,7 +225,7 @@ public:
   [[nodiscard]] const front_group& config() const { return pool_->config(); }
   [[nodiscard]] const sticky_clients& sticky() const { return pool_->sticky(); }
   [[nodiscard]] server_pool& pool() const { return *pool_; }
-  [[nodiscard]] front_server_metrics& metrics_of(std::size_t server) {
+  [[nodiscard]] server_metrics& metrics_of(std::size_t server) {
     return pool_->metrics_of(server);
   }
   [[nodiscard]] time_point now() const { return environment_.clock.now(); }
@@ -237,7 +237,7 @@ private:
   struct server_share {
     std::vector<std::shared_ptr<front_connection>> idle{};
     tls_resumption resumption{};
-    server_trouble trouble = server_trouble::unreachable; // The latest one.
+    server_failure failure = server_failure::unreachable; // The latest one.
     std::string cause{};                                  // Of that.
   };
 
@@ -249,11 +249,11 @@ private:
   void take_turn(std::uint64_t ticket) override;
   void add_waiter(std::uint64_t ticket, waiter x);
   waiter remove_waiter(std::uint64_t ticket);
-  void note(std::size_t server, server_trouble why, std::string_view cause);
+  void note(std::size_t server, server_failure why, std::string_view cause);
   [[nodiscard]] bool keep(const std::shared_ptr<front_connection>& x);
   void remove(front_connection& x);
 
-  front_environment& environment_;
+  front::environment& environment_;
   std::shared_ptr<server_pool> pool_;
   std::optional<std::size_t>
     thread_; // Its number in the pool, once a request has waited.
@@ -261,9 +261,9 @@ private:
   std::unordered_map<const waiting_request*, std::uint64_t> tickets_;
   std::vector<server_share> servers_;
   std::unordered_map<const front_connection*, std::shared_ptr<front_connection>> open_;
-  std::unique_ptr<front_prober> prober_; // Null when retired, and on most threads.
+  std::unique_ptr<prober> prober_; // Null when retired, and on most threads.
   bool retired_ = false;
-  bool is_own_fault_ = false; // While a user hears of `server_trouble::no_descriptor`.
+  bool is_own_fault_ = false; // While a user hears of `server_failure::no_descriptor`.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

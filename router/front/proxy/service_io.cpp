@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -24,18 +24,18 @@ std::optional<trace_parent> trace_of(const request_head& x) {
 
 } // namespace
 
-void front_service::use(const front_config& config) {
+void front_service::use(const front::config& config) {
   config_ = &config;
   real_ip_ = {lower_case(config.real_ip_field), config.real_ip_recursive};
 }
 
 std::unique_ptr<http_exchange> front_service::begin(
-  const request_head& head, http_client& client, front_entrance entrance) {
+  const request_head& head, http_client& client, front::entrance entrance) {
   const auto from_proxy = trusted_.contains(client.address());
   const auto trace = trace_of(head);
-  auto result = std::make_unique<front_visit>(
+  auto result = std::make_unique<request_context>(
     tools_,
-    front_request{
+    request{
       .plan = plan,
       .subject = access_subject{head},
       .client = plan->rules().real_ip ? plan->client_of(client.address(), head)
@@ -63,7 +63,7 @@ std::unique_ptr<http_exchange> front_service::begin(
 
 void front_service::rejected(
   std::string_view client, unsigned status, std::string_view first_line) {
-  const auto request = front_request{
+  const auto request = front::request{
     .plan = plan,
     .subject = access_subject{first_line},
     .client = std::string{client},
@@ -76,4 +76,4 @@ trace_parent front_service::begin_trace() {
   return {random_.draw_uuid(), random_() | 1, random_.chance(config_->recorded_ratio)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

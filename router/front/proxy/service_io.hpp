@@ -1,4 +1,4 @@
-/// Begins a `front_visit` for each request that arrives on one loop of the front.
+/// Begins a `request_context` for each request that arrives on one loop of the front.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -6,8 +6,8 @@
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/request.hpp"
+#include "router/front/proxy/request_context_io.hpp"
 #include "router/front/proxy/site_certificates_io.hpp"
-#include "router/front/proxy/visit_io.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/networks_io.hpp"
 
@@ -15,28 +15,28 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class front_service final : public http_service {
 public:
   /// @pre the references outlive it.
   front_service(
-    front_reporter& reporter, front_resources& shared, const network_set& trusted,
+    front::reporter& reporter, resources& shared, const network_set& trusted,
     front_caller caller, const actors::node_clock& clock, actors::event_loop& loop,
     random_source random)
       : tools_{reporter, shared, std::move(caller), clock, loop}, trusted_{trusted},
         random_{random} {}
 
   /// For all requests from now on.
-  std::shared_ptr<const front_plan> plan;
+  std::shared_ptr<const front::plan> plan;
 
   site_certificates* certificates = nullptr; ///< May be null.
 
   /// Call it before the first request.
   /// @pre `config` outlives it.
-  void use(const front_config& config);
+  void use(const front::config& config);
 
-  void use(const front_gates& gates) {
+  void use(const front::gates& gates) {
     tools_.gates = gates;
     if (gates.cache != nullptr)
       tools_.cache = gates.cache->open(tools_.loop);
@@ -50,7 +50,7 @@ public:
     return begin(head, client, {.is_encrypted = client.is_encrypted()});
   }
   [[nodiscard]] std::unique_ptr<http_exchange>
-  begin(const request_head& head, http_client& client, front_entrance entrance);
+  begin(const request_head& head, http_client& client, front::entrance entrance);
 
   void rejected(
     std::string_view client, unsigned status, std::string_view first_line) override;
@@ -60,9 +60,9 @@ private:
 
   visit_tools tools_;
   const network_set& trusted_;
-  const front_config* config_ = nullptr;
+  const front::config* config_ = nullptr;
   address_source real_ip_;
   random_source random_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

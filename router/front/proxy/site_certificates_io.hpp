@@ -1,5 +1,5 @@
 /// What the front needs of the part that keeps its certificates. That part publishes a pointer
-/// to it on the board. Thread-safe.
+/// to it in the locator. Thread-safe.
 #pragma once
 
 #include "actors/net/tls_io.hpp"
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class site_certificates {
 public:
@@ -19,13 +19,14 @@ public:
   site_certificates& operator=(const site_certificates&) = delete;
 
   /// The front uses new rules. Must not block.
-  virtual void sites_are(const std::vector<front_site>& sites) = 0;
+  virtual void sites_are(const std::vector<site>& sites) = 0;
 
   /// Whether `current` has the certificates of the catalog and of the latest sites.
   [[nodiscard]] virtual bool has_caught_up() const = 0;
 
   /// For a new connection. Never null.
-  [[nodiscard]] virtual std::shared_ptr<const tls_certificates> current() const = 0;
+  [[nodiscard]] virtual std::shared_ptr<const actors::tls_certificates>
+  current() const = 0;
 
   /// The answer to /.well-known/acme-challenge/`token`, or an empty text if there is none.
   [[nodiscard]] virtual std::string challenge(std::string_view token) const = 0;
@@ -34,4 +35,4 @@ protected:
   ~site_certificates() = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 bool spool::has_room() const {
   const auto is_response = what_ == content::response;
@@ -76,4 +76,4 @@ bool spool::take(std::string& piece) {
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

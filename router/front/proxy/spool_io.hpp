@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// What all spools of a node share. Thread-safe.
 struct spool_space {
@@ -65,4 +65,4 @@ private:
   std::string tail_; // Follows the bytes of the file.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -10,8 +10,8 @@ constexpr auto group_sweep_interval = std::chrono::milliseconds{250};
 
 } // namespace
 
-front_thread::front_thread(
-  const front_commons& commons, std::size_t number, random_source random,
+proxy_thread::proxy_thread(
+  const front::commons& commons, std::size_t number, random_source random,
   std::function<void()> tick)
     : commons_{commons}, loop_{*commons.host.loops.at(number)}, tick_{std::move(tick)},
       groups_{
@@ -39,18 +39,18 @@ front_thread::front_thread(
   service_.use(commons.config);
 }
 
-const front_plan& front_thread::follow() {
+const front::plan& proxy_thread::follow() {
   if (const auto version = commons_.plan.version(); version != version_) {
     version_ = version;
     switch_to(
-      std::make_shared<front_plan>(groups_, *commons_.plan.get(), service_.plan.get()));
+      std::make_shared<front::plan>(groups_, *commons_.plan.get(), service_.plan.get()));
     groups_.needs_sweeps();
   }
   return *service_.plan;
 }
 
 /// Groups that `next` does not have finish their requests.
-void front_thread::switch_to(std::shared_ptr<const front_plan> next) {
+void proxy_thread::switch_to(std::shared_ptr<const front::plan> next) {
   const auto former = std::exchange(service_.plan, std::move(next));
   if (!former)
     return;
@@ -61,7 +61,7 @@ void front_thread::switch_to(std::shared_ptr<const front_plan> next) {
     }
 }
 
-void front_thread::sweep_later() {
+void proxy_thread::sweep_later() {
   groups_.is_sweeping = true;
   if (closed_)
     return;
@@ -73,7 +73,7 @@ void front_thread::sweep_later() {
   });
 }
 
-void front_thread::sweep() {
+void proxy_thread::sweep() {
   groups_.is_sweeping = false;
   if (groups_.probes)
     tick_();
@@ -92,7 +92,7 @@ void front_thread::sweep() {
     groups_.needs_sweeps();
 }
 
-void front_thread::close() {
+void proxy_thread::close() {
   closed_ = true;
   timer_.cancel();
   service_.close();
@@ -103,4 +103,4 @@ void front_thread::close() {
   book_.write_log();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

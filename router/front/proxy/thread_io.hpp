@@ -2,9 +2,9 @@
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
-#include "router/front/proxy/book_io.hpp"
 #include "router/front/proxy/plan_io.hpp"
 #include "router/front/proxy/port_io.hpp"
+#include "router/front/proxy/request_log_io.hpp"
 #include "router/front/proxy/service_io.hpp"
 
 #include <atomic>
@@ -19,7 +19,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The plan that all threads follow. Thread-safe.
 class published_plan {
@@ -45,39 +45,39 @@ private:
 };
 
 /// What the threads of a front share. It does not change while they run.
-struct front_commons {
-  front_config config;
-  front_host host;
+struct commons {
+  front::config config;
+  front::host host;
   metrics_registry& metrics;
-  front_callbacks callbacks;
+  front::callbacks callbacks;
   network_set trusted{};
   std::unique_ptr<front_log> log{}; ///< May be null.
   published_plan plan{};
-  mutable front_resources resources{};
+  mutable front::resources resources{};
 };
 
 /// Create and destroy it on another thread, and use it on its loop only.
-class front_thread {
+class proxy_thread {
 public:
   /// The first thread probes the servers, and calls `tick` four times a second. The others
   /// sleep while they have nothing with a deadline.
   /// @pre `commons` outlives it.
-  front_thread(
-    const front_commons& commons, std::size_t number, random_source random,
+  proxy_thread(
+    const front::commons& commons, std::size_t number, random_source random,
     std::function<void()> tick);
-  front_thread(const front_thread&) = delete;
-  front_thread& operator=(const front_thread&) = delete;
+  proxy_thread(const proxy_thread&) = delete;
+  proxy_thread& operator=(const proxy_thread&) = delete;
 
   /// Switches to the published plan if it is new, and returns it.
   /// @pre not closed, and a plan has been published.
-  const front_plan& follow();
+  const plan& follow();
   void follow_if_open() {
     if (!closed_)
       follow();
   }
 
   [[nodiscard]] std::unique_ptr<http_exchange>
-  begin(const request_head& head, http_client& client, front_entrance entrance) {
+  begin(const request_head& head, http_client& client, front::entrance entrance) {
     follow();
     return service_.begin(head, client, entrance);
   }
@@ -95,15 +95,15 @@ public:
   [[nodiscard]] actors::event_loop& loop() const { return loop_; }
 
 private:
-  void switch_to(std::shared_ptr<const front_plan> next);
+  void switch_to(std::shared_ptr<const plan> next);
   void sweep_later();
   void sweep();
 
-  const front_commons& commons_;
+  const front::commons& commons_;
   actors::event_loop& loop_;
   std::function<void()> tick_;
-  front_environment groups_;
-  front_book book_;
+  environment groups_;
+  request_log book_;
   front_service service_;
   std::uint64_t version_ = 0;                           // Of the plan in use.
   std::vector<std::shared_ptr<front_servers>> retired_; // Until their last request.
@@ -111,4 +111,4 @@ private:
   bool closed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

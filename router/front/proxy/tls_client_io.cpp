@@ -11,7 +11,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -49,17 +49,17 @@ make_client_context(const front_group& group, const std::string& pem) {
 
 } // namespace
 
-expected<std::shared_ptr<const front_tls_client>>
-front_tls_client::of(const front_group& group) {
+expected<std::shared_ptr<const tls_client>> tls_client::of(const front_group& group) {
   const auto has_file = group.tls_verify && !group.tls_ca.empty();
-  auto pem = has_file
-               ? apps::read_regular_file("the file of authorities (tls_ca)", group.tls_ca)
-               : expected<std::string>{std::string{}};
+  auto pem
+    = has_file
+        ? actors::read_regular_file("the file of authorities (tls_ca)", group.tls_ca)
+        : expected<std::string>{std::string{}};
   if (!pem)
     return fail(ec::invalid_config, sentence_of(pem.error()));
   // Parsing the authorities of a system takes some 50 ms.
   static auto mutex = std::mutex{};
-  static auto known = std::map<std::string, std::weak_ptr<const front_tls_client>>{};
+  static auto known = std::map<std::string, std::weak_ptr<const tls_client>>{};
   const auto lock = std::lock_guard{mutex};
   std::erase_if(known, [](const auto& x) { return x.second.expired(); });
   const auto trusted = has_file           ? "file " + *pem
@@ -68,7 +68,7 @@ front_tls_client::of(const front_group& group) {
   auto& entry = known[std::to_string(group.tls_verify_depth) + trusted];
   if (auto found = entry.lock())
     return {std::move(found)};
-  auto result = std::make_shared<front_tls_client>();
+  auto result = std::make_shared<tls_client>();
   result->context_ = make_client_context(group, *pem);
   if (!result->context_)
     return fail(
@@ -78,7 +78,7 @@ front_tls_client::of(const front_group& group) {
   return {std::move(result)};
 }
 
-SSL* front_tls_client::begin(std::string host, const tls_resumption& former) const {
+SSL* tls_client::begin(std::string host, const tls_resumption& former) const {
   auto result = std::unique_ptr<SSL, void (*)(SSL*)>{SSL_new(context_.get()), SSL_free};
   if (!result)
     return nullptr;
@@ -100,18 +100,16 @@ SSL* front_tls_client::begin(std::string host, const tls_resumption& former) con
   return result.release();
 }
 
-bool front_tls_client::is_established(const SSL* x) {
-  return SSL_is_init_finished(x) == 1;
-}
+bool tls_client::is_established(const SSL* x) { return SSL_is_init_finished(x) == 1; }
 
-tls_resumption front_tls_client::resumption_of(const SSL* x) {
+tls_resumption tls_client::resumption_of(const SSL* x) {
   const auto* session = SSL_get0_session(x);
   if (session == nullptr || SSL_SESSION_is_resumable(session) != 1)
     return nullptr;
   return {SSL_SESSION_dup(session), SSL_SESSION_free};
 }
 
-std::string front_tls_client::failure_of(const SSL* x) {
+std::string tls_client::failure_of(const SSL* x) {
   const auto code = ERR_peek_last_error();
   if (code == 0)
     return {};
@@ -122,4 +120,4 @@ std::string front_tls_client::failure_of(const SSL* x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

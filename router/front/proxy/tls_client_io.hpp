@@ -10,17 +10,17 @@
 
 struct ssl_session_st;
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Lets a later connection to the same server skip most of the handshake. May be null.
 using tls_resumption = std::shared_ptr<ssl_session_st>;
 
 /// Whom a group trusts. Immutable.
-class front_tls_client {
+class tls_client {
 public:
   /// Reads `tls_ca`. While an object is in use, the same authorities give the same object.
   /// Thread-safe. Fails with ec::invalid_config, naming the file.
-  [[nodiscard]] static expected<std::shared_ptr<const front_tls_client>>
+  [[nodiscard]] static expected<std::shared_ptr<const tls_client>>
   of(const front_group& group);
 
   /// For `socket_stream::encrypt_as_client`. `host` is a name, an IP address, or empty if the
@@ -39,4 +39,4 @@ private:
   std::shared_ptr<SSL_CTX> context_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -105,4 +105,4 @@ expected<http_response> whole_response_from_wire(const std::string& bytes) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

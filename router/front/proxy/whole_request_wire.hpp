@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Names the host that has chosen the route, and removes what only a trusted proxy may say about
 /// the client and its URL. Otherwise a client could put its own links into a cached page.
@@ -21,4 +21,4 @@ void correct_origin(http_fields& fields, std::string_view host, bool is_from_pro
 /// no response, or one that HTTP cannot carry.
 [[nodiscard]] expected<http_response> whole_response_from_wire(const std::string& bytes);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

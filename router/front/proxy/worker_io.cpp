@@ -7,9 +7,9 @@
 
 #include <pthread.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-front_worker::~front_worker() {
+worker::~worker() {
   {
     const auto lock = std::lock_guard{mutex_};
     ended_ = true;
@@ -19,7 +19,7 @@ front_worker::~front_worker() {
     thread_.join();
 }
 
-void front_worker::run(std::weak_ptr<void> owner, task work, task after) {
+void worker::run(std::weak_ptr<void> owner, task work, task after) {
   if (!thread_.joinable())
     thread_ = std::thread{[this] { run_all(); }};
   {
@@ -29,13 +29,13 @@ void front_worker::run(std::weak_ptr<void> owner, task work, task after) {
   changed_.notify_one();
 }
 
-bool front_worker::is_overloaded() {
+bool worker::is_overloaded() {
   constexpr auto waiting_max = std::size_t{20'000};
   const auto lock = std::lock_guard{mutex_};
   return waiting_.size() >= waiting_max;
 }
 
-void front_worker::run_all() {
+void worker::run_all() {
   pthread_setname_np(pthread_self(), name_);
   auto lock = std::unique_lock{mutex_};
   for (;;) {
@@ -57,4 +57,4 @@ void front_worker::run_all() {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

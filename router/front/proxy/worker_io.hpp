@@ -12,17 +12,17 @@ namespace troupe::actors {
 class event_loop;
 } // namespace troupe::actors
 
-namespace troupe::router {
+namespace troupe::router::front {
 
-class front_worker {
+class worker {
 public:
   using task = std::function<void()>;
 
   /// The thread starts with the first task. @pre `loop` and `name` outlive it.
-  front_worker(actors::event_loop& loop, const char* name) : loop_{loop}, name_{name} {}
-  front_worker(const front_worker&) = delete;
-  front_worker& operator=(const front_worker&) = delete;
-  ~front_worker();
+  worker(actors::event_loop& loop, const char* name) : loop_{loop}, name_{name} {}
+  worker(const worker&) = delete;
+  worker& operator=(const worker&) = delete;
+  ~worker();
 
   /// Runs `work` on the thread, and then `after` on the loop, each only if `owner` still exists.
   void run(std::weak_ptr<void> owner, task work, task after);
@@ -48,4 +48,4 @@ private:
   std::thread thread_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -1,14 +1,14 @@
 troupe_library(NAME router_front_room
   SOURCES
-    desk.cpp
-    desks_io.cpp
+    machine.cpp
+    gate_io.cpp
     line.cpp
     response.cpp
     session.cpp
     ticket.cpp
   COLD
     admin.proto
-    keeper_actor.cpp
+    manager_actor.cpp
     line.proto
     line_wire.cpp
     room_part.cpp

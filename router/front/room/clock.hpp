@@ -19,7 +19,7 @@
 #include <algorithm>
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct room_moment {
   time_point now;
@@ -86,4 +86,4 @@ private:
   bool is_resting_ = true;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -180,4 +180,4 @@ double room_line::seconds_until(std::uint64_t place) const {
   return std::max(by_rate, by_passes);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -4,7 +4,7 @@
 /// The record is also a schedule. `advance` depends on nothing else, and two steps give the same
 /// as one. So each front computes "now serving" for itself, also while nobody can write.
 ///
-/// Times are *room times*: they count from the creation of the record (`room_desk`).
+/// Times are *room times*: they count from the creation of the record (`room_machine`).
 #pragma once
 
 #include "actors/base/sip_hash.hpp"
@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// What the schedule needs of the rule.
 struct room_terms {
@@ -127,4 +127,4 @@ struct room_line {
 /// Returns nothing for a record that breaks the invariant, or has values out of range.
 [[nodiscard]] std::optional<room_line> decode_line(const std::string& bytes);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

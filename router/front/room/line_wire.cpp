@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -115,4 +115,4 @@ std::optional<room_line> decode_line(const std::string& bytes) {
   return is_valid_line(result) ? std::optional{result} : std::nullopt;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,9 +6,9 @@
 
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 [[nodiscard]] parts::part front_room_part();
-[[nodiscard]] std::vector<apps::front_action> front_room_actions();
+[[nodiscard]] std::vector<action> room_actions();
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -153,4 +153,4 @@ room_response response_of_room(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -1,14 +1,14 @@
 /// What a visitor gets from a waiting room: the cookie, and a page or JSON.
 #pragma once
 
-#include "router/front/room/desk.hpp"
+#include "router/front/room/machine.hpp"
 #include "router/front/routes/own_answer.hpp"
 
 #include <optional>
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct room_client {
   bool wants_page = false;
@@ -29,4 +29,4 @@ struct room_response {
 /// Replaces the names in braces that docs/proxy/room.md lists. Other braces stay.
 [[nodiscard]] std::string filled_room_page(std::string_view page, const room_decision& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -11,7 +11,7 @@
 #include <set>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class room_returns {
 public:
@@ -59,4 +59,4 @@ private:
   std::uint64_t overdue_ = 0; // The places up to this one have had their time.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -2,7 +2,7 @@
 #include "actors/parts/readable.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/room/admin.pb.h"
-#include "router/front/room/keeper_actor.hpp"
+#include "router/front/room/manager_actor.hpp"
 #include "router/front/room/parts.hpp"
 
 #include <algorithm>
@@ -13,7 +13,7 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -21,28 +21,28 @@ using room::v1::RoomsQuery;
 
 void prepare_rooms(parts::environment& in) {
   // Simulated nodes have no ports.
-  if (in.loops == nullptr || !in.config_of<front_config>().is_on())
+  if (in.loops == nullptr || !in.config_of<config>().is_on())
     return;
-  auto* desks = in.make<room_desks>(
-    *in.context.clock, *in.context.metrics, in.random.fork(), [board = in.board] {
-      if (const auto keeper = board->get<room_keeper>())
+  auto* desks = in.make<room_gate>(
+    *in.context.clock, *in.context.metrics, in.random.fork(), [locator = in.locator] {
+      if (const auto keeper = locator->get<room_manager>())
         caf::anon_send(keeper, caf::flush_atom_v);
     });
-  in.board->put(desks);
-  in.board->get<front_gates*>()->room = desks;
+  in.locator->put(desks);
+  in.locator->get<gates*>()->room = desks;
 }
 
 std::vector<actors::child_spec> room_children(parts::environment& in) {
-  auto* desks = in.board->get<room_desks*>();
+  auto* desks = in.locator->get<room_gate*>();
   if (desks == nullptr)
     return {};
   const auto start
     = [&in, desks](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(
-      make_room_keeper, room_keeper_environment{
-                          &in.context, desks, in.board->get<cluster::tls_keys*>(),
-                          in.board->get<data_client_actor>()});
-    in.board->put(actor);
+      make_room_manager, room_manager_environment{
+                           &in.context, desks, in.locator->get<cluster::tls_keys*>(),
+                           in.locator->get<data_client_actor>()});
+    in.locator->put(actor);
     caf::anon_send(actor, caf::flush_atom_v);
     return actors::child_handle{actor};
   };
@@ -71,9 +71,9 @@ void describe_room(const room_status& x, wall_point wall, room::v1::Room& to) {
 }
 
 void list_rooms(
-  const parts::asked& in, const RoomsQuery&, const parts::answer<RoomsQuery>& to) {
+  const parts::rpc_context& in, const RoomsQuery&, const parts::answer<RoomsQuery>& to) {
   auto reply = RoomsQuery::Reply{};
-  if (const auto* desks = in.node->board->get<room_desks*>())
+  if (const auto* desks = in.node->locator->get<room_gate*>())
     for (const auto& each : desks->all()) {
       auto& row = *reply.add_rooms();
       row.set_room(each->name());
@@ -114,7 +114,7 @@ parts::text_table table_of_rooms(const RoomsQuery::Reply& all) {
 }
 
 error run_rooms(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   if (x.arguments.size() > 1)
     return fail(ec::invalid_argument, "'front rooms' takes no further argument");
@@ -136,10 +136,10 @@ parts::part front_room_part() {
     .needs = {"front", "data"},
     .prepare = prepare_rooms,
     .children = room_children,
-    .questions = {parts::seeing(parts::answering(list_rooms))}};
+    .rpcs = {parts::for_viewers(parts::answering(list_rooms))}};
 }
 
-std::vector<apps::front_action> front_room_actions() {
+std::vector<action> room_actions() {
   return {
     {.name = "rooms",
      .arguments = "",
@@ -147,4 +147,4 @@ std::vector<apps::front_action> front_room_actions() {
      .run = run_rooms}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -2,7 +2,7 @@
 
 #include "router/front/routes/cookie_values.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 std::string session_of(const request_head& x, std::string_view name) {
   auto result = std::string{};
@@ -12,4 +12,4 @@ std::string session_of(const request_head& x, std::string_view name) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -63,4 +63,4 @@ std::optional<std::string> with_claim(std::string row, const room_claim& x) {
   return row + entry;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

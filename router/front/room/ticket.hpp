@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// A ticket until the visitor's turn, and then a pass.
 struct room_ticket {
@@ -45,4 +45,4 @@ struct room_claim {
 /// Returns the content of the claim's row with its session, or nothing if the row is full.
 [[nodiscard]] std::optional<std::string> with_claim(std::string row, const room_claim& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -12,7 +12,7 @@ troupe_library(NAME router_front_routes
     posix_address_rules.cpp
     re2_pattern.cpp
     registration.cpp
-    request_facts.cpp
+    request_info.cpp
     request_key.cpp
     response_fields.cpp
     route.cpp

@@ -7,7 +7,7 @@
 #include <charconv>
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -117,4 +117,4 @@ void append_access_line(
   log.append(" ").append(result.trace.empty() ? "-" : result.trace).append("\n");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

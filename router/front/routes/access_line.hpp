@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// What the line needs of a request, whose head does not last as long as the request.
 class access_subject {
@@ -59,4 +59,4 @@ void append_access_line(
   std::string_view client, std::string_view time, const access_subject& subject,
   const access_result& result, std::string& log);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

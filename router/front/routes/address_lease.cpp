@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 using namespace std::chrono_literals;
 
@@ -146,4 +146,4 @@ address_lease::output address_lease::failed(time_point now) {
   return later(now);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

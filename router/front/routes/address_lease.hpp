@@ -28,7 +28,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct address_config {
   std::string public_address{};
@@ -115,4 +115,4 @@ private:
   bool told_ = false;   // The entry says so, or at least we have tried.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

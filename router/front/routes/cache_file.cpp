@@ -12,11 +12,11 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::cache_rule;
+using front::cache_rule;
 
 const std::vector<config_key>& keys_of_cache() {
   using namespace std::chrono_literals;
@@ -60,8 +60,8 @@ std::vector<std::uint32_t> read_cached_statuses(const toml_entry& x) {
   return result;
 }
 
-std::vector<router::route_template> read_cache_tags(const toml_entry& x) {
-  auto result = std::vector<router::route_template>{};
+std::vector<route_template> read_cache_tags(const toml_entry& x) {
+  auto result = std::vector<route_template>{};
   for (const auto& item : items_of(x)) {
     const auto& tag = result.emplace_back(item.text());
     if (tag.empty() || tag.source().find_first_of(" ,\t\r\n") != std::string::npos)
@@ -74,7 +74,7 @@ std::vector<router::route_template> read_cache_tags(const toml_entry& x) {
 
 } // namespace
 
-void read_cache(const toml_entry& x, router::front_route& to) {
+void read_cache(const toml_entry& x, route& to) {
   if (x.is_text() || x.is_list())
     x.reject("cache is true, false, or a table such as {for = \"1 s\"}");
   if (!x.is_table() && !x.truth())
@@ -93,8 +93,7 @@ void read_cache(const toml_entry& x, router::front_route& to) {
   to.cache = std::move(rule);
 }
 
-void set_cache_versions(
-  const toml_entry& root, std::vector<router::front_route>& routes) {
+void set_cache_versions(const toml_entry& root, std::vector<route>& routes) {
   // Without the groups, because pages must outlast the servers that they stand in for.
   auto text = std::string{};
   for (const auto* name : {"routes", "sites"})
@@ -109,4 +108,4 @@ void set_cache_versions(
       cache->version = fmt::format("{:x} {}", digest, i);
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -6,12 +6,12 @@
 
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// `to` has what the route inherits.
-void read_cache(const toml_entry& x, router::front_route& to);
+void read_cache(const toml_entry& x, route& to);
 
 /// Sets `cache_rule::version`. `root` is the whole file.
-void set_cache_versions(const toml_entry& root, std::vector<router::front_route>& routes);
+void set_cache_versions(const toml_entry& root, std::vector<route>& routes);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

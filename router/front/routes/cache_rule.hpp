@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct cache_rule {
   // These three apply where the response does not name the time.
@@ -35,4 +35,4 @@ struct cache_rule {
   std::string version{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct client_limits_config {
   std::uint32_t rate_max = 0;   ///< Requests in a second. 0: no limit.
@@ -16,4 +16,4 @@ struct client_limits_config {
     = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The values of all cookies with this name, in any case and without blanks and tabs around them.
 [[nodiscard]] inline std::vector<std::string_view>
@@ -34,4 +34,4 @@ cookie_values(const request_head& x, std::string_view name) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

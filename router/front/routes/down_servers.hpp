@@ -3,10 +3,10 @@
 
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The name of the registry's entries. The instance is the name of a server that the
 /// owner's load balancer does not use. The value says why, or is empty.
 inline constexpr auto down_servers_name = std::string_view{"front.down"};
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -26,16 +26,16 @@ std::string printable_path(std::string_view path) {
 }
 
 bool is_of_type(const std::string& file, fs::file_type type) {
-  auto trouble = std::error_code{};
-  return fs::status(file, trouble).type() == type;
+  auto failure = std::error_code{};
+  return fs::status(file, failure).type() == type;
 }
 
 std::string shown_file(const std::string& file) {
   return printable_path(fs::path{file}.lexically_normal().string());
 }
 
-std::string name_of_route(const front_route& x) {
-  using match = front_route::match;
+std::string name_of_route(const route& x) {
+  using match = route::match;
   if (x.how == match::rest)
     return "no route of the site has this path";
   if (x.how == match::regex && x.location.starts_with(pcre_mark))
@@ -48,12 +48,12 @@ std::string name_of_route(const front_route& x) {
   return fmt::format("{} = '{}' at {}", key, x.location, x.origin);
 }
 
-std::string_view reason_of_route(const front_route& x) {
+std::string_view reason_of_route(const route& x) {
   if (x.first)
     return ": it is tried first";
-  if (x.how == front_route::match::regex)
+  if (x.how == route::match::regex)
     return ": the first expression that matches";
-  if (x.how != front_route::match::prefix)
+  if (x.how != route::match::prefix)
     return "";
   return x.before_regex ? ": the longest prefix, before expressions"
                         : ": the longest prefix, and no expression matches";
@@ -61,8 +61,8 @@ std::string_view reason_of_route(const front_route& x) {
 
 class explainer {
 public:
-  explainer(const front_rules& rules, const route_finder& finder, request_facts facts)
-      : rules_{rules}, walk_{rules, finder, std::move(facts)} {
+  explainer(const front::rules& rules, const route_finder& finder, request_info info)
+      : rules_{rules}, walk_{rules, finder, std::move(info)} {
     walk_.note_left_out(left_out_);
     walk_.note_readings(readings_);
   }
@@ -70,7 +70,7 @@ public:
   std::vector<explained_step> run(bool is_for_viewer) {
     is_for_viewer_ = is_for_viewer;
     auto refusal = walk_.begin();
-    if (walk_.facts().has_valid_host())
+    if (walk_.info().has_valid_host())
       tell_site();
     while (tell_route(refusal)) {
       const auto next = tell_answer();
@@ -94,7 +94,7 @@ private:
     if (walk_.site() == route_finder::none)
       return say("site", "none has this host and port, and none is the default");
     const auto& site = rules_.sites[walk_.site()];
-    const auto rest = std::ranges::find(rules_.routes, walk_.site(), &front_route::site);
+    const auto rest = std::ranges::find(rules_.routes, walk_.site(), &front::route::site);
     say(
       "site",
       fmt::format(
@@ -135,7 +135,7 @@ private:
           : "400: the host or the path is not valid, or servers would read it in different ways");
       return false;
     }
-    say("path", printable_path(walk_.facts().bare));
+    say("path", printable_path(walk_.info().bare));
     for (const auto x : std::exchange(left_out_, {}))
       say("left_out", name_of_route(rules_.routes[x]) + ": a condition does not hold");
     const auto* route = walk_.route();
@@ -240,7 +240,7 @@ private:
                            : "; GET and HEAD without Authorization and cookies";
     say("cache", std::move(text));
     for (const auto& tag : x.tags)
-      say("tag", tag.expand(walk_.facts(), template_place::field));
+      say("tag", tag.expand(walk_.info(), template_place::field));
   }
 
   void tell_server() {
@@ -248,12 +248,12 @@ private:
     if (!target)
       return tell_status({404});
     say("group", walk_.route()->group);
-    say("server", fmt::format("{} {}", walk_.facts().head->method, *target));
+    say("server", fmt::format("{} {}", walk_.info().head->method, *target));
     for (const auto& x : walk_.fields_for_server())
       say("field", x.value.empty() ? x.name + " is removed" : x.name + ": " + x.value);
   }
 
-  const front_rules& rules_;
+  const front::rules& rules_;
   route_walk walk_;
   std::vector<std::size_t> left_out_;
   std::vector<route_walk::reading> readings_;
@@ -264,7 +264,7 @@ private:
 } // namespace
 
 expected<std::vector<explained_step>>
-explain_request(const front_rules& rules, const explained_request& x) {
+explain_request(const front::rules& rules, const explained_request& x) {
   const auto wrong
     = [](const std::string& why) { return fail(ec::invalid_argument, why); };
   const auto mark = x.url.find("://");
@@ -288,7 +288,7 @@ explain_request(const front_rules& rules, const explained_request& x) {
     return wrong("the request would get 400: " + std::string{parsed.reason});
   const auto is_encrypted = scheme == "https";
   auto entrance
-    = front_entrance{static_cast<std::uint16_t>(is_encrypted ? 443 : 80), is_encrypted};
+    = front::entrance{static_cast<std::uint16_t>(is_encrypted ? 443 : 80), is_encrypted};
   if (const auto colon = host.rfind(':');
       colon != std::string::npos && !host.ends_with(']'))
     if (const auto why = troupe::read_value(host.substr(colon + 1), entrance.port))
@@ -307,4 +307,4 @@ explain_request(const front_rules& rules, const explained_request& x) {
     .run(x.is_for_viewer);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct explained_request {
   std::string url;
@@ -28,6 +28,6 @@ struct explained_step {
 /// Looks whether files exist, and asks no server. Fails with ec::invalid_argument if no client could send
 /// the request.
 [[nodiscard]] expected<std::vector<explained_step>>
-explain_request(const front_rules& rules, const explained_request& x);
+explain_request(const front::rules& rules, const explained_request& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

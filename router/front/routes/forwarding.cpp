@@ -12,7 +12,7 @@
 #include <charconv>
 #include <span>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -290,4 +290,4 @@ void append_response_fields(const response_head& x, std::string& result) {
     append_field("Upgrade", wanted, result);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

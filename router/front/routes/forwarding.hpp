@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Sets a field, whatever it was before. An empty value removes it.
 struct field_rule {
@@ -51,7 +51,7 @@ struct forwarded_client {
 [[nodiscard]] bool binds_login(std::string_view name, std::string_view value);
 [[nodiscard]] bool binds_login(const http_head& x);
 
-/// Returns the list of those `wanted` protocols that are `allowed`, as in `front_route::upgrades`.
+/// Returns the list of those `wanted` protocols that are `allowed`, as in `route::upgrades`.
 /// It has none that carries HTTP: in such a tunnel, a client could reach what no route allows.
 [[nodiscard]] std::string
 allowed_upgrades(std::string_view wanted, const std::vector<std::string>& allowed);
@@ -78,4 +78,4 @@ void append_request(
 /// Appends the fields of `x` for a client.
 void append_response_fields(const response_head& x, std::string& result);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

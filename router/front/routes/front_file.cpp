@@ -25,24 +25,24 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::front_route;
-using router::front_rules;
-using router::front_site;
+using front::route;
+using front::rules;
+using front::site;
 
-router::site_ports read_ports(const toml_entry& x) {
-  auto result = router::site_ports{.http = false, .https = false};
+site_ports read_ports(const toml_entry& x) {
+  auto result = site_ports{.http = false, .https = false};
   for (const auto& item : items_of(x)) {
-    const auto text = item.is_text() ? router::lower_case(item.text())
+    const auto text = item.is_text() ? lower_case(item.text())
                                      : std::to_string(item.whole_number(1, 65'535));
     if (text == "http")
       result.http = true;
     else if (text == "https")
       result.https = true;
-    else if (read_value(text, result.numbers.emplace_back()))
+    else if (troupe::read_value(text, result.numbers.emplace_back()))
       item.reject(R"(a port is "http", "https" or a number)");
   }
   if (items_of(x).empty())
@@ -50,14 +50,14 @@ router::site_ports read_ports(const toml_entry& x) {
   return result;
 }
 
-router::site_tls read_tls(const toml_entry& x, const front_site& site) {
+site_tls read_tls(const toml_entry& x, const front::site& site) {
   if (x.is_table()) {
     x.allow_only({"certificate", "key"});
     return {
       .certificate = x.need("certificate").text(),
       .key = x.has("key") ? x.need("key").text() : std::string{}};
   }
-  if (!x.is_text() || router::lower_case(x.text()) != "auto")
+  if (!x.is_text() || lower_case(x.text()) != "auto")
     x.reject(R"(tls is "auto", or {certificate = "PATH", key = "PATH"})");
   const auto is_pattern
     = [](const std::string& y) { return y.find_first_of("*~[") != std::string::npos; };
@@ -66,14 +66,14 @@ router::site_tls read_tls(const toml_entry& x, const front_site& site) {
   return {.is_automatic = true};
 }
 
-front_site read_site(const toml_entry& x) {
-  auto result = front_site{};
+site read_site(const toml_entry& x) {
+  auto result = site{};
   for (const auto& item :
        x.has("hosts") ? items_of(x.need("hosts")) : std::vector<toml_entry>{}) {
     const auto host = item.text();
     if (const auto problem = host_problem(host, true); !problem.empty())
       item.reject(problem);
-    result.hosts.push_back(host.starts_with('~') ? host : router::lower_case(host));
+    result.hosts.push_back(host.starts_with('~') ? host : lower_case(host));
   }
   result.is_default = x.has("default") ? x.need("default").truth() : result.hosts.empty();
   if (!result.is_default && result.hosts.empty())
@@ -85,18 +85,16 @@ front_site read_site(const toml_entry& x) {
   return result;
 }
 
-router::real_ip_table read_real_ip(const toml_entry& x) {
+real_ip_table read_real_ip(const toml_entry& x) {
   x.allow_only({"trusted_proxies", "real_ip_field", "real_ip_recursive"});
-  auto result = router::real_ip_table{
-    .field = router::lower_case(x.need("real_ip_field").text()),
+  auto result = real_ip_table{
+    .field = lower_case(x.need("real_ip_field").text()),
     .is_recursive = x.has("real_ip_recursive") && x.need("real_ip_recursive").truth()};
   x.check(
     "real_ip_field", router::is_token(result.field),
     "must name a field, such as X-Real-IP");
   for (const auto& item : items_of(x.need("trusted_proxies"))) {
-    if (
-      router::address_rules{}.add(item.text(), true)
-      || router::lower_case(item.text()) == "all")
+    if (address_rules{}.add(item.text(), true) || lower_case(item.text()) == "all")
       item.reject("write an IP address or a network, such as 10.0.0.0/8");
     result.from.push_back(item.text());
   }
@@ -104,7 +102,7 @@ router::real_ip_table read_real_ip(const toml_entry& x) {
 }
 
 /// What routes have that neither they nor their site set.
-front_route defaults_of_sites(front_route result) {
+route defaults_of_sites(route result) {
   result.is_short_form = false;
   result.slash_redirect = true;
   result.precompressed = true;
@@ -118,14 +116,14 @@ front_route defaults_of_sites(front_route result) {
 }
 
 bool has_words_of_nginx(std::string_view text) {
-  static const auto pattern = *router::text_pattern::compile(
+  static const auto pattern = *text_pattern::compile(
     R"((?m)^[ \t]*((http|server|events)\s*\{|(location|upstream|server_name|proxy_\w+|try_files|add_header|client_max_body_size)\s))");
   return pattern.matches(text);
 }
 
 class rules_reader {
 public:
-  front_rules read(const toml_entry& root) {
+  rules read(const toml_entry& root) {
     const auto known = toml_entry::names{"groups", "sites", "routes", "error_pages",
                                          "limits", "rooms", "maps",   "real_ip"};
     if (const auto unknown = root.find_unknown(known))
@@ -142,7 +140,7 @@ public:
       read_room_rules(*rooms, result_);
     if (const auto pages = root.find("error_pages"))
       read_error_pages(*pages, result_.error_pages);
-    auto defaults = front_route{};
+    auto defaults = front::route{};
     defaults.is_short_form = true;
     defaults.error_pages = result_.error_pages;
     for (const auto& x : tables_of(root, "routes"))
@@ -182,8 +180,8 @@ private:
     }
   }
 
-  void
-  add_route(const toml_entry& x, const front_route& inherited, const doubt_list& doubts) {
+  void add_route(
+    const toml_entry& x, const front::route& inherited, const doubt_list& doubts) {
     auto& route = result_.routes.emplace_back(read_route(x, inherited, doubts));
     tables_.push_back(x);
     if (!route.group.empty() && !result_.groups.contains(route.group))
@@ -193,7 +191,7 @@ private:
         "{} {} {}", route.host, static_cast<int>(route.how), route.location);
   }
 
-  void add_site(const toml_entry& x, front_route defaults) {
+  void add_site(const toml_entry& x, front::route defaults) {
     auto inherited = read_inherited(
       x, std::move(defaults), {"hosts", "default", "ports", "tls", "routes"});
     inherited.site = result_.sites.size();
@@ -203,7 +201,7 @@ private:
     // The fields, checks and error pages of the site also apply to paths without a route.
     auto& rest = result_.routes.emplace_back(inherited);
     tables_.push_back(x);
-    rest.how = front_route::match::rest;
+    rest.how = front::route::match::rest;
     rest.location.clear();
     rest.status = 404;
     rest.origin = origin_of_table(x);
@@ -217,7 +215,7 @@ private:
     for (auto& route : result_.routes) {
       if (!route.is_short_form)
         continue;
-      const auto host = router::lower_case(route.host);
+      const auto host = lower_case(route.host);
       const auto [known, is_new] = by_host.emplace(host, result_.sites.size());
       route.site = known->second;
       if (!is_new)
@@ -230,10 +228,10 @@ private:
     }
   }
 
-  void check_names_of_routes(const front_route& route, const toml_entry& x) const {
+  void check_names_of_routes(const front::route& route, const toml_entry& x) const {
     const auto check = [&](const std::string& where) {
-      const auto is_there = [&](const front_route& y) {
-        return y.how == front_route::match::name && y.location == where.substr(1)
+      const auto is_there = [&](const front::route& y) {
+        return y.how == front::route::match::name && y.location == where.substr(1)
                && y.site == route.site;
       };
       if (where.starts_with('@') && std::ranges::none_of(result_.routes, is_there))
@@ -245,7 +243,7 @@ private:
       check(page.go_to.source());
   }
 
-  front_rules result_;
+  rules result_;
   std::vector<toml_entry> tables_; // By route.
 };
 
@@ -320,44 +318,44 @@ std::string without_field_values(const std::string& text) {
   return result.append(rest, text.data() + text.size());
 }
 
-expected<front_rules> read_front_file(const std::string& path, std::string* content) {
-  const auto text = read_regular_file("the file of routes (front.routes)", path);
+expected<rules> read_front_file(const std::string& path, std::string* content) {
+  const auto text = actors::read_regular_file("the file of routes (front.routes)", path);
   if (text && content != nullptr)
     *content = *text;
   return text ? parse_front_rules(*text, path) : text.error();
 }
 
-expected<front_rules>
+expected<rules>
 parse_front_rules(std::string_view text, const std::string& path, bool is_proposed) {
   // About 2 s and 50 MB.
   constexpr auto instructions_max = std::size_t{2'500'000};
-  auto budget = router::pattern_budget{
+  auto budget = pattern_budget{
     is_proposed ? instructions_max : std::numeric_limits<std::size_t>::max()};
-  auto result = front_rules{};
+  auto result = rules{};
   auto values = std::vector<std::string_view>{};
   const auto read = [&](const toml_entry& root) {
     if (is_proposed && text.find(hidden_value) != std::string_view::npos)
       find_field_values(root, false, values);
     result = rules_reader{}.read(root);
   };
-  if (const auto trouble = read_toml(text, {.path = path}, read))
+  if (const auto failure = read_toml(text, {.path = path}, read))
     return has_words_of_nginx(text) ? fail(
-             code_of(trouble),
-             sentence_of(trouble)
+             code_of(failure),
+             sentence_of(failure)
                + "; 'troupe front import FILE' translates the directives of nginx")
-                                    : trouble;
+                                    : failure;
   if (std::ranges::count(values, hidden_value) > 0)
     return fail(
       ec::invalid_config,
       R"(the file has "***", as a viewer's copy does; use 'front show' with an operator's key)");
-  if (const auto finder = router::route_finder::make(result); !finder)
+  if (const auto finder = route_finder::make(result); !finder)
     return finder.error();
   result.patterns = budget.patterns;
   return result;
 }
 
 std::vector<std::string> warnings_of(
-  const front_rules& rules, const std::vector<std::uint16_t>& ports,
+  const front::rules& rules, const std::vector<std::uint16_t>& ports,
   bool looks_at_files) {
   auto result = std::vector<std::string>{};
   auto seen = std::set<std::string>{""};
@@ -367,10 +365,10 @@ std::vector<std::string> warnings_of(
     };
     // Returns whether the path is there, and was not looked at before.
     const auto look_for = [&](const std::string& path) {
-      auto trouble = std::error_code{};
+      auto failure = std::error_code{};
       if (!looks_at_files || !seen.insert(path).second)
         return false;
-      const auto exists = std::filesystem::exists(path, trouble);
+      const auto exists = std::filesystem::exists(path, failure);
       if (!exists)
         warn("this node has no " + path);
       return exists;
@@ -380,13 +378,12 @@ std::vector<std::string> warnings_of(
     for (const auto& [_, page] : route.error_pages)
       look_for(page.file);
     if (look_for(route.passwords)) {
-      const auto text = read_regular_file("the passwords", route.passwords);
-      if (const auto problem
-          = text ? router::problem_of_passwords(*text) : "cannot be read";
+      const auto text = actors::read_regular_file("the passwords", route.passwords);
+      if (const auto problem = text ? problem_of_passwords(*text) : "cannot be read";
           !problem.empty())
         warn(route.passwords + " " + problem);
     }
-    if (route.how != front_route::match::rest)
+    if (route.how != front::route::match::rest)
       continue;
     const auto& site = rules.sites[route.site];
     look_for(site.tls.certificate);
@@ -394,10 +391,10 @@ std::vector<std::string> warnings_of(
     for (const auto port : site.ports.numbers)
       if (std::ranges::find(ports, port) == ports.end())
         warn(fmt::format("this node does not listen at port {}", port));
-    if (std::ranges::count(rules.routes, route.site, &front_route::site) == 1)
+    if (std::ranges::count(rules.routes, route.site, &front::route::site) == 1)
       warn("this site has no [[sites.routes]], so it answers only 404");
   }
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

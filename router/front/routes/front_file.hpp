@@ -9,16 +9,16 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// Fails with ec::not_found or ec::system if the file cannot be read, otherwise as
 /// `parse_front_rules`. `content` gets the text, unless it is null.
-[[nodiscard]] expected<router::front_rules>
+[[nodiscard]] expected<rules>
 read_front_file(const std::string& path, std::string* content = nullptr);
 
 /// Fails with ec::invalid_config on a mistake. The message names `path`, the line and the
 /// remedy.
-[[nodiscard]] expected<router::front_rules> parse_front_rules(
+[[nodiscard]] expected<rules> parse_front_rules(
   std::string_view text, const std::string& path, bool is_proposed = false);
 
 /// Replaces the values of HTTP fields, conditions and maps, where people put tokens, by "***".
@@ -27,7 +27,7 @@ read_front_file(const std::string& path, std::string* content = nullptr);
 /// Returns a sentence for each thing that may be a mistake on this machine, such as a missing
 /// folder. `ports` are those at which it listens. Reads files.
 [[nodiscard]] std::vector<std::string> warnings_of(
-  const router::front_rules& rules, const std::vector<std::uint16_t>& ports,
+  const front::rules& rules, const std::vector<std::uint16_t>& ports,
   bool looks_at_files = true);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 using namespace std::chrono_literals;
 
@@ -174,4 +174,4 @@ const std::vector<config_key>& front_group::server_keys() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

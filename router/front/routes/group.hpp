@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// How a group chooses a server. All respect the weights.
 enum class front_strategy : std::uint8_t {
@@ -118,4 +118,4 @@ struct front_group {
   [[nodiscard]] static const std::vector<config_key>& server_keys();
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

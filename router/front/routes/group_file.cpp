@@ -12,12 +12,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::front_group;
-using router::front_server;
+using front::front_group;
+using front::front_server;
 
 // The size of `sockaddr_un::sun_path` without the final zero.
 constexpr auto socket_path_bytes_max = std::size_t{107};
@@ -32,16 +32,16 @@ bool is_server_host(std::string_view text) {
   };
   // The resolver would read 8080 as the address 0.0.31.144.
   return text.find_first_not_of("0123456789") != std::string_view::npos
-         && std::ranges::all_of(router::lower_case(text), fits);
+         && std::ranges::all_of(lower_case(text), fits);
 }
 
 actors::address read_socket_address(const toml_entry& x, std::string_view path) {
-  if (!path.starts_with('/') || !router::is_text(path))
+  if (!path.starts_with('/') || !is_text(path))
     x.reject("write the whole path of a Unix socket, as in unix:/run/app.sock");
   if (path.size() > socket_path_bytes_max)
     x.reject(fmt::format(
       "the path of a Unix socket has at most {} bytes", socket_path_bytes_max));
-  return {std::string{router::unix_socket_prefix}.append(path), 0};
+  return {std::string{unix_socket_prefix}.append(path), 0};
 }
 
 actors::address read_server_address(
@@ -56,12 +56,12 @@ actors::address read_server_address(
       "{}: no server can have the address '{}'; write HOST or HOST:PORT, with a port from 1 "
       "to 65535",
       x.origin(), text));
-  if (result && result->host.starts_with(router::unix_socket_prefix))
+  if (result && result->host.starts_with(unix_socket_prefix))
     x.reject("write a Unix socket without brackets and port, as in unix:/run/app.sock");
   if (result) // Also "unix:80", the port of a host with this name.
     return *result;
-  if (router::lower_case(text).starts_with(router::unix_socket_prefix))
-    return read_socket_address(x, text.substr(router::unix_socket_prefix.size()));
+  if (lower_case(text).starts_with(unix_socket_prefix))
+    return read_socket_address(x, text.substr(unix_socket_prefix.size()));
   if (text.find("://") != std::string::npos)
     x.reject(fmt::format(
       "write the server '{}' without scheme and path; for https, set tls = true", text));
@@ -122,18 +122,18 @@ void doubt_group(
     "must be 0 or at least a second");
   const auto& key = group.hash_key;
   expect(
-    "hash_key", x.has("strategy") || key.which == router::request_key::part::address,
+    "hash_key", x.has("strategy") || key.which == request_key::part::address,
     R"(has no effect without strategy = "consistent_hash")");
   expect(
     "hash_key",
     key.name.empty() || router::is_token(key.name)
-      || (key.which == router::request_key::part::argument && router::is_target(key.name)),
+      || (key.which == request_key::part::argument && router::is_target(key.name)),
     "has a name that no request can have");
   expect(
     "probe_path",
     group.probe_path.starts_with('/') && router::is_target(group.probe_path),
     "must begin with a slash, and have no blanks; write a blank as %20");
-  expect("probe_host", router::is_host(group.probe_host), "is not the name of a host");
+  expect("probe_host", is_host(group.probe_host), "is not the name of a host");
   for (const auto* name : {"probe_path", "probe_host", "probe_interval"})
     expect(name, x.has("probe"), R"(has no effect without probe = "http")");
   for (const auto* name : {"tls_name", "tls_verify", "tls_verify_depth", "tls_ca"})
@@ -163,4 +163,4 @@ front_group read_group(const toml_entry& x, std::vector<std::string>& doubts) {
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

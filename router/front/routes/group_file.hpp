@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
-/// Rejects a mistake, as `toml_entry` does. Appends to `doubts` (`front_rules::doubts`).
-[[nodiscard]] router::front_group
+/// Rejects a mistake, as `toml_entry` does. Appends to `doubts` (`rules::doubts`).
+[[nodiscard]] front_group
 read_group(const toml_entry& x, std::vector<std::string>& doubts);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 kept_head::kept_head(const request_head& x) : head_{x} {
   auto size = x.method.size() + x.target.size() + x.host.size() + x.upgrade.size();
@@ -49,4 +49,4 @@ void kept_head::drop_conditions() {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class kept_head {
 public:
@@ -30,4 +30,4 @@ private:
   request_head head_; // Its views point into `text_`.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

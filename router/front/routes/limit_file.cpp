@@ -11,12 +11,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::limit_rule;
-using router::request_key;
+using front::limit_rule;
+using front::request_key;
 
 bool is_limit_name(const std::string& text) {
   const auto fits = [](char x) {
@@ -49,12 +49,12 @@ std::optional<request_key> read_limit_key(const toml_entry& x) {
 
 /// "5/min" lets five requests pass at once, as people expect. If "100/s" did so with 100, the
 /// first second would have twice the rate.
-std::uint32_t default_burst(const router::limit_rate& x) {
+std::uint32_t default_burst(const limit_rate& x) {
   return std::min(x.count, std::max<std::uint32_t>(10, x.count / 5));
 }
 
-router::key_template read_key_template(const toml_entry& x) {
-  auto result = router::key_template{x.text()};
+key_template read_key_template(const toml_entry& x) {
+  auto result = key_template{x.text()};
   if (!result.text.unknown_name().empty())
     x.reject(
       fmt::format("the key has the unknown name '{}'", result.text.unknown_name()));
@@ -71,7 +71,7 @@ void read_limit_rate(const toml_entry& x, limit_rule& result) {
   if (const auto burst = x.find("burst")) {
     // Times of more than a year could overflow.
     const auto most = std::min<std::int64_t>(
-      router::limit_rate::count_max, std::chrono::days{365} / result.rate.interval());
+      limit_rate::count_max, std::chrono::days{365} / result.rate.interval());
     result.burst = static_cast<std::uint32_t>(burst->whole_number(1, most));
   }
   if (const auto after = x.find("delay_after"))
@@ -79,7 +79,7 @@ void read_limit_rate(const toml_entry& x, limit_rule& result) {
 }
 
 void read_what_counts(const toml_entry& x, limit_rule& result) {
-  static const auto braces = *router::text_pattern::compile(R"(\{[\w.?-]+\})");
+  static const auto braces = *text_pattern::compile(R"(\{[\w.?-]+\})");
   if (const auto key = x.find("key"); key && braces.matches(key->text()))
     result.composed_key = read_key_template(*key);
   else if (key)
@@ -123,8 +123,8 @@ limit_rule read_limit_rule(const toml_entry& x) {
   return result;
 }
 
-limit_rule rule_of_short_form(const router::client_limits_config& x) {
-  constexpr auto most = router::limit_rate::count_max;
+limit_rule rule_of_short_form(const client_limits_config& x) {
+  constexpr auto most = limit_rate::count_max;
   return {
     .rate = {std::clamp(x.rate_max, 1U, most)},
     .burst = std::min(x.burst_max, most) + 1,
@@ -137,14 +137,14 @@ limit_rule rule_of_short_form(const router::client_limits_config& x) {
 
 } // namespace
 
-void read_limit_rules(const toml_entry& all, router::front_rules& to) {
+void read_limit_rules(const toml_entry& all, rules& to) {
   if (!all.is_table())
     all.reject("write each limit as a table [limits.NAME]");
   for (const auto& x : all.entries())
     to.limits[x.key()] = read_limit_rule(x);
 }
 
-void read_named_limits(const toml_entry& x, router::front_route& to) {
+void read_named_limits(const toml_entry& x, route& to) {
   to.named_limits.clear();
   for (const auto& item : items_of(x)) {
     if (!item.is_text())
@@ -155,8 +155,7 @@ void read_named_limits(const toml_entry& x, router::front_route& to) {
   }
 }
 
-void check_named_limits(
-  router::front_route& route, const toml_entry& x, router::front_rules& rules) {
+void check_named_limits(front::route& route, const toml_entry& x, front::rules& rules) {
   for (const auto& name : route.named_limits)
     if (!is_limit_name(name) || !rules.limits.contains(name))
       x.find("limits").value_or(x).reject(
@@ -171,4 +170,4 @@ void check_named_limits(
   route.named_limits.insert(route.named_limits.begin(), name);
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

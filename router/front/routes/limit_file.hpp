@@ -4,16 +4,15 @@
 #include "actors/toml/reader.hpp"
 #include "router/front/routes/rules.hpp"
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
-void read_limit_rules(const toml_entry& all, router::front_rules& to);
+void read_limit_rules(const toml_entry& all, rules& to);
 
 /// `to` has what the route inherits.
-void read_named_limits(const toml_entry& x, router::front_route& to);
+void read_named_limits(const toml_entry& x, route& to);
 
 /// Rejects the table `x` of a route that names an unknown limit. Turns the route's `rate_max`,
 /// `burst_max` and `active_max` into a further limit of `rules`.
-void check_named_limits(
-  router::front_route& route, const toml_entry& x, router::front_rules& rules);
+void check_named_limits(front::route& route, const toml_entry& x, front::rules& rules);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct limit_rate {
   static constexpr std::uint32_t count_max = 10'000'000;
@@ -64,4 +64,4 @@ struct limit_rate {
   return std::to_string(x.count) + "/" + period.substr(period.starts_with("1 ") ? 2 : 0);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct key_template {
   route_template text{};
@@ -46,4 +46,4 @@ struct limit_rule {
   friend bool operator==(const limit_rule&, const limit_rule&) = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

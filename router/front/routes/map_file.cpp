@@ -15,19 +15,19 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::route_template;
-using router::value_map;
+using front::route_template;
+using front::value_map;
 
 // Maps that each read the next one twice would double the work with each map.
 constexpr std::size_t map_lookups_max = 100;
 
 route_template read_map_value(const toml_entry& x, std::size_t group_count = 0) {
   auto result = route_template{x.text()};
-  if (!router::is_text(result.source()))
+  if (!is_text(result.source()))
     x.reject("a value of a map is one line without control characters");
   if (!result.unknown_name().empty())
     x.reject(fmt::format("{{{}}} is no name of a template", result.unknown_name()));
@@ -48,9 +48,9 @@ void read_map_patterns(const toml_entry& x, value_map& to) {
     if (!item.is_list() || item.elements().size() != 2)
       item.reject(form);
     const auto pair = item.elements();
-    if (const auto why = router::check_no_delimiters(pair[0].text()))
+    if (const auto why = check_no_delimiters(pair[0].text()))
       pair[0].reject(sentence_of(why));
-    const auto pattern = pair[0].accept(router::text_pattern::compile(pair[0].text()));
+    const auto pattern = pair[0].accept(text_pattern::compile(pair[0].text()));
     to.patterns.emplace_back(pattern, read_map_value(pair[1], pattern.group_count()));
   }
 }
@@ -59,7 +59,7 @@ std::string read_map_key(const toml_entry& x, const std::string& subject) {
   const auto path = x.key().substr(0, path_bytes_in_key(subject, x.key()));
   if (path.find('?') != std::string::npos)
     x.reject_key(R"(a path has no query; write of = "{path}{?query}")");
-  return router::lower_case(router::percent_decoded(path) + x.key().substr(path.size()));
+  return lower_case(percent_decoded(path) + x.key().substr(path.size()));
 }
 
 value_map read_map(const toml_entry& x) {
@@ -72,7 +72,7 @@ value_map read_map(const toml_entry& x) {
   result.is_volatile = x.has("volatile") && x.need("volatile").truth();
   if (const auto exact = x.find("exact"))
     for (const auto& entry : exact->entries()) {
-      if (router::check_no_delimiters(entry.key()))
+      if (check_no_delimiters(entry.key()))
         entry.reject_key("an expression belongs into patterns, without ~");
       if (!result.exact.emplace(read_map_key(entry, subject), read_map_value(entry))
              .second)
@@ -87,7 +87,7 @@ value_map read_map(const toml_entry& x) {
 }
 
 void check_maps_of(
-  const route_template& text, const toml_entry& x, const router::front_rules& rules) {
+  const route_template& text, const toml_entry& x, const front::rules& rules) {
   for (const auto& name : text.map_names())
     if (!rules.maps || !rules.maps->by_name.contains(name))
       x.reject(fmt::format("there is no table [maps.{}]", name));
@@ -95,7 +95,7 @@ void check_maps_of(
 
 /// Counts the look-ups that the value of a map can need, and rejects too many.
 struct lookup_counter {
-  const router::front_rules& rules;
+  const front::rules& rules;
   std::map<std::string, std::size_t> known{};
 
   std::size_t count(const std::string& name, const toml_entry& x, std::size_t depth = 0) {
@@ -123,8 +123,7 @@ struct lookup_counter {
   }
 };
 
-std::vector<route_template>
-templates_of(const router::front_route& x, const router::front_rules& rules) {
+std::vector<route_template> templates_of(const route& x, const front::rules& rules) {
   auto result = x.tries;
   result.insert(result.end(), {x.redirect, x.text.value_or(""), x.go_to, x.new_path});
   for (const auto* fields :
@@ -146,29 +145,28 @@ templates_of(const router::front_route& x, const router::front_rules& rules) {
 } // namespace
 
 std::size_t path_bytes_in_key(std::string_view subject, std::string_view key) {
-  static const auto url = *router::text_pattern::compile(
+  static const auto url = *text_pattern::compile(
     R"(^([^{?]|\{(scheme|host|port|method)\})*\{path\}(\{\?query\}|\?\{query\})?$)");
   if (!url.matches(subject))
     return 0;
   return subject.ends_with("{path}") ? key.size() : std::min(key.find('?'), key.size());
 }
 
-void read_maps(const toml_entry& all, router::front_rules& to) {
-  auto maps = router::value_maps{};
+void read_maps(const toml_entry& all, rules& to) {
+  auto maps = value_maps{};
   for (const auto& x : all.entries()) {
     if (!router::is_token(x.key()))
       x.reject_key("the name of a map is one word, such as new_path");
-    if (!maps.by_name.emplace(router::lower_case(x.key()), read_map(x)).second)
+    if (!maps.by_name.emplace(lower_case(x.key()), read_map(x)).second)
       x.reject_key("another map has this name in another letter case");
   }
-  to.maps = std::make_shared<const router::value_maps>(std::move(maps));
+  to.maps = std::make_shared<const value_maps>(std::move(maps));
   auto counter = lookup_counter{to};
   for (const auto& x : all.entries())
-    counter.count(router::lower_case(x.key()), x);
+    counter.count(lower_case(x.key()), x);
 }
 
-void link_maps(
-  router::front_route& route, const toml_entry& x, const router::front_rules& rules) {
+void link_maps(front::route& route, const toml_entry& x, const front::rules& rules) {
   for (const auto& condition : route.conditions)
     check_maps_of(condition.subject, x, rules);
   for (auto& text : templates_of(route, rules)) {
@@ -178,4 +176,4 @@ void link_maps(
   }
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

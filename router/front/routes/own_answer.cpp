@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 std::string own_answer::fields() const {
   auto result = std::string{};
@@ -28,7 +28,7 @@ own_answer html_answer(unsigned status, std::string html) {
   return {status, "text/html; charset=utf-8", std::move(html)};
 }
 
-own_answer fixed_answer(const front_route& route, const request_facts& x) {
+own_answer fixed_answer(const front::route& route, const request_info& x) {
   const auto type = lower_case(route.content_type);
   const auto has
     = [&](std::string_view word) { return type.find(word) != std::string::npos; };
@@ -39,4 +39,4 @@ own_answer fixed_answer(const front_route& route, const request_facts& x) {
   return {route.status, route.content_type, route.text->expand(x, place)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -1,13 +1,13 @@
 /// Responses that the front makes itself: errors, redirects and fixed texts.
 #pragma once
 
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/route.hpp"
 
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct own_answer {
   unsigned status = 0;
@@ -25,6 +25,6 @@ struct own_answer {
 [[nodiscard]] own_answer html_answer(unsigned status, std::string html);
 
 /// @pre the route has a text.
-[[nodiscard]] own_answer fixed_answer(const front_route& route, const request_facts& x);
+[[nodiscard]] own_answer fixed_answer(const front::route& route, const request_info& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -136,4 +136,4 @@ std::string problem_of_passwords(std::string_view file) {
            : "has a password without a hash; write it with htpasswd";
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

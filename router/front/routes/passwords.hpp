@@ -1,12 +1,12 @@
 /// Checks a password against the text of a file that `htpasswd` has written.
 #pragma once
 
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Each line is "user:hash". May take as long as the hash was made to: call it on no loop.
 [[nodiscard]] bool has_password(std::string_view file, const basic_login& x);
@@ -14,4 +14,4 @@ namespace troupe::router {
 /// Returns why nobody or not everybody in the file can log in, or an empty text.
 [[nodiscard]] std::string problem_of_passwords(std::string_view file);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

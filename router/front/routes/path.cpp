@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -170,4 +170,4 @@ std::string percent_decoded(std::string_view text) {
   return decode(text, result, ignored) ? result : std::string{text};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

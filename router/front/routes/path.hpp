@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct path_form {
   std::string_view text; ///< Empty if the path is not valid, or leaves the root.
@@ -52,4 +52,4 @@ void append_argument(std::string_view value, std::string& result);
 /// Returns `text` as it is if it cannot be decoded.
 [[nodiscard]] std::string percent_decoded(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,7 +8,7 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -125,4 +125,4 @@ std::size_t pcre2_pattern::code_bytes() const {
   return info_of<std::size_t>(*code_, PCRE2_INFO_SIZE);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -15,7 +15,7 @@
 
 struct pcre2_real_code_8;
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The work that all matches for one request may do. It does not depend on the machine's speed.
 struct match_budget {
@@ -46,4 +46,4 @@ private:
 /// Fails for `~* ^/a` or `/^a/i`. They compile, but a guard with them would never match.
 [[nodiscard]] error check_no_delimiters(std::string_view expression);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,7 +10,7 @@
 
 #include <arpa/inet.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -76,4 +76,4 @@ address_rules::verdict address_rules::judge(std::string_view address) const {
   return allows_some_ ? verdict::denied : verdict::unknown;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class address_rules {
 public:
@@ -36,4 +36,4 @@ private:
   bool allows_some_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,7 +10,7 @@
 
 #include <re2/re2.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -184,4 +184,4 @@ std::map<std::string, std::size_t> text_pattern::group_names() const {
   return {names.begin(), names.end()};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -19,7 +19,7 @@ namespace re2 {
 class RE2;
 } // namespace re2
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// No expression of RE2 begins so.
 inline constexpr auto pcre_mark = std::string_view{"(*PCRE)"};
@@ -77,4 +77,4 @@ struct pattern_budget {
     = std::make_shared<std::map<std::string, text_pattern>>();
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 error read_value(std::string_view text, registration& result) {
   const auto end = text.rfind('=');
@@ -22,7 +22,7 @@ std::string print_value(const registration& x) {
 }
 
 std::vector<registration>
-add_registered(const std::set<registration>& all, front_rules& rules) {
+add_registered(const std::set<registration>& all, front::rules& rules) {
   auto refused = std::vector<registration>{};
   for (const auto& x : all) {
     const auto found = rules.groups.find(x.group);
@@ -39,4 +39,4 @@ add_registered(const std::set<registration>& all, front_rules& rules) {
   return refused;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

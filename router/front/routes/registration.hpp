@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct registration {
   std::string group;
@@ -31,6 +31,6 @@ struct registration {
 /// Adds the servers to their groups, unless a group lists a server itself. Returns those that
 /// no group accepts.
 std::vector<registration>
-add_registered(const std::set<registration>& all, front_rules& rules);
+add_registered(const std::set<registration>& all, front::rules& rules);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -7,7 +7,7 @@
 #include <array>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -70,4 +70,4 @@ std::string print_value(const request_key& x) {
   return std::string{found->first} + (x.name.empty() ? "" : " " + x.name);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct request_key {
   enum class part : std::uint8_t { address, url, host, header, cookie, argument };
@@ -28,4 +28,4 @@ value_of(const request_key& key, const request_head& x, std::string_view client)
 [[nodiscard]] error read_value(std::string_view text, request_key& result);
 [[nodiscard]] std::string print_value(const request_key& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,19 +13,19 @@
 #include <charconv>
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
 constexpr auto not_there = std::string_view::npos;
 
-bool same_letters(std::string_view a, std::string_view b) {
+bool same_ignoring_case(std::string_view a, std::string_view b) {
   const auto lower = [](char x) { return x >= 'A' && x <= 'Z' ? x + ('a' - 'A') : x; };
   return std::ranges::equal(a, b, {}, lower, lower);
 }
 
 bool begins_with_letters(std::string_view text, std::string_view start) {
-  return same_letters(text.substr(0, start.size()), start);
+  return same_ignoring_case(text.substr(0, start.size()), start);
 }
 
 /// Takes the text up to the next `separator` from `rest`.
@@ -45,15 +45,15 @@ bool is_success(unsigned status) {
 const field_template*
 rule_for(const std::vector<field_template>& all, std::string_view name) {
   const auto found = std::ranges::find_if(
-    all, [&](const field_template& x) { return same_letters(x.name, name); });
+    all, [&](const field_template& x) { return same_ignoring_case(x.name, name); });
   return found != all.end() ? &*found : nullptr;
 }
 
 /// Maps what a server says about its own URLs to those that the client knows.
 class url_mapper {
 public:
-  url_mapper(const front_route& route, const request_facts& x)
-      : route_{route}, facts_{x} {}
+  url_mapper(const front::route& route, const request_info& x)
+      : route_{route}, info_{x} {}
 
   [[nodiscard]] std::string location(std::string_view url) const {
     if (auto mapped = by_pairs(route_.rewrite_redirects, url))
@@ -67,14 +67,14 @@ public:
       return std::string{url};
     const auto end = std::min(url.find_first_of("/?#", mark + 3), url.size());
     const auto host = url.substr(mark + 3, end - mark - 3);
-    if (same_letters(host, facts_.head->host))
+    if (same_ignoring_case(host, info_.head->host))
       return std::string{url.substr(0, end)} + public_path(url.substr(end));
     const auto* changed = rule_for(route_.request_fields, "host");
     if (
       changed == nullptr
-      || !same_letters(host, changed->value.expand(facts_, template_place::field)))
+      || !same_ignoring_case(host, changed->value.expand(info_, template_place::field)))
       return std::string{url};
-    return (facts_.is_encrypted ? "https://" : "http://") + std::string{facts_.head->host}
+    return (info_.is_encrypted ? "https://" : "http://") + std::string{info_.head->host}
            + public_path(url.substr(end));
   }
 
@@ -96,9 +96,9 @@ public:
       const auto name = trimmed(item.substr(0, mark));
       const auto given = item.substr(std::min(mark + 1, item.size()));
       result += ';';
-      if (mark < item.size() && same_letters(name, "path"))
+      if (mark < item.size() && same_ignoring_case(name, "path"))
         result.append(item.substr(0, mark + 1)).append(cookie_path(given));
-      else if (mark < item.size() && same_letters(name, "domain"))
+      else if (mark < item.size() && same_ignoring_case(name, "domain"))
         result.append(item.substr(0, mark + 1)).append(cookie_domain(given));
       else
         result += item;
@@ -111,7 +111,7 @@ private:
   by_pairs(const prefix_mapping& mapping, std::string_view text) const {
     for (const auto& [start, replacement] : mapping.pairs)
       if (text.starts_with(start))
-        return replacement.expand(facts_, template_place::url)
+        return replacement.expand(info_, template_place::url)
           .append(text.substr(start.size()));
     return std::nullopt;
   }
@@ -142,12 +142,12 @@ private:
   [[nodiscard]] std::string cookie_domain(std::string_view domain) const {
     const auto* rule
       = rule_for(route_.cookie_domain, domain.substr(domain.starts_with('.') ? 1 : 0));
-    return rule != nullptr ? rule->value.expand(facts_, template_place::url)
+    return rule != nullptr ? rule->value.expand(info_, template_place::url)
                            : std::string{domain};
   }
 
-  const front_route& route_;
-  const request_facts& facts_;
+  const front::route& route_;
+  const request_info& info_;
 };
 
 bool lacks_charset(std::string_view type) {
@@ -172,13 +172,13 @@ void append_expiry(const expiry& x, wall_point now, std::string& result) {
 }
 
 void append_templates(
-  const std::vector<field_template>& all, const request_facts& x, std::string& result) {
+  const std::vector<field_template>& all, const request_info& x, std::string& result) {
   for (const auto& [name, value] : all)
     if (const auto text = value.expand(x, template_place::field); !text.empty())
       append_field(name, text, result);
 }
 
-bool maps(const prefix_mapping& x, const front_route& route) {
+bool maps(const prefix_mapping& x, const front::route& route) {
   return !x.pairs.empty()
          || (x.is_automatic && (!route.new_prefix.empty() || rule_for(route.request_fields, "host") != nullptr));
 }
@@ -186,13 +186,13 @@ bool maps(const prefix_mapping& x, const front_route& route) {
 bool has_type(const std::vector<std::string>& patterns, std::string_view type) {
   return std::ranges::any_of(patterns, [&](std::string_view x) {
     return x.ends_with('*') ? begins_with_letters(type, x.substr(0, x.size() - 1))
-                            : same_letters(type, x);
+                            : same_ignoring_case(type, x);
   });
 }
 
 } // namespace
 
-bool edits_responses(const front_route& route) {
+bool edits_responses(const front::route& route) {
   return !route.response_fields.empty() || !route.add_response_fields.empty()
          || !route.add_success_fields.empty() || route.expires.is != expiry::kind::off
          || !route.charset.empty() || !route.cookie_domain.empty()
@@ -200,7 +200,7 @@ bool edits_responses(const front_route& route) {
 }
 
 std::string edit_response(
-  const front_route& route, const request_facts& x, const response_origin& origin,
+  const front::route& route, const request_info& x, const response_origin& origin,
   std::string_view fields) {
   const auto mapper = url_mapper{route, x};
   const auto expires = route.expires.is != expiry::kind::off && is_success(origin.status);
@@ -208,7 +208,8 @@ std::string edit_response(
   auto is_of_room = false;
   result.reserve(fields.size() + 256);
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
-    const auto is = [name](std::string_view other) { return same_letters(name, other); };
+    const auto is
+      = [name](std::string_view other) { return same_ignoring_case(name, other); };
     is_of_room = is_of_room || is(room_refusal_field) || is(room_admission_field);
     if (
       rule_for(route.response_fields, name) != nullptr
@@ -241,9 +242,9 @@ std::string with_fields(std::string_view fields, std::string_view others) {
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
     auto is_replaced = false;
     for_each_field(others, [&](std::string_view other, std::string_view) {
-      is_replaced = is_replaced || same_letters(name, other);
+      is_replaced = is_replaced || same_ignoring_case(name, other);
     });
-    if (!is_replaced || same_letters(name, "set-cookie"))
+    if (!is_replaced || same_ignoring_case(name, "set-cookie"))
       append_field(name, value, result);
   });
   return result.append(others);
@@ -255,7 +256,7 @@ std::string fields_for_accel(const response_head& x) {
     for (const auto* name :
          {"content-type", "content-disposition", "set-cookie", "cache-control",
           "expires"})
-      if (same_letters(field.name, name))
+      if (same_ignoring_case(field.name, name))
         append_field(field.name, field.value, result);
   return result;
 }
@@ -275,22 +276,22 @@ std::string without_accel_fields(std::string_view fields) {
 
 // -- compression
 
-body_facts::body_facts(std::string_view fields) {
+body_info::body_info(std::string_view fields) {
   for_each_field(fields, [this](std::string_view name, std::string_view value) {
-    if (same_letters(name, "content-type")) {
+    if (same_ignoring_case(name, "content-type")) {
       type = trimmed(value.substr(0, value.find(';')));
-      is_stream = is_stream || same_letters(type, "text/event-stream");
-    } else if (same_letters(name, "content-length")) {
+      is_stream = is_stream || same_ignoring_case(type, "text/event-stream");
+    } else if (same_ignoring_case(name, "content-length")) {
       std::from_chars(value.data(), value.data() + value.size(), bytes.emplace());
     } else if (
-      same_letters(name, "content-encoding")
-      || (same_letters(name, "cache-control") && list_contains(value, "no-transform"))) {
+      same_ignoring_case(name, "content-encoding")
+      || (same_ignoring_case(name, "cache-control") && list_contains(value, "no-transform"))) {
       must_stay = true;
     }
   });
 }
 
-bool is_compressible(const front_route& route, unsigned status, const body_facts& x) {
+bool is_compressible(const front::route& route, unsigned status, const body_info& x) {
   const auto bytes_min = std::max<std::uint64_t>(route.gzip_min.bytes, 1);
   return route.gzip && (status == 200 || status == 403 || status == 404) && !x.must_stay
          && !x.is_stream && x.bytes.value_or(bytes_min) >= bytes_min
@@ -300,7 +301,7 @@ bool is_compressible(const front_route& route, unsigned status, const body_facts
 bool accepts_coding(const request_head& x, std::string_view coding) {
   for (auto rest = x.find("accept-encoding"); !rest.empty();) {
     auto item = take_item(rest, ',');
-    if (!same_letters(trimmed(take_item(item, ';')), coding))
+    if (!same_ignoring_case(trimmed(take_item(item, ';')), coding))
       continue;
     const auto weight = trimmed(item);
     return !begins_with_letters(weight, "q=0")
@@ -314,7 +315,8 @@ std::string compressible_fields(std::string_view fields, bool is_compressed) {
   result.reserve(fields.size() + 96);
   auto varies = false;
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
-    const auto is = [name](std::string_view other) { return same_letters(name, other); };
+    const auto is
+      = [name](std::string_view other) { return same_ignoring_case(name, other); };
     varies = varies
              || (is("vary") && (value == "*" || list_contains(value, "accept-encoding")));
     if (is_compressed && is("etag") && !value.starts_with("W/"))
@@ -330,7 +332,7 @@ std::string compressible_fields(std::string_view fields, bool is_compressed) {
 std::string not_modified_fields(const request_head& x, std::string_view fields) {
   auto weak = std::string{};
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
-    if (same_letters(name, "etag"))
+    if (same_ignoring_case(name, "etag"))
       weak.assign("W/").append(value);
   });
   if (
@@ -340,4 +342,4 @@ std::string not_modified_fields(const request_head& x, std::string_view fields) 
   return compressible_fields(with_fields(fields, "ETag: " + weak + "\r\n"), false);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

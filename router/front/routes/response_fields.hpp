@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/route.hpp"
 
 #include <cstdint>
@@ -12,10 +12,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Whether `edit_response` can change anything.
-[[nodiscard]] bool edits_responses(const front_route& route);
+[[nodiscard]] bool edits_responses(const front::route& route);
 
 struct response_origin {
   unsigned status = 0;
@@ -24,7 +24,7 @@ struct response_origin {
 };
 
 [[nodiscard]] std::string edit_response(
-  const front_route& route, const request_facts& x, const response_origin& origin,
+  const front::route& route, const request_info& x, const response_origin& origin,
   std::string_view fields);
 
 /// Returns `fields` with `others`, which replace those of the same name, except cookies.
@@ -38,8 +38,8 @@ struct response_origin {
 [[nodiscard]] std::string without_accel_fields(std::string_view fields);
 
 /// What decides how the body is treated.
-struct body_facts {
-  explicit body_facts(std::string_view fields);
+struct body_info {
+  explicit body_info(std::string_view fields);
 
   std::string_view type; ///< Without parameters.
   std::optional<std::uint64_t> bytes;
@@ -49,7 +49,7 @@ struct body_facts {
 
 /// Whether a client that accepts gzip gets it.
 [[nodiscard]] bool
-is_compressible(const front_route& route, unsigned status, const body_facts& x);
+is_compressible(const front::route& route, unsigned status, const body_info& x);
 
 /// Whether Accept-Encoding names `coding`, with a weight above 0.
 [[nodiscard]] bool accepts_coding(const request_head& x, std::string_view coding);
@@ -64,4 +64,4 @@ compressible_fields(std::string_view fields, bool is_compressed);
 [[nodiscard]] std::string
 not_modified_fields(const request_head& x, std::string_view fields);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

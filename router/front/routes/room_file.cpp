@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
@@ -18,7 +18,7 @@ constexpr auto unnamed_room = "default";
 
 /// The name becomes a part of the name of a cookie, and of a key in the catalog.
 std::string checked_room_name(const toml_entry& x, std::string name) {
-  static const auto form = *router::text_pattern::compile(R"(\A[A-Za-z0-9_-]{1,64}\z)");
+  static const auto form = *text_pattern::compile(R"(\A[A-Za-z0-9_-]{1,64}\z)");
   if (!form.matches(name))
     x.reject("the name of a room has 1 to 64 letters, digits, - and _");
   return name;
@@ -27,7 +27,7 @@ std::string checked_room_name(const toml_entry& x, std::string name) {
 /// RFC 3339, section 5.6, in whole seconds.
 wall_point read_opening(const toml_entry& x) {
   namespace chrono = std::chrono;
-  static const auto form = *router::text_pattern::compile(
+  static const auto form = *text_pattern::compile(
     R"(\A(19[7-9]|2[01]\d)\d-\d\d-\d\d[Tt ]([01]\d|2[0-3]):[0-5]\d:[0-5]\d)"
     R"(([Zz]|[+-]([01]\d|2[0-3]):[0-5]\d)\z)");
   const auto text = x.is_text() ? x.text() : std::string{};
@@ -48,8 +48,8 @@ wall_point read_opening(const toml_entry& x) {
     - (text[19] == '-' ? -ahead : ahead)};
 }
 
-router::limit_rate read_room_rate(const toml_entry& x) {
-  auto result = router::limit_rate{};
+limit_rate read_room_rate(const toml_entry& x) {
+  auto result = limit_rate{};
   if (!x.is_text())
     x.reject(x.key() + " is a rate in quotes, such as \"200/s\"");
   if (const auto wrong = read_value(x.text(), result))
@@ -73,14 +73,14 @@ duration read_return_time(const toml_entry& x) {
   return result;
 }
 
-router::room_rule read_room_rule(const toml_entry& x, toml_entry::names known) {
+room_rule read_room_rule(const toml_entry& x, toml_entry::names known) {
   if (!x.is_table())
     x.reject("a room is a table, such as [rooms.sale] with admit = \"200/s\"");
   known.insert(
     known.end(), {"admit", "active_max", "stay", "opens", "session_cookie",
                   "sessions_max", "return_within", "admit_alone", "page"});
   x.allow_only(known);
-  auto result = router::room_rule{};
+  auto result = room_rule{};
   result.admit = read_room_rate(x.need("admit"));
   if (const auto alone = x.find("admit_alone"))
     result.admit_alone = read_room_rate(*alone);
@@ -114,14 +114,14 @@ router::room_rule read_room_rule(const toml_entry& x, toml_entry::names known) {
 
 } // namespace
 
-void read_room_rules(const toml_entry& all, router::front_rules& to) {
+void read_room_rules(const toml_entry& all, rules& to) {
   for (const auto& x : all.entries()) {
     const auto name = checked_room_name(x, x.key());
     to.rooms[name] = read_room_rule(x, {});
   }
 }
 
-void read_room(const toml_entry& x, router::front_route& to) {
+void read_room(const toml_entry& x, route& to) {
   if (x.is_text())
     to.room = checked_room_name(x, x.text());
   else if (x.is_table())
@@ -133,8 +133,7 @@ void read_room(const toml_entry& x, router::front_route& to) {
       R"(room is the name of a room, a table such as {admit = "200/s"}, or false)");
 }
 
-void check_room(
-  const router::front_route& route, const toml_entry& x, router::front_rules& rules) {
+void check_room(const front::route& route, const toml_entry& x, front::rules& rules) {
   const auto own = x.find("room");
   if (!own || route.room.empty())
     return;
@@ -150,4 +149,4 @@ void check_room(
       "there is another room '{}' already; give this one a name = \"...\"", route.room));
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

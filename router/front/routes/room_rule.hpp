@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct room_rule {
   limit_rate admit{};
@@ -32,4 +32,4 @@ struct room_rule {
   friend bool operator==(const room_rule&, const room_rule&) = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,14 +5,14 @@
 #include <limits>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
 // A call is kept in memory as a whole.
 constexpr auto service_body_max = mib(1);
 
-constexpr auto route_key = config_section<front_route>{"route"};
+constexpr auto route_key = config_section<route>{"route"};
 
 config_key limit_key(
   std::string_view name, std::uint32_t client_limits_config::*member,
@@ -23,10 +23,10 @@ config_key limit_key(
   result.kind = key_kind::number;
   result.about = about;
   result.read = [member](config_set& all, std::string_view text) {
-    return troupe::read_value(text, all.of<front_route>().limits.*member);
+    return troupe::read_value(text, all.of<route>().limits.*member);
   };
   result.print = [member](const config_set& all) {
-    return troupe::print_value(all.of<front_route>().limits.*member);
+    return troupe::print_value(all.of<route>().limits.*member);
   };
   return result;
 }
@@ -63,19 +63,19 @@ std::string print_value(const expiry& x) {
   return troupe::print_value(x.life);
 }
 
-std::uint64_t front_route::body_bytes_max() const {
+std::uint64_t route::body_bytes_max() const {
   if (body_max.bytes > 0)
     return body_max.bytes;
   return service.empty() ? std::numeric_limits<std::uint64_t>::max()
                          : service_body_max.bytes;
 }
 
-int front_route::answer_count() const {
+int route::answer_count() const {
   return int{!group.empty()} + int{!service.empty()} + int{!redirect.empty()}
          + int{status != 0} + int{!go_to.empty()};
 }
 
-std::vector<std::string> front_route::usual_gzip_types() {
+std::vector<std::string> route::usual_gzip_types() {
   return {
     "text/*",
     "application/json",
@@ -91,8 +91,8 @@ std::vector<std::string> front_route::usual_gzip_types() {
     "image/svg+xml"};
 }
 
-const std::vector<config_key>& front_route::inherited_keys() {
-  using c = front_route;
+const std::vector<config_key>& route::inherited_keys() {
+  using c = route;
   using limit = client_limits_config;
   constexpr auto key = route_key;
   static const auto result = std::vector{
@@ -126,8 +126,8 @@ const std::vector<config_key>& front_route::inherited_keys() {
   return result;
 }
 
-const std::vector<config_key>& front_route::keys() {
-  using c = front_route;
+const std::vector<config_key>& route::keys() {
+  using c = route;
   constexpr auto key = route_key;
   static const auto result = [&key] {
     auto all = std::vector{
@@ -165,4 +165,4 @@ const std::vector<config_key>& front_route::keys() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct field_template {
   std::string name;
@@ -69,7 +69,7 @@ enum class field_name_rule : std::uint8_t {
   plain,       ///< Letters, digits and `-`.
 };
 
-struct front_route {
+struct route {
   enum class match : std::uint8_t {
     prefix,
     exact,
@@ -84,7 +84,7 @@ struct front_route {
   std::string host;
   match how = match::prefix;
   std::string location = "/";
-  std::size_t site = 0; ///< An index into `front_rules::sites`.
+  std::size_t site = 0; ///< An index into `rules::sites`.
   std::string origin{}; ///< "routes.toml:12"
 
   /// It comes from a table [[routes]]. It answers 404 for a folder without an index and 405 for
@@ -114,8 +114,8 @@ struct front_route {
   /// Routes with the same name and the same `limits` count a client's requests together.
   std::string limits_name{};
 
-  std::vector<std::string> named_limits{}; ///< Keys of `front_rules::limits`.
-  std::string room{};                      ///< A key of `front_rules::rooms`, or empty.
+  std::vector<std::string> named_limits{}; ///< Keys of `rules::limits`.
+  std::string room{};                      ///< A key of `rules::rooms`, or empty.
 
   byte_size body_max{}; ///< 0: no limit, except for services.
   address_rules addresses{};
@@ -178,7 +178,7 @@ struct front_route {
   std::vector<std::string> gzip_types = usual_gzip_types();
   byte_size gzip_min = kib(1);
   std::uint32_t gzip_level = 4;
-  router::error_pages error_pages{};
+  error_pages error_pages{};
   bool replace_errors = false;
   std::optional<cache_rule> cache{};
 
@@ -197,4 +197,4 @@ struct front_route {
   [[nodiscard]] static const std::vector<config_key>& inherited_keys();
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

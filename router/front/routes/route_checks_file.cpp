@@ -11,13 +11,13 @@
 
 #include <fmt/format.h>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::front_route;
-using router::route_template;
-using match = front_route::match;
+using front::route;
+using front::route_template;
+using match = route::match;
 
 bool has_part(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
@@ -25,7 +25,7 @@ bool has_part(std::string_view text, std::string_view part) {
 
 /// Returns a variable of nginx that `text` has, or an empty text.
 std::string nginx_variable_in(const std::string& text) {
-  static const auto pattern = *router::text_pattern::compile(
+  static const auto pattern = *text_pattern::compile(
     R"(\$\{?(host|scheme|uri|args|is_args|query_string|(http|remote|request|server|proxy|upstream|cookie|arg)_\w+)\b\}?)");
   auto groups = std::vector<std::string>{};
   return pattern.capture(text, groups) ? groups.front() : std::string{};
@@ -40,7 +40,7 @@ bool has_digit_after(std::string_view text, char mark) {
 class route_checker {
 public:
   route_checker(
-    const front_route& route, const toml_entry& table, const doubt_list& doubts)
+    const front::route& route, const toml_entry& table, const doubt_list& doubts)
       : route_{route}, table_{table}, doubts_{doubts} {}
 
   void check_all() const {
@@ -78,7 +78,7 @@ public:
     table_.check(
       "charset", route_.charset.empty() || router::is_token(route_.charset),
       "must be a name such as utf-8");
-    table_.check("realm", router::is_text(route_.realm), "must be one line");
+    table_.check("realm", is_text(route_.realm), "must be one line");
     for (const auto& x : route_.gzip_types)
       table_.check(
         "gzip_types", (x == "*" || has_part(x, "/")) && !has_part(x, " "),
@@ -122,7 +122,7 @@ private:
       !path.ends_with('*') && !has_part(path, "/*"), key,
       "* is no wildcard here; a prefix includes all paths below it, and regex can do more");
     doubt(
-      router::percent_decoded(path) == path, key,
+      percent_decoded(path) == path, key,
       "paths are compared in decoded form; write the characters themselves, without %");
     doubt(
       path.find_first_of("?#") == std::string::npos, key,
@@ -144,8 +144,7 @@ private:
       "root and directory exclude each other");
     need(route_.tries.empty() || route_.has_files(), "try needs root or directory");
     need(!table_.has("content_type") || route_.text, "content_type needs a text");
-    table_.check(
-      "content_type", router::is_text(route_.content_type), "must be one line");
+    table_.check("content_type", is_text(route_.content_type), "must be one line");
     need(
       !route_.decode_redirect || !route_.redirect.empty(),
       "decode_redirect needs a redirect");
@@ -157,8 +156,7 @@ private:
       !table_.has("redirect_status") || !route_.redirect.empty(), "redirect_status",
       "redirect_status has no effect without redirect");
     doubt(
-      router::is_text(route_.redirect.source())
-        && !has_part(route_.redirect.source(), " "),
+      is_text(route_.redirect.source()) && !has_part(route_.redirect.source(), " "),
       "redirect", "a URL has no blanks or line breaks; write a blank as %20");
     const auto& where = route_.go_to.source();
     table_.check(
@@ -189,7 +187,7 @@ private:
       "request_fields, new_prefix and new_path need a group, not a service");
     for (const auto& name : route_.attached_fields)
       need(
-        !router::tells_origin(name),
+        !tells_origin(name),
         "any client could send " + name + "; services can read client_address instead");
   }
 
@@ -227,7 +225,7 @@ private:
     if (route_.how != match::regex)
       return 0;
     return table_.need(table_.has("pcre") ? "pcre" : "regex")
-      .accept(router::text_pattern::compile(route_.location))
+      .accept(text_pattern::compile(route_.location))
       .group_count();
   }
 
@@ -269,24 +267,23 @@ private:
       "write {1} for what the first parentheses match");
   }
 
-  void check_replacements(
-    std::string_view key, const std::vector<router::field_template>& all) const {
+  void
+  check_replacements(std::string_view key, const std::vector<field_template>& all) const {
     for (const auto& x : all) {
-      table_.check(key, router::is_text(x.value.source()), "has a control character");
+      table_.check(key, is_text(x.value.source()), "has a control character");
       check_variables(key, x.value);
     }
   }
 
-  void check_fields(
-    std::string_view key, const std::vector<router::field_template>& all) const {
+  void check_fields(std::string_view key, const std::vector<field_template>& all) const {
     for (const auto& [name, value] : all) {
       doubt(
         router::is_token(name), key,
         "'" + name + "' is not the name of a field; it has no blanks and no colon");
       doubt(
-        router::is_text(value.source()), key,
+        is_text(value.source()), key,
         "the value of " + name + " has a control character");
-      const auto lower = router::lower_case(name);
+      const auto lower = lower_case(name);
       const auto is_framing = lower == "content-length" || lower == "transfer-encoding";
       doubt(
         !is_framing && (value.empty() || (lower != "connection" && lower != "upgrade")),
@@ -295,7 +292,7 @@ private:
     }
   }
 
-  const front_route& route_;
+  const front::route& route_;
   const toml_entry& table_;
   const doubt_list& doubts_;
 };
@@ -303,12 +300,12 @@ private:
 } // namespace
 
 void check_route(
-  const front_route& route, const toml_entry& x, const doubt_list& doubts) {
+  const front::route& route, const toml_entry& x, const doubt_list& doubts) {
   route_checker{route, x, doubts}.check_all();
 }
 
 void check_inherited(
-  const front_route& route, const toml_entry& x, const doubt_list& doubts) {
+  const front::route& route, const toml_entry& x, const doubt_list& doubts) {
   auto any_route = route;
   any_route.how = match::name; // Its groups are not known yet.
   route_checker{any_route, x, doubts}.check_options();
@@ -339,7 +336,7 @@ std::string host_problem(const std::string& host, bool in_site) {
     name.remove_prefix(2);
   else if (in_site && name.ends_with(".*"))
     name.remove_suffix(2);
-  if (has_part(name, "*") || has_part(name, "$") || !router::is_host(name))
+  if (has_part(name, "*") || has_part(name, "$") || !is_host(name))
     return problem("it must be a name such as shop.example or *.example");
   return {};
 }
@@ -349,4 +346,4 @@ std::string origin_of_table(const toml_entry& x) {
   return origin.substr(0, origin.rfind(':') + 1) + std::to_string(x.place().line);
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

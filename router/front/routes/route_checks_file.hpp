@@ -5,15 +5,15 @@
 
 #include <string>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// `x` is the table that `route` was read from.
 void check_route(
-  const router::front_route& route, const toml_entry& x, const doubt_list& doubts);
+  const front::route& route, const toml_entry& x, const doubt_list& doubts);
 
 /// The same for the keys that a site can have.
 void check_inherited(
-  const router::front_route& route, const toml_entry& x, const doubt_list& doubts);
+  const front::route& route, const toml_entry& x, const doubt_list& doubts);
 
 /// Returns why no request can have this host, or an empty text. `in_site` allows "www.*".
 [[nodiscard]] std::string host_problem(const std::string& host, bool in_site);
@@ -21,4 +21,4 @@ void check_inherited(
 /// "routes.toml:12", the line of the table's header.
 [[nodiscard]] std::string origin_of_table(const toml_entry& x);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

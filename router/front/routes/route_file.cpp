@@ -15,13 +15,13 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 namespace {
 
-using router::field_template;
-using router::front_route;
-using router::route_template;
+using front::field_template;
+using front::route;
+using front::route_template;
 
 /// A value that is written over several lines, such as a Content-Security-Policy.
 std::string on_one_line(std::string_view text) {
@@ -38,30 +38,29 @@ std::string on_one_line(std::string_view text) {
 /// Replaces the entries of `result` that have the same names.
 void merge_templates(const toml_entry& x, std::vector<field_template>& result) {
   for (const auto& entry : x.entries())
-    std::erase_if(
-      result, [name = router::lower_case(entry.key())](const field_template& y) {
-        return router::equals_ignoring_case(y.name, name);
-      });
+    std::erase_if(result, [name = lower_case(entry.key())](const field_template& y) {
+      return equals_ignoring_case(y.name, name);
+    });
   for (const auto& entry : x.entries())
     for (const auto& value : items_of(entry))
       result.push_back({entry.key(), on_one_line(value.text())});
 }
 
-router::prefix_mapping read_mapping(const toml_entry& x) {
+prefix_mapping read_mapping(const toml_entry& x) {
   if (!x.is_table())
     return {.is_automatic = x.truth()};
-  auto result = router::prefix_mapping{};
+  auto result = prefix_mapping{};
   for (const auto& entry : x.entries())
     result.pairs.push_back({entry.key(), entry.text()});
   std::ranges::reverse(result.pairs); // A longer text sorts behind one that begins it.
   return result;
 }
 
-router::text_pattern read_pattern(const toml_entry& x) {
-  return x.accept(router::text_pattern::compile(x.text()));
+text_pattern read_pattern(const toml_entry& x) {
+  return x.accept(text_pattern::compile(x.text()));
 }
 
-void read_conditions(const toml_entry& x, front_route& to) {
+void read_conditions(const toml_entry& x, route& to) {
   const auto is_field = x.key() == "when_field";
   for (const auto& entry : x.entries()) {
     const auto subject = is_field ? "{field." + entry.key() + "}" : entry.key();
@@ -76,7 +75,7 @@ void read_conditions(const toml_entry& x, front_route& to) {
   }
 }
 
-void read_addresses(const toml_entry& x, front_route& to) {
+void read_addresses(const toml_entry& x, route& to) {
   for (const auto& item : items_of(x))
     if (
       const auto wrong
@@ -84,53 +83,51 @@ void read_addresses(const toml_entry& x, front_route& to) {
       item.reject(sentence_of(wrong));
 }
 
-void read_index(const toml_entry& x, front_route& to) {
+void read_index(const toml_entry& x, route& to) {
   to.index.clear();
   for (const auto& item : items_of(x)) {
     const auto& name = to.index.emplace_back(item.text());
-    if (
-      name.empty() || name.starts_with('/') || name.ends_with('/')
-      || router::goes_up(name))
+    if (name.empty() || name.starts_with('/') || name.ends_with('/') || goes_up(name))
       item.reject("an index is the name of a file in the folder, such as index.html");
   }
 }
 
-void read_file_types(const toml_entry& x, front_route& to) {
+void read_file_types(const toml_entry& x, route& to) {
   for (const auto& entry : x.entries()) {
-    const auto ending = router::lower_case(entry.key());
-    if (entry.text().find('/') == std::string::npos || !router::is_text(entry.text()))
+    const auto ending = lower_case(entry.key());
+    if (entry.text().find('/') == std::string::npos || !is_text(entry.text()))
       entry.reject("a type looks like text/html");
     to.file_types[ending.substr(ending.starts_with('.') ? 1 : 0)] = entry.text();
   }
 }
 
-void read_statuses(const toml_entry& x, front_route& to) {
+void read_statuses(const toml_entry& x, route& to) {
   to.retry_statuses.clear();
   for (const auto& item : items_of(x))
     to.retry_statuses.push_back(static_cast<std::uint32_t>(item.whole_number(400, 599)));
 }
 
-void read_tries(const toml_entry& x, front_route& to) {
+void read_tries(const toml_entry& x, route& to) {
   for (const auto& item : items_of(x))
     to.tries.emplace_back(item.text());
 }
 
-void read_field_names(const toml_entry& x, front_route& to) {
-  const auto word = router::lower_case(x.text());
+void read_field_names(const toml_entry& x, route& to) {
+  const auto word = lower_case(x.text());
   if (word == "any")
-    to.field_names = router::field_name_rule::any;
+    to.field_names = field_name_rule::any;
   else if (word == "underscores")
-    to.field_names = router::field_name_rule::underscores;
+    to.field_names = field_name_rule::underscores;
   else if (word == "plain")
-    to.field_names = router::field_name_rule::plain;
+    to.field_names = field_name_rule::plain;
   else
     x.reject(R"(field_names is "any", "underscores" or "plain")");
 }
 
-void read_upgrades(const toml_entry& x, front_route& to) {
+void read_upgrades(const toml_entry& x, route& to) {
   to.upgrades.clear();
   for (const auto& item : items_of(x)) {
-    const auto& protocol = to.upgrades.emplace_back(router::lower_case(item.text()));
+    const auto& protocol = to.upgrades.emplace_back(lower_case(item.text()));
     const auto slash = protocol.find('/');
     const auto name = protocol.substr(0, slash);
     if (!router::is_token(name) || !router::is_token(protocol.substr(slash + 1)))
@@ -141,16 +138,16 @@ void read_upgrades(const toml_entry& x, front_route& to) {
   }
 }
 
-template <front_route::match How>
-void read_location(const toml_entry& x, front_route& to) {
+template <route::match How>
+void read_location(const toml_entry& x, route& to) {
   to.how = How;
-  to.location = std::string{x.key() == "pcre" ? router::pcre_mark : ""} + x.text();
-  if (How == front_route::match::name && to.location.starts_with('@'))
+  to.location = std::string{x.key() == "pcre" ? pcre_mark : ""} + x.text();
+  if (How == route::match::name && to.location.starts_with('@'))
     to.location.erase(0, 1);
 }
 
-template <std::vector<field_template> front_route::*Member>
-void read_templates(const toml_entry& x, front_route& to) {
+template <std::vector<field_template> route::*Member>
+void read_templates(const toml_entry& x, route& to) {
   merge_templates(x, to.*Member);
 }
 
@@ -158,25 +155,25 @@ void read_templates(const toml_entry& x, front_route& to) {
 struct composite_key {
   std::string_view name;
   bool is_inherited;
-  void (*read)(const toml_entry&, front_route&);
+  void (*read)(const toml_entry&, route&);
 };
 
 constexpr auto composite_keys = std::to_array<composite_key>({
-  {"prefix", false, read_location<front_route::match::prefix>},
-  {"exact", false, read_location<front_route::match::exact>},
-  {"regex", false, read_location<front_route::match::regex>},
-  {"pcre", false, read_location<front_route::match::regex>},
-  {"name", false, read_location<front_route::match::name>},
+  {"prefix", false, read_location<route::match::prefix>},
+  {"exact", false, read_location<route::match::exact>},
+  {"regex", false, read_location<route::match::regex>},
+  {"pcre", false, read_location<route::match::regex>},
+  {"name", false, read_location<route::match::name>},
   {"when_path", false,
-   [](const toml_entry& x, front_route& to) { to.when_path = read_pattern(x); }},
+   [](const toml_entry& x, route& to) { to.when_path = read_pattern(x); }},
   {"when_field", false, read_conditions},
   {"when", false, read_conditions},
   {"unless", false, read_conditions},
   {"try", false, read_tries},
   {"text", false,
-   [](const toml_entry& x, front_route& to) { to.text = route_template{x.text()}; }},
+   [](const toml_entry& x, route& to) { to.text = route_template{x.text()}; }},
   {"new_path", false,
-   [](const toml_entry& x, front_route& to) {
+   [](const toml_entry& x, route& to) {
      to.new_path = x.accept(route_template::with_backslashes(x.text()));
    }},
   {"allow", true, read_addresses},
@@ -189,23 +186,22 @@ constexpr auto composite_keys = std::to_array<composite_key>({
   {"field_names", true, read_field_names},
   {"upgrades", true, read_upgrades},
   {"retry_statuses", true, read_statuses},
-  {"request_fields", true, read_templates<&front_route::request_fields>},
-  {"response_fields", true, read_templates<&front_route::response_fields>},
-  {"add_response_fields", true, read_templates<&front_route::add_response_fields>},
-  {"add_success_fields", true, read_templates<&front_route::add_success_fields>},
-  {"cookie_domain", true, read_templates<&front_route::cookie_domain>},
+  {"request_fields", true, read_templates<&route::request_fields>},
+  {"response_fields", true, read_templates<&route::response_fields>},
+  {"add_response_fields", true, read_templates<&route::add_response_fields>},
+  {"add_success_fields", true, read_templates<&route::add_success_fields>},
+  {"cookie_domain", true, read_templates<&route::cookie_domain>},
   {"rewrite_redirects", true,
-   [](const toml_entry& x, front_route& to) { to.rewrite_redirects = read_mapping(x); }},
+   [](const toml_entry& x, route& to) { to.rewrite_redirects = read_mapping(x); }},
   {"cookie_path", true,
-   [](const toml_entry& x, front_route& to) { to.cookie_path = read_mapping(x); }},
+   [](const toml_entry& x, route& to) { to.cookie_path = read_mapping(x); }},
   {"error_pages", true,
-   [](const toml_entry& x, front_route& to) { read_error_pages(x, to.error_pages); }},
+   [](const toml_entry& x, route& to) { read_error_pages(x, to.error_pages); }},
 });
 
 /// Reads the keys of a route, or only those that a site has too.
-front_route read_route_keys(
-  const toml_entry& x, front_route result, bool is_site,
-  const toml_entry::names& skipped) {
+route read_route_keys(
+  const toml_entry& x, route result, bool is_site, const toml_entry::names& skipped) {
   if (x.has("allow") || x.has("deny"))
     result.addresses = {};
   if (x.has("rate_max") || x.has("burst_max") || x.has("active_max")) {
@@ -217,7 +213,7 @@ front_route read_route_keys(
     if (key.is_inherited || !is_site)
       others.emplace_back(key.name);
   result = read_table(
-    x, is_site ? front_route::inherited_keys() : front_route::keys(), others,
+    x, is_site ? route::inherited_keys() : route::keys(), others,
     [&](const toml_entry& y) {
       return std::ranges::find(others, y.key()) != others.end();
     },
@@ -228,7 +224,7 @@ front_route read_route_keys(
   return result;
 }
 
-router::error_page read_error_page(const toml_entry& x) {
+error_page read_error_page(const toml_entry& x) {
   if (!x.is_table())
     return {.html = x.text()};
   x.allow_only({"file", "go_to", "redirect", "status", "own_status"});
@@ -236,13 +232,12 @@ router::error_page read_error_page(const toml_entry& x) {
     x.reject("an error page needs one of file, go_to and redirect");
   const auto text_of = [&](std::string_view name) {
     auto text = x.has(name) ? x.need(name).text() : std::string{};
-    x.check(
-      name, !x.has(name) || (!text.empty() && router::is_text(text)), "must be one line");
+    x.check(name, !x.has(name) || (!text.empty() && is_text(text)), "must be one line");
     x.check(
       name, route_template{text}.unknown_name().empty(), "has an unknown name in braces");
     return text;
   };
-  auto result = router::error_page{
+  auto result = error_page{
     .file = text_of("file"), .go_to = text_of("go_to"), .redirect = text_of("redirect")};
   const auto redirects = x.has("redirect");
   if (const auto status = x.find("status"))
@@ -272,43 +267,42 @@ std::vector<toml_entry> items_of(const toml_entry& x) {
   return x.is_list() ? x.elements() : std::vector{x};
 }
 
-void read_error_pages(const toml_entry& x, router::error_pages& result) {
+void read_error_pages(const toml_entry& x, error_pages& result) {
   for (const auto& value : x.entries()) {
     auto status = std::uint32_t{0};
-    if (read_value(value.key(), status) || status < 400 || status > 599)
+    if (troupe::read_value(value.key(), status) || status < 400 || status > 599)
       value.reject_key("the name of an error page is a status from 400 to 599");
     result[status] = read_error_page(value);
   }
 }
 
-front_route read_inherited(
-  const toml_entry& x, front_route defaults, const toml_entry::names& own_keys) {
+route read_inherited(
+  const toml_entry& x, route defaults, const toml_entry::names& own_keys) {
   auto result = read_route_keys(x, std::move(defaults), true, own_keys);
   check_inherited(result, x, doubt_list{});
   return result;
 }
 
-front_route
-read_route(const toml_entry& x, front_route inherited, const doubt_list& doubts) {
+route read_route(const toml_entry& x, route inherited, const doubt_list& doubts) {
   if (doubts.is_for_site() && x.has("host"))
     x.need("host").reject_key("a route in a site has the hosts of the site");
   auto result = read_route_keys(x, std::move(inherited), false, {});
   result.origin = origin_of_table(x);
-  result.new_prefix = router::as_target(result.new_prefix);
+  result.new_prefix = as_target(result.new_prefix);
   result.only_unencrypted = result.redirect.source() == "https://{host}{target}";
   if (result.text && result.status == 0)
     result.status = 200;
   for (auto& name : result.attached_fields)
-    name = router::lower_case(name);
+    name = lower_case(name);
   for (auto& name : result.methods)
-    name = router::upper_case(name);
+    name = upper_case(name);
   // Programs that read the fields of such routes may rely on their letter case.
   if (!doubts.is_for_site())
     for (auto* fields : {&result.request_fields, &result.response_fields})
       for (auto& field : *fields)
-        field.name = router::lower_case(field.name);
+        field.name = lower_case(field.name);
   check_route(result, x, doubts);
   return result;
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

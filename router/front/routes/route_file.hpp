@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 /// Takes what cannot be what was meant.
 class doubt_list {
@@ -16,7 +16,7 @@ public:
   /// No release has accepted a site, so each doubt in one is a mistake.
   doubt_list() = default;
 
-  /// Appends to `front_rules::doubts`.
+  /// Appends to `rules::doubts`.
   explicit doubt_list(std::vector<std::string>& all) : all_{&all} {}
 
   [[nodiscard]] bool is_for_site() const { return all_ == nullptr; }
@@ -31,17 +31,17 @@ private:
 };
 
 /// `inherited` has the values of the keys that `x` lacks. Rejects a mistake, as `toml_entry` does.
-[[nodiscard]] router::front_route
-read_route(const toml_entry& x, router::front_route inherited, const doubt_list& doubts);
+[[nodiscard]] route
+read_route(const toml_entry& x, route inherited, const doubt_list& doubts);
 
 /// Returns what the routes of the site `x` inherit. Leaves out `own_keys`.
-[[nodiscard]] router::front_route read_inherited(
-  const toml_entry& x, router::front_route defaults, const toml_entry::names& own_keys);
+[[nodiscard]] route
+read_inherited(const toml_entry& x, route defaults, const toml_entry::names& own_keys);
 
 /// Adds the pages of a table to `result`, or replaces them there.
-void read_error_pages(const toml_entry& x, router::error_pages& result);
+void read_error_pages(const toml_entry& x, error_pages& result);
 
 /// The elements of a list, or a single value itself.
 [[nodiscard]] std::vector<toml_entry> items_of(const toml_entry& x);
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

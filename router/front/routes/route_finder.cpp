@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -10,19 +10,19 @@ error mistake_at(const std::string& origin, const std::string& sentence) {
   return fail(ec::invalid_config, origin.empty() ? sentence : origin + ": " + sentence);
 }
 
-bool has_conditions(const front_route& x) {
+bool has_conditions(const route& x) {
   return x.only_unencrypted || !x.methods.empty() || x.when_path || !x.conditions.empty();
 }
 
-bool has_method(const front_route& x, std::string_view method) {
+bool has_method(const route& x, std::string_view method) {
   return x.methods.empty() || std::ranges::any_of(x.methods, [&](const std::string& y) {
            return y == method || (y == "GET" && method == "HEAD");
          });
 }
 
 bool conditions_hold(
-  const route_finder& finder, const front_rules& rules, std::size_t number,
-  const request_facts& x, match_budget& budget) {
+  const route_finder& finder, const front::rules& rules, std::size_t number,
+  const request_info& x, match_budget& budget) {
   const auto& route = rules.routes[number];
   if ((route.only_unencrypted && x.is_encrypted) || !has_method(route, x.head->method))
     return false;
@@ -30,10 +30,10 @@ bool conditions_hold(
     return false;
   if (route.conditions.empty())
     return true;
-  const auto all_hold = [&](const request_facts& facts) {
+  const auto all_hold = [&](const request_info& info) {
     return std::ranges::all_of(route.conditions, [&](const route_condition& y) {
       return y.pattern.matches(
-               y.subject.expand(facts, template_place::plain, budget), budget)
+               y.subject.expand(info, template_place::plain, budget), budget)
              == y.must_match;
     });
   };
@@ -54,9 +54,9 @@ bool conditions_hold(
 /// Asks routes whether they take a request.
 struct route_trial {
   const route_finder& finder;
-  const front_rules& rules;
+  const front::rules& rules;
   const route_finder::search& how;
-  const request_facts& request;
+  const request_info& request;
 
   [[nodiscard]] bool takes(std::size_t route) const {
     const auto result = conditions_hold(finder, rules, route, request, how.budget);
@@ -103,12 +103,12 @@ bool share_a_port(const site_ports& a, const site_ports& b) {
 
 // -- making it
 
-expected<route_finder> route_finder::make(const front_rules& rules) {
+expected<route_finder> route_finder::make(const front::rules& rules) {
   auto result = route_finder{};
   result.patterns_.resize(rules.routes.size());
   for (std::size_t i = 0; i < rules.sites.size(); ++i)
     if (const auto wrong = result.add_site(rules.sites[i], i)) {
-      const auto own = std::ranges::find(rules.routes, i, &front_route::site);
+      const auto own = std::ranges::find(rules.routes, i, &front::route::site);
       if (own != rules.routes.end() && own->is_short_form)
         return mistake_at(
           own->origin, "a site has the hosts of this route; move the route into it");
@@ -129,7 +129,7 @@ error route_finder::add_to(numbers& sites, std::size_t number, const std::string
   return {};
 }
 
-error route_finder::add_site(const front_site& x, std::size_t number) {
+error route_finder::add_site(const front::site& x, std::size_t number) {
   tables_.push_back({.ports = x.ports});
   for (const auto& host : x.hosts) {
     if (host.starts_with('~')) {
@@ -147,28 +147,28 @@ error route_finder::add_site(const front_site& x, std::size_t number) {
   return x.is_default ? add_to(defaults_, number, "the default") : error{};
 }
 
-error route_finder::add_route(const front_rules& rules, std::size_t number) {
+error route_finder::add_route(const front::rules& rules, std::size_t number) {
   const auto& x = rules.routes[number];
   auto& own = tables_.at(x.site);
   auto* equals = &own.patterns;
   switch (x.how) {
-    case front_route::match::regex: {
+    case front::route::match::regex: {
       auto pattern = text_pattern::compile(x.location);
       if (!pattern)
         return pattern.error();
       patterns_[number] = std::move(*pattern);
       break;
     }
-    case front_route::match::rest:
+    case front::route::match::rest:
       own.rest = number;
       return {};
-    case front_route::match::name:
+    case front::route::match::name:
       equals = &own.named[x.location];
       break;
-    case front_route::match::exact:
+    case front::route::match::exact:
       equals = &own.exact[x.location];
       break;
-    case front_route::match::prefix:
+    case front::route::match::prefix:
       equals = &own.prefixes[x.location];
       break;
   }
@@ -184,7 +184,7 @@ error route_finder::add_route(const front_rules& rules, std::size_t number) {
                             + "'; remove one, or put the one with conditions first");
   equals->push_back(number);
   const auto is_path
-    = x.how == front_route::match::prefix || x.how == front_route::match::exact;
+    = x.how == front::route::match::prefix || x.how == front::route::match::exact;
   if (x.slash_redirect && is_path && !x.group.empty() && x.location.ends_with('/'))
     own.without_slash[x.location.substr(0, x.location.size() - 1)].push_back(number);
   return {};
@@ -193,7 +193,7 @@ error route_finder::add_route(const front_rules& rules, std::size_t number) {
 // -- the site
 
 // A site that names the number of the port comes before one for all ports of its kind.
-std::size_t route_finder::at_port(const numbers& sites, front_entrance x) const {
+std::size_t route_finder::at_port(const numbers& sites, entrance x) const {
   auto result = none;
   for (const auto site : sites) {
     const auto& ports = tables_[site].ports;
@@ -205,8 +205,8 @@ std::size_t route_finder::at_port(const numbers& sites, front_entrance x) const 
   return result;
 }
 
-std::size_t route_finder::by_host(
-  const std::string& host, front_entrance x, match_budget& budget) const {
+std::size_t
+route_finder::by_host(const std::string& host, entrance x, match_budget& budget) const {
   const auto look_up = [&](const by_text& all, std::string_view name) {
     const auto found = all.find(name);
     return found != all.end() ? at_port(found->second, x) : none;
@@ -224,7 +224,7 @@ std::size_t route_finder::by_host(
   return result;
 }
 
-std::size_t route_finder::site_of(const request_facts& x, match_budget& budget) const {
+std::size_t route_finder::site_of(const request_info& x, match_budget& budget) const {
   const auto has_hosts = !hosts_.empty() || !heads_.empty() || !host_patterns_.empty();
   const auto found = has_hosts ? by_host(x.host(), x.entrance, budget) : none;
   return found != none ? found : at_port(defaults_, x.entrance);
@@ -233,16 +233,16 @@ std::size_t route_finder::site_of(const request_facts& x, match_budget& budget) 
 // -- the route
 
 bool route_finder::has_path(
-  const front_route& route, std::size_t number, std::string_view path,
+  const front::route& route, std::size_t number, std::string_view path,
   match_budget& budget) const {
   if (const auto& pattern = patterns_[number])
     return pattern->matches(path, budget);
-  return route.how == front_route::match::exact ? path == route.location
-                                                : path.starts_with(route.location);
+  return route.how == front::route::match::exact ? path == route.location
+                                                 : path.starts_with(route.location);
 }
 
 route_finder::finding route_finder::find(
-  const front_rules& rules, const search& how, const request_facts& x) const {
+  const front::rules& rules, const search& how, const request_info& x) const {
   if (how.site == none)
     return {};
   const auto& own = tables_[how.site];
@@ -272,15 +272,15 @@ route_finder::finding route_finder::find(
 }
 
 std::size_t route_finder::find_named(
-  const front_rules& rules, const search& how, std::string_view name,
-  const request_facts& x) const {
+  const front::rules& rules, const search& how, std::string_view name,
+  const request_info& x) const {
   return how.site == none
            ? none
            : route_trial{*this, rules, how, x}.first_at(tables_[how.site].named, name);
 }
 
 void route_finder::capture(
-  const front_rules& rules, std::size_t route, request_facts& x,
+  const front::rules& rules, std::size_t route, request_info& x,
   match_budget& budget) const {
   const auto& when_path = rules.routes[route].when_path;
   const auto& pattern = when_path ? when_path : patterns_[route];
@@ -291,4 +291,4 @@ void route_finder::capture(
     x.groups.clear();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

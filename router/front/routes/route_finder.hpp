@@ -6,7 +6,7 @@
 
 #include "actors/base/error.hpp"
 #include "router/front/routes/re2_pattern.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/rules.hpp"
 
 #include <cstddef>
@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class route_finder {
 public:
@@ -26,11 +26,11 @@ public:
 
   /// Fails with ec::invalid_config if an expression is wrong, or if a route or a site could
   /// never be reached because another one is equal.
-  [[nodiscard]] static expected<route_finder> make(const front_rules& rules);
+  [[nodiscard]] static expected<route_finder> make(const front::rules& rules);
 
-  /// Returns an index into `front_rules::sites`, or `none`.
+  /// Returns an index into `rules::sites`, or `none`.
   /// @pre `x.has_valid_host()`, because the time grows with the square of its dots.
-  [[nodiscard]] std::size_t site_of(const request_facts& x, match_budget& budget) const;
+  [[nodiscard]] std::size_t site_of(const request_info& x, match_budget& budget) const;
 
   /// The route for what no other route of the site takes, or `none`.
   [[nodiscard]] std::size_t rest_of(std::size_t site) const {
@@ -54,16 +54,16 @@ public:
 
   /// @pre `rules` are equal to those of `make`.
   [[nodiscard]] finding
-  find(const front_rules& rules, const search& how, const request_facts& x) const;
+  find(const front::rules& rules, const search& how, const request_info& x) const;
 
   /// Returns `none` if the site has no route with this name whose conditions hold.
   [[nodiscard]] std::size_t find_named(
-    const front_rules& rules, const search& how, std::string_view name,
-    const request_facts& x) const;
+    const front::rules& rules, const search& how, std::string_view name,
+    const request_info& x) const;
 
   /// Sets the groups of `x` to what the expression of the route matches, if it has one.
   void capture(
-    const front_rules& rules, std::size_t route, request_facts& x,
+    const front::rules& rules, std::size_t route, request_info& x,
     match_budget& budget) const;
 
 private:
@@ -81,14 +81,14 @@ private:
     std::size_t rest = none;
   };
 
-  [[nodiscard]] error add_site(const front_site& x, std::size_t number);
+  [[nodiscard]] error add_site(const front::site& x, std::size_t number);
   [[nodiscard]] error add_to(numbers& sites, std::size_t number, const std::string& what);
-  [[nodiscard]] error add_route(const front_rules& rules, std::size_t number);
-  [[nodiscard]] std::size_t at_port(const numbers& sites, front_entrance x) const;
+  [[nodiscard]] error add_route(const front::rules& rules, std::size_t number);
+  [[nodiscard]] std::size_t at_port(const numbers& sites, entrance x) const;
   [[nodiscard]] std::size_t
-  by_host(const std::string& host, front_entrance x, match_budget& budget) const;
+  by_host(const std::string& host, entrance x, match_budget& budget) const;
   [[nodiscard]] bool has_path(
-    const front_route& route, std::size_t number, std::string_view path,
+    const front::route& route, std::size_t number, std::string_view path,
     match_budget& budget) const;
 
   std::vector<table> tables_;
@@ -99,4 +99,4 @@ private:
   std::vector<std::optional<text_pattern>> patterns_; // By route.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

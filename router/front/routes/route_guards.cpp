@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
 using reach = route_guards::reach;
 
 /// If none of its files fits.
-reach reach_of(const front_route& x) {
+reach reach_of(const route& x) {
   if (!x.group.empty() || !x.service.empty())
     return reach::servers;
   if (x.has_files() && (x.answer_count() == 0 || x.status == 404))
@@ -20,7 +20,7 @@ reach reach_of(const front_route& x) {
 
 /// The checks whose result is not known yet. Equal texts stand for the same check.
 std::set<std::string>
-open_checks_of(const front_route& x, const request_head& head, bool needs_password) {
+open_checks_of(const route& x, const request_head& head, bool needs_password) {
   auto result = std::set<std::string>{};
   if (needs_password)
     result.insert("passwords " + x.passwords);
@@ -37,14 +37,14 @@ open_checks_of(const front_route& x, const request_head& head, bool needs_passwo
 
 } // namespace
 
-bool passes_errors_on(const front_route& x) {
+bool passes_errors_on(const route& x) {
   return std::ranges::any_of(x.error_pages, [](const auto& page) {
     return page.second.go_to.source().find_first_of("@{") != std::string::npos;
   });
 }
 
 bool route_guards::add(
-  const front_route& route, const request_head& head, bool is_refused,
+  const front::route& route, const request_head& head, bool is_refused,
   bool needs_password) {
   least_ = is_refused ? reach::refusal : reach_of(route);
   if (!is_refused) {
@@ -78,4 +78,4 @@ bool route_guards::cover(const route_guards& other) const {
          || (most_ <= other.least_ && std::ranges::includes(sure_checks_, other.possible_checks_));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,10 +10,10 @@
 #include <set>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// Whether an error page can take the path of the request to another route.
-[[nodiscard]] bool passes_errors_on(const front_route& x);
+[[nodiscard]] bool passes_errors_on(const route& x);
 
 class route_guards {
 public:
@@ -23,7 +23,7 @@ public:
   /// Adds the next route on the way. `is_refused`: its checks refuse this request.
   /// Returns whether the request may follow its `go_to`.
   [[nodiscard]] bool add(
-    const front_route& route, const request_head& head, bool is_refused,
+    const front::route& route, const request_head& head, bool is_refused,
     bool needs_password);
 
   /// From now on, it is no guard that the way ends with `x`.
@@ -44,4 +44,4 @@ private:
   std::set<std::string> possible_checks_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

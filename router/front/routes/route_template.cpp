@@ -16,7 +16,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -109,7 +109,7 @@ std::string_view cookie_named(const request_head& head, std::string_view name) {
 }
 
 /// The first field with this name. As in nginx, the lines of two fields are joined.
-std::string field_named(const request_facts& x, std::string_view name) {
+std::string field_named(const request_info& x, std::string_view name) {
   const auto separator = std::string_view{
     name == "cookie"            ? "; "
     : name == "x-forwarded-for" ? ", "
@@ -138,7 +138,7 @@ bool has_field_named(const request_head& head, std::string_view name) {
   });
 }
 
-std::string forwarded_for(const request_facts& x) {
+std::string forwarded_for(const request_info& x) {
   auto result = std::string{};
   for (const auto& field : x.head->fields)
     if (field.id == field_id::x_forwarded_for)
@@ -147,7 +147,7 @@ std::string forwarded_for(const request_facts& x) {
 }
 
 /// The id is kept as the value of no map, so that requests without one pay nothing for it.
-std::string request_id_of(const request_facts& x) {
+std::string request_id_of(const request_info& x) {
   for (const auto* kept = x.map_values.get(); kept != nullptr; kept = kept->next.get())
     if (kept->map == nullptr)
       return kept->pieces.front().text;
@@ -157,7 +157,7 @@ std::string request_id_of(const request_facts& x) {
   return result;
 }
 
-std::string value_of(const template_piece& x, const request_facts& in) {
+std::string value_of(const template_piece& x, const request_info& in) {
   if (x.value)
     return *x.value;
   const auto& head = *in.head;
@@ -360,7 +360,7 @@ std::size_t route_template::highest_group() const {
 }
 
 std::vector<template_piece> route_template::look_up(
-  const value_map& map, const request_facts& x, match_budget& budget) {
+  const value_map& map, const request_info& x, match_budget& budget) {
   const auto subject = map.subject.with_map_values(x, budget);
   auto key = std::string{};
   for (const auto& each : subject)
@@ -384,7 +384,7 @@ std::vector<template_piece> route_template::look_up(
 }
 
 std::vector<template_piece> route_template::value_of_map(
-  const value_map& map, const request_facts& x, match_budget& budget) {
+  const value_map& map, const request_info& x, match_budget& budget) {
   for (const auto* kept = x.map_values.get(); kept != nullptr; kept = kept->next.get())
     if (kept->map == &map)
       return kept->pieces;
@@ -400,7 +400,7 @@ std::vector<template_piece> route_template::value_of_map(
 
 /// The pieces of a map's value take its place, so that each is encoded in its own way.
 std::vector<template_piece>
-route_template::with_map_values(const request_facts& x, match_budget& budget) const {
+route_template::with_map_values(const request_info& x, match_budget& budget) const {
   auto result = std::vector<piece>{};
   for (const auto& each : pieces_) {
     if (each.what != part::map)
@@ -413,13 +413,13 @@ route_template::with_map_values(const request_facts& x, match_budget& budget) co
   return result;
 }
 
-std::string route_template::expand(const request_facts& x, template_place where) const {
+std::string route_template::expand(const request_info& x, template_place where) const {
   auto budget = match_budget{};
   return expand(x, where, budget);
 }
 
 std::string route_template::expand(
-  const request_facts& x, template_place where, match_budget& budget) const {
+  const request_info& x, template_place where, match_budget& budget) const {
   auto result = std::string{};
   auto mapped = std::vector<piece>{};
   const auto& all = map_names_.empty() ? pieces_ : (mapped = with_map_values(x, budget));
@@ -453,7 +453,7 @@ std::string route_template::expand(
 }
 
 new_target route_template::expand_target(
-  const request_facts& x, bool keeps_query, bool decodes) const {
+  const request_info& x, bool keeps_query, bool decodes) const {
   auto result = new_target{};
   auto places_query = source_.ends_with('?');
   auto budget = match_budget{};
@@ -512,4 +512,4 @@ error read_value(std::string_view text, route_template& result) {
 
 std::string print_value(const route_template& x) { return x.source(); }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -6,7 +6,7 @@
 
 #include "actors/base/error.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct value_map;
 
@@ -42,15 +42,15 @@ public:
 
   /// The result is void if the patterns of a map have spent the budget.
   [[nodiscard]] std::string
-  expand(const request_facts& x, template_place where, match_budget& budget) const;
+  expand(const request_info& x, template_place where, match_budget& budget) const;
 
   /// For the templates of a route that `route_walk` has entered: it has tried their maps.
-  [[nodiscard]] std::string expand(const request_facts& x, template_place where) const;
+  [[nodiscard]] std::string expand(const request_info& x, template_place where) const;
 
   /// With `keeps_query`, appends the query of the request, unless the template places it or
   /// ends with `?`. Without `decodes`, %41 in an argument is three characters of the path.
   [[nodiscard]] new_target expand_target(
-    const request_facts& x, bool keeps_query = true, bool decodes = true) const;
+    const request_info& x, bool keeps_query = true, bool decodes = true) const;
 
   [[nodiscard]] bool empty() const { return source_.empty(); }
   [[nodiscard]] const std::string& source() const { return source_; }
@@ -99,11 +99,11 @@ private:
   void add_text(std::string_view text);
   void add_source(std::string_view source);
   [[nodiscard]] std::vector<piece>
-  with_map_values(const request_facts& x, match_budget& budget) const;
+  with_map_values(const request_info& x, match_budget& budget) const;
   [[nodiscard]] static std::vector<piece>
-  look_up(const value_map& map, const request_facts& x, match_budget& budget);
+  look_up(const value_map& map, const request_info& x, match_budget& budget);
   [[nodiscard]] static std::vector<piece>
-  value_of_map(const value_map& map, const request_facts& x, match_budget& budget);
+  value_of_map(const value_map& map, const request_info& x, match_budget& budget);
 
   std::string source_;
   std::vector<piece> pieces_;
@@ -118,4 +118,4 @@ private:
 [[nodiscard]] error read_value(std::string_view text, route_template& result);
 [[nodiscard]] std::string print_value(const route_template& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -26,12 +26,12 @@ bool may_have_readings(std::string_view path) {
          || path.find('\\') != std::string_view::npos;
 }
 
-bool changes_path(const front_route& x) {
+bool changes_path(const route& x) {
   return !x.new_prefix.empty() || !x.new_path.empty() || !x.go_to.empty()
          || passes_errors_on(x);
 }
 
-bool names_semicolon(const front_route& x) {
+bool names_semicolon(const route& x) {
   return x.location.find(';') != std::string::npos
          || (x.when_path && x.when_path->expression().find(';') != std::string::npos);
 }
@@ -47,21 +47,20 @@ std::string encoded_target(const new_target& x) {
 // -- from route to route
 
 route_refusal route_walk::begin() {
-  if (!facts_.has_valid_host())
+  if (!info_.has_valid_host())
     return {400};
-  sent_body_bytes_ = facts_.head->body_bytes;
-  search_.site = finder_.site_of(facts_, search_.budget);
+  sent_body_bytes_ = info_.head->body_bytes;
+  search_.site = finder_.site_of(info_, search_.budget);
   route_
     = finder_.rest_of(search_.site); // Its fields and error pages apply to a wrong path.
-  facts_.reads_underscores = route() != nullptr && route()->like_nginx
-                             && route()->field_names != field_name_rule::plain;
-  return facts_.take_target(facts_.head->target) ? find_and_enter({})
-                                                 : route_refusal{400};
+  info_.reads_underscores = route() != nullptr && route()->like_nginx
+                            && route()->field_names != field_name_rule::plain;
+  return info_.take_target(info_.head->target) ? find_and_enter({}) : route_refusal{400};
 }
 
 /// Finds a route by its name with the `@`, or by the path if `name` is empty.
 route_finder::finding
-route_walk::find(const request_facts& x, std::string_view name) const {
+route_walk::find(const request_info& x, std::string_view name) const {
   if (name.empty())
     return finder_.find(rules_, search_, x);
   return {finder_.find_named(rules_, search_, name.substr(1), x)};
@@ -70,7 +69,7 @@ route_walk::find(const request_facts& x, std::string_view name) const {
 /// The route that the request would have with another path.
 route_finder::finding
 route_walk::find_for(std::string_view path, std::string_view name) const {
-  auto other = facts_;
+  auto other = info_;
   other.path = other.bare = path;
   auto* left_out = std::exchange(search_.left_out, nullptr);
   const auto result = find(other, name);
@@ -79,9 +78,9 @@ route_walk::find_for(std::string_view path, std::string_view name) const {
 }
 
 route_refusal route_walk::find_and_enter(std::string_view name) {
-  if (may_have_readings(facts_.path) && !has_one_reading_ && !choose_reading(name))
+  if (may_have_readings(info_.path) && !has_one_reading_ && !choose_reading(name))
     return {has_given_up() ? 500U : 400U};
-  return enter(find(facts_, name));
+  return enter(find(info_, name));
 }
 
 route_refusal route_walk::go_to(const route_template& where) {
@@ -100,30 +99,30 @@ route_refusal route_walk::go_to_target(std::string_view target) {
 }
 
 /// `from` is the route whose `go_to` leads there, or null.
-route_refusal route_walk::go_by(const route_template& where, const front_route* from) {
+route_refusal route_walk::go_by(const route_template& where, const front::route* from) {
   if (where.source().starts_with('@'))
     return move_to(where.source(), from);
   const auto target = where.expand_target(
-    facts_, from != nullptr, from == nullptr || from->normalize_go_to);
+    info_, from != nullptr, from == nullptr || from->normalize_go_to);
   return goes_up(target.path) ? route_refusal{404}
                               : move_to(encoded_target(target), from);
 }
 
-route_refusal route_walk::move_to(std::string_view target, const front_route* from) {
+route_refusal route_walk::move_to(std::string_view target, const front::route* from) {
   if (++step_count_ > steps_max)
     return {500};
   // A route that leads to itself may multiply the target. Encoding alone may triple it.
-  if (target.size() > std::max(std::size_t{32} << 10, 3 * facts_.head->target.size()))
+  if (target.size() > std::max(std::size_t{32} << 10, 3 * info_.head->target.size()))
     return {414};
   search_.is_first = false;
   search_.is_again = from == nullptr || !from->skip_first;
   if (target.starts_with('@'))
     return find_and_enter(target);
-  if (!target.starts_with('/') || !facts_.take_target(target))
+  if (!target.starts_with('/') || !info_.take_target(target))
     return {404};
   if (from != nullptr && !from->normalize_go_to)
-    facts_.path = facts_.bare = percent_decoded(target.substr(0, target.find('?')));
-  facts_.is_rewritten = true;
+    info_.path = info_.bare = percent_decoded(target.substr(0, target.find('?')));
+  info_.is_rewritten = true;
   return find_and_enter({});
 }
 
@@ -138,17 +137,17 @@ std::optional<route_refusal> route_walk::go_to_index(std::string_view path) {
   const auto tries_again = route()->like_nginx && !route()->tries.empty();
   if (stays && !tries_again && !may_have_readings(path) && !has_given_up())
     return std::nullopt;
-  return go_to_target(encoded_target({std::string{path}, facts_.query}));
+  return go_to_target(encoded_target({std::string{path}, info_.query}));
 }
 
 route_refusal route_walk::enter(route_finder::finding found) {
   if (found.route == route_finder::none || has_given_up())
     return {has_given_up() ? 500U : 404U};
   route_ = found.route;
-  finder_.capture(rules_, route_, facts_, search_.budget);
+  finder_.capture(rules_, route_, info_, search_.budget);
   if (!route()->mapped_templates.empty()) {
     // It is too late to refuse when a field needs its value. The copy keeps the trial's values.
-    const auto trial = facts_;
+    const auto trial = info_;
     for (const auto& x : route()->mapped_templates)
       std::ignore = x.expand(trial, template_place::plain, search_.budget);
   }
@@ -156,35 +155,34 @@ route_refusal route_walk::enter(route_finder::finding found) {
     return {500};
   if (route()->internal && search_.is_first)
     return {404};
-  if (route()->https_only && !facts_.is_encrypted)
-    return {308, "https://" + facts_.host() + std::string{facts_.head->target}};
-  if (found.lacks_slash && facts_.head->body_bytes > route()->body_bytes_max())
+  if (route()->https_only && !info_.is_encrypted)
+    return {308, "https://" + info_.host() + std::string{info_.head->target}};
+  if (found.lacks_slash && info_.head->body_bytes > route()->body_bytes_max())
     return {413};
-  return found.lacks_slash ? with_slash(facts_.bare) : route_refusal{};
+  return found.lacks_slash ? with_slash(info_.bare) : route_refusal{};
 }
 
 // -- paths that servers read in different ways
 
 /// The preferred one comes first. Empty if the path must be refused.
 std::vector<route_walk::reading> route_walk::readings(std::string_view name) const {
-  const auto written = find_for(facts_.path, name);
+  const auto written = find_for(info_.path, name);
   const auto* rule
     = written.route != route_finder::none ? &rules_.routes[written.route] : nullptr;
-  const auto sent = facts_.is_rewritten ? encoded_target({facts_.path, {}})
-                                        : std::string{facts_.head->path()};
+  const auto sent = info_.is_rewritten ? encoded_target({info_.path, {}})
+                                       : std::string{info_.head->path()};
   auto result = std::vector<reading>{};
   for (const auto& x :
-       readings_of(sent, facts_.path, rule != nullptr && changes_path(*rule)))
-    result.push_back({x, x == facts_.path ? written : find_for(x, name)});
+       readings_of(sent, info_.path, rule != nullptr && changes_path(*rule)))
+    result.push_back({x, x == info_.path ? written : find_for(x, name)});
   if (result.empty())
     return result;
   auto space = std::string{};
   if (rule != nullptr && (rule->like_nginx || names_semicolon(*rule)))
-    std::iter_swap(
-      result.begin(), std::ranges::find(result, facts_.path, &reading::path));
+    std::iter_swap(result.begin(), std::ranges::find(result, info_.path, &reading::path));
   else if (
     normal_path(sent, space).is_ambiguous
-    && find_for(without_parameters(facts_.path, space), name) != result.front().found)
+    && find_for(without_parameters(info_.path, space), name) != result.front().found)
     result.clear();
   return result;
 }
@@ -193,7 +191,7 @@ route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits)
   auto trial = *this;
   trial.has_one_reading_ = true;
   trial.search_.left_out = nullptr;
-  trial.facts_.path = trial.facts_.bare = x.path;
+  trial.info_.path = trial.info_.bare = x.path;
   auto result = route_guards{};
   auto is_refused = false;
   if (x.found.route != route_finder::none)
@@ -204,18 +202,18 @@ route_guards route_walk::guards_of(const reading& x, limits_of_readings& limits)
         limits.names.insert(name);
         limits.keys_differ
           = limits.keys_differ
-            || trial.key_of(name, trial.facts_.path) != key_of(name, facts_.path);
+            || trial.key_of(name, trial.info_.path) != key_of(name, info_.path);
       }
-      if (!result.add(*trial.route(), *facts_.head, is_refused, trial.needs_password()))
+      if (!result.add(*trial.route(), *info_.head, is_refused, trial.needs_password()))
         break;
     }
   if (!has_given_up())
     search_.budget = trial.search_.budget;
-  if (last_parameters(facts_.path).empty() || facts_.path.find('\\') != std::string::npos)
+  if (last_parameters(info_.path).empty() || info_.path.find('\\') != std::string::npos)
     return result;
   // A session must not keep /cart;jsessionid=1 from the route for exactly /cart.
   result.tolerate(route_guards::reach::files);
-  if (x.path == facts_.path && !is_refused && x.found.route == finder_.rest_of(site()))
+  if (x.path == info_.path && !is_refused && x.found.route == finder_.rest_of(site()))
     result.tolerate(route_guards::reach::refusal);
   return result;
 }
@@ -225,7 +223,7 @@ std::string route_walk::key_of(const std::string& limit, const std::string& path
   const auto& rule = rules_.limits.at(limit);
   if (!rule.composed_key)
     return rule.key && rule.key->which == request_key::part::url ? path : "";
-  auto trial = facts_;
+  auto trial = info_;
   trial.path = path;
   return rule.composed_key->text.expand(trial, template_place::plain, search_.budget);
 }
@@ -236,7 +234,7 @@ bool route_walk::avoids_limit_of(const reading& x) const {
     return false;
   return std::ranges::any_of(
     rules_.routes[x.found.route].named_limits, [&](const std::string& name) {
-      return key_of(name, facts_.path).empty() && !key_of(name, x.path).empty();
+      return key_of(name, info_.path).empty() && !key_of(name, x.path).empty();
     });
 }
 
@@ -247,7 +245,7 @@ bool route_walk::choose_reading(std::string_view name) {
         return avoids_limit_of(x);
       }))
     return false;
-  facts_.bare = all.front().path;
+  info_.bare = all.front().path;
   if (std::ranges::count(all, all.front().found, &reading::found) == std::ssize(all))
     return true;
   if (noted_readings_ != nullptr)
@@ -276,7 +274,7 @@ bool route_walk::choose_reading(std::string_view name) {
 
 bool route_walk::choose_covering(
   const std::vector<reading>& all, const std::vector<route_guards>& guards) {
-  facts_.bare = all.front().path;
+  info_.bare = all.front().path;
   const auto covers_all = [&](std::size_t own) {
     for (std::size_t i = 0; i < all.size(); ++i)
       if (all[i].found != all[own].found && !guards[own].cover(guards[i]))
@@ -285,7 +283,7 @@ bool route_walk::choose_covering(
   };
   if (covers_all(0))
     return true;
-  facts_.bare = facts_.path;
+  info_.bare = info_.path;
   // A guard must not move a request to other servers.
   const auto servers_of = [&](std::size_t i) {
     const auto route = all[i].found.route;
@@ -293,7 +291,7 @@ bool route_walk::choose_covering(
              ? rules_.routes[route].group + rules_.routes[route].service
              : "";
   };
-  return all[1].path == facts_.path && covers_all(1)
+  return all[1].path == info_.path && covers_all(1)
          && (servers_of(1).empty() || servers_of(1) == servers_of(0));
 }
 
@@ -303,7 +301,7 @@ bool route_walk::choose_covering(
 bool route_walk::hides_another_route() const {
   const auto& rule = *route();
   if (
-    rule.how != front_route::match::prefix || rule.location.ends_with('/')
+    rule.how != front::route::match::prefix || rule.location.ends_with('/')
     || (rule.directory.empty() && !rule.new_prefix.ends_with('/')))
     return false;
   const auto hides = [&](std::string_view path) {
@@ -314,10 +312,10 @@ bool route_walk::hides_another_route() const {
       after.remove_prefix(std::min<std::size_t>(2, after.size()));
     return find_for(rule.location + "/" + std::string{after}).route != route_;
   };
-  if (!may_have_readings(facts_.path))
-    return hides(facts_.path);
-  return hides(facts_.bare)
-         || std::ranges::any_of(readings_of({}, facts_.path, true), hides);
+  if (!may_have_readings(info_.path))
+    return hides(info_.path);
+  return hides(info_.bare)
+         || std::ranges::any_of(readings_of({}, info_.path, true), hides);
 }
 
 route_refusal route_walk::screen() const {
@@ -326,13 +324,13 @@ route_refusal route_walk::screen() const {
     return {has_given_up() ? 500U : 404U};
   // A service tells the limit in the form of its other errors.
   const auto body_bytes
-    = std::max(facts_.head->body_bytes, rule.like_nginx ? sent_body_bytes_ : 0);
+    = std::max(info_.head->body_bytes, rule.like_nginx ? sent_body_bytes_ : 0);
   if (body_bytes > rule.body_bytes_max() && rule.service.empty())
     return {413};
   const auto has_second_way = rule.allow_suffices && !rule.passwords.empty();
   if (
     !has_second_way
-    && rule.addresses.judge(facts_.client) == address_rules::verdict::denied)
+    && rule.addresses.judge(info_.client) == address_rules::verdict::denied)
     return {403};
   return {};
 }
@@ -340,11 +338,11 @@ route_refusal route_walk::screen() const {
 bool route_walk::needs_password() const {
   const auto& rule = *route();
   return !rule.passwords.empty()
-         && (!rule.allow_suffices || rule.addresses.judge(facts_.client) != address_rules::verdict::allowed);
+         && (!rule.allow_suffices || rule.addresses.judge(info_.client) != address_rules::verdict::allowed);
 }
 
 route_refusal route_walk::redirect() const {
-  const auto url = route()->redirect.expand(facts_, template_place::url);
+  const auto url = route()->redirect.expand(info_, template_place::url);
   if (url.empty() && !route()->like_nginx && !route()->redirect.map_names().empty())
     return {404}; // The map has no entry for the request.
   return {
@@ -354,25 +352,25 @@ route_refusal route_walk::redirect() const {
 // -- files
 
 bool route_walk::refuses_folders() const {
-  const auto method = facts_.head->method;
+  const auto method = info_.head->method;
   return route()->like_nginx && method != "GET" && method != "HEAD" && method != "POST";
 }
 
 std::string_view route_walk::rest() const {
   const auto& rule = *route();
-  if (rule.how != front_route::match::prefix)
-    return facts_.bare;
+  if (rule.how != front::route::match::prefix)
+    return info_.bare;
   // The path does not begin with the prefix if that part has parameters. Services have none.
   const auto keeps_parameters
-    = facts_.path.starts_with(rule.location) && rule.service.empty();
-  return std::string_view{keeps_parameters ? facts_.path : facts_.bare}.substr(
+    = info_.path.starts_with(rule.location) && rule.service.empty();
+  return std::string_view{keeps_parameters ? info_.path : info_.bare}.substr(
     rule.location.size());
 }
 
 /// Returns an empty text if the file would be outside of the folder.
 std::string route_walk::file_of(std::string_view path) const {
   const auto& rule = *route();
-  const auto has_prefix = rule.how == front_route::match::prefix;
+  const auto has_prefix = rule.how == front::route::match::prefix;
   if (rule.root.empty() && has_prefix && path.starts_with(rule.location))
     path.remove_prefix(rule.location.size());
   if (goes_up(path) || path.find('\0') != std::string_view::npos)
@@ -388,25 +386,25 @@ std::vector<file_candidate> route_walk::candidates() const {
   const auto add = [&](std::string path, file_candidate::kind is) {
     // The route was found without parameters, but the name of a file can have a semicolon.
     if (
-      facts_.bare != facts_.path && path.find(';') != std::string::npos
-      && rule.how != front_route::match::name && find_for(path).route != route_)
+      info_.bare != info_.path && path.find(';') != std::string::npos
+      && rule.how != front::route::match::name && find_for(path).route != route_)
       return;
     if (auto file = file_of(path); !file.empty())
       result.push_back({std::move(file), std::move(path), is});
   };
   if (rule.tries.empty()) {
-    const auto has_prefix = rule.how == front_route::match::prefix;
+    const auto has_prefix = rule.how == front::route::match::prefix;
     add(
       (has_prefix ? rule.location : "") + std::string{rest()}, file_candidate::kind::any);
   }
   for (const auto& x : rule.tries) {
-    auto path = x.expand_target(facts_).path;
+    auto path = x.expand_target(info_).path;
     if (!x.source().ends_with('/')) {
       add(std::move(path), file_candidate::kind::file);
       continue;
     }
     // The path of the request decides whether the client needs a redirect to the folder.
-    if (path == facts_.path + "/")
+    if (path == info_.path + "/")
       path.pop_back();
     add(std::move(path), file_candidate::kind::folder);
   }
@@ -414,14 +412,13 @@ std::vector<file_candidate> route_walk::candidates() const {
 }
 
 std::string route_walk::with_query(std::string path) const {
-  return facts_.query ? std::move(path.append("?").append(*facts_.query))
-                      : std::move(path);
+  return info_.query ? std::move(path.append("?").append(*info_.query)) : std::move(path);
 }
 
 route_refusal route_walk::with_slash(std::string_view path) const {
   auto location = std::string{};
   append_encoded(path, location);
-  return {301, facts_.query == "" ? location + "/" : with_query(location + "/")};
+  return {301, info_.query == "" ? location + "/" : with_query(location + "/")};
 }
 
 // -- servers
@@ -429,7 +426,7 @@ route_refusal route_walk::with_slash(std::string_view path) const {
 std::optional<std::string> route_walk::target_for_server() const {
   const auto& rule = *route();
   if (rule.raw_path) {
-    const auto target = rule.new_path.expand(facts_, template_place::url);
+    const auto target = rule.new_path.expand(info_, template_place::url);
     const auto path = target.substr(0, target.find('?'));
     auto space = std::string{};
     const auto form = path.starts_with('/') ? normal_path(path, space) : path_form{};
@@ -438,16 +435,16 @@ std::optional<std::string> route_walk::target_for_server() const {
     return is_target(target) ? target : as_target(target);
   }
   if (!rule.new_path.empty()) {
-    auto target = rule.new_path.expand_target(facts_);
+    auto target = rule.new_path.expand_target(info_);
     if (goes_up(target.path))
       return std::nullopt;
-    if (facts_.bare != facts_.path && target.path.find(';') == std::string::npos)
-      target.path += last_parameters(facts_.path);
+    if (info_.bare != info_.path && target.path.find(';') == std::string::npos)
+      target.path += last_parameters(info_.path);
     return encoded_target(target);
   }
-  if (rule.new_prefix.empty() && !facts_.is_rewritten)
-    return std::string{facts_.head->target};
-  const auto path = rule.new_prefix.empty() ? std::string_view{facts_.path} : rest();
+  if (rule.new_prefix.empty() && !info_.is_rewritten)
+    return std::string{info_.head->target};
+  const auto path = rule.new_prefix.empty() ? std::string_view{info_.path} : rest();
   if (goes_up(path))
     return std::nullopt;
   auto result = rule.new_prefix;
@@ -459,8 +456,8 @@ std::vector<field_rule> route_walk::fields_for_server() const {
   auto result = std::vector<field_rule>{};
   result.reserve(route()->request_fields.size());
   for (const auto& x : route()->request_fields)
-    result.push_back({x.name, x.value.expand(facts_, template_place::field)});
+    result.push_back({x.name, x.value.expand(info_, template_place::field)});
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "router/front/routes/forwarding.hpp"
-#include "router/front/routes/request_facts.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/route_finder.hpp"
 #include "router/front/routes/rules.hpp"
 
@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// An answer that needs no server and no file. The status 0 means that the request goes on.
 struct route_refusal {
@@ -39,10 +39,10 @@ class route_guards;
 
 class route_walk {
 public:
-  /// @pre the references and what `facts` points to outlive it.
-  route_walk(const front_rules& rules, const route_finder& finder, request_facts facts)
-      : rules_{rules}, finder_{finder}, facts_{std::move(facts)} {
-    facts_.maps = rules.maps.get();
+  /// @pre the references and what `info` points to outlive it.
+  route_walk(const front::rules& rules, const route_finder& finder, request_info info)
+      : rules_{rules}, finder_{finder}, info_{std::move(info)} {
+    info_.maps = rules.maps.get();
   }
 
   // These move to a route. A refusal leaves it at the last route that was found.
@@ -84,10 +84,10 @@ public:
 
   [[nodiscard]] std::size_t site() const { return search_.site; }
   [[nodiscard]] std::size_t route_number() const { return route_; } ///< Or `none`.
-  [[nodiscard]] const front_route* route() const {
+  [[nodiscard]] const front::route* route() const {
     return route_ != route_finder::none ? &rules_.routes[route_] : nullptr;
   }
-  [[nodiscard]] const request_facts& facts() const { return facts_; }
+  [[nodiscard]] const request_info& info() const { return info_; }
 
   /// The limits of other readings of the path. The request must pass them at whatever route it
   /// has. The list only grows.
@@ -100,7 +100,7 @@ public:
   [[nodiscard]] bool has_given_up() const { return search_.budget.is_spent(); }
 
   /// `word` is a literal.
-  void note_cache_status(std::string_view word) { facts_.cache_status = word; }
+  void note_cache_status(std::string_view word) { info_.cache_status = word; }
 
   /// Lets searches append the routes that they leave out because of a condition.
   void note_left_out(std::vector<std::size_t>& list) { search_.left_out = &list; }
@@ -119,12 +119,13 @@ private:
     bool keys_differ = false; // From those of the path as it is written.
   };
 
-  [[nodiscard]] route_refusal go_by(const route_template& where, const front_route* from);
-  [[nodiscard]] route_refusal move_to(std::string_view target, const front_route* from);
+  [[nodiscard]] route_refusal
+  go_by(const route_template& where, const front::route* from);
+  [[nodiscard]] route_refusal move_to(std::string_view target, const front::route* from);
   [[nodiscard]] route_refusal find_and_enter(std::string_view name);
   [[nodiscard]] route_refusal enter(route_finder::finding found);
   [[nodiscard]] route_finder::finding
-  find(const request_facts& x, std::string_view name) const;
+  find(const request_info& x, std::string_view name) const;
   [[nodiscard]] route_finder::finding
   find_for(std::string_view path, std::string_view name = {}) const;
   [[nodiscard]] std::vector<reading> readings(std::string_view name) const;
@@ -140,9 +141,9 @@ private:
   [[nodiscard]] std::string with_query(std::string path) const;
   [[nodiscard]] std::string file_of(std::string_view path) const;
 
-  const front_rules& rules_;
+  const front::rules& rules_;
   const route_finder& finder_;
-  request_facts facts_;
+  request_info info_;
   mutable route_finder::search search_{}; // Trials of other paths spend its budget, too.
   std::size_t route_ = route_finder::none;
   std::uint64_t sent_body_bytes_ = 0; // The head forgets them for an error page.
@@ -152,4 +153,4 @@ private:
   std::vector<std::string> carried_limits_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// How the address of a client is found, whatever the settings of a node say.
 struct real_ip_table {
@@ -23,10 +23,10 @@ struct real_ip_table {
   bool is_recursive = false;
 };
 
-struct front_rules {
+struct rules {
   std::map<std::string, front_group> groups;
-  std::vector<front_site> sites;
-  std::vector<front_route> routes;
+  std::vector<site> sites;
+  std::vector<route> routes;
 
   std::map<std::string, limit_rule> limits;
   std::map<std::string, room_rule> rooms;
@@ -35,7 +35,7 @@ struct front_rules {
   std::optional<real_ip_table> real_ip{};
 
   /// For requests that no route takes. Each route has its own copy.
-  router::error_pages error_pages;
+  error_pages error_pages;
 
   /// What a release accepted, but cannot be what was meant: "FILE:LINE: sentence". New rules
   /// must have none. Stored ones are used, and raise an alert.
@@ -45,4 +45,4 @@ struct front_rules {
   std::shared_ptr<const void> patterns{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -254,4 +254,4 @@ void server_group::health_changed(member& x, time_point now) {
   refresh(x);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -21,7 +21,7 @@
 #include <span>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// A request that a server has.
 struct server_request {
@@ -128,4 +128,4 @@ private:
   bool retired_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

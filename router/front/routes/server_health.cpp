@@ -1,6 +1,6 @@
 #include "router/front/routes/server_health.hpp"
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 void server_health::resume(const server_health& former) {
   up_ = former.up_;
@@ -56,4 +56,4 @@ bool server_health::probed(bool passed, time_point now) {
   return up_ ? go_down(now) : go_up();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class server_health {
 public:
@@ -61,4 +61,4 @@ private:
   std::uint32_t probes_in_row_ = 0; // Those that speak against the present state.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

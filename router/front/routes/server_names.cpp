@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -97,4 +97,4 @@ std::map<std::string, std::string> server_names::failures() const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

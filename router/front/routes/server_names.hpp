@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The result of a look-up.
 struct name_answer {
@@ -61,4 +61,4 @@ private:
   std::map<std::string, entry> all_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 /// The port at which a request has arrived.
-struct front_entrance {
+struct entrance {
   std::uint16_t port = 0;
   bool is_encrypted = false;
 };
@@ -32,14 +32,14 @@ struct site_tls {
   friend bool operator==(const site_tls&, const site_tls&) = default;
 };
 
-struct front_site {
+struct site {
   /// In lower case: "shop.example", "*.example", "www.*". Or "~" and a regular expression.
   std::vector<std::string> hosts;
   bool is_default = false; ///< Also gets the requests for hosts that no site has.
   site_ports ports{};
   site_tls tls{};
 
-  friend bool operator==(const front_site&, const front_site&) = default;
+  friend bool operator==(const site&, const site&) = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -135,7 +135,7 @@ std::optional<std::uint64_t> number_in(std::string_view text) {
   return result;
 }
 
-std::string tag_of(const file_facts& x) {
+std::string tag_of(const file_info& x) {
   auto text = std::array<char, 40>{};
   auto* at = text.data();
   auto* end = at + text.size();
@@ -228,7 +228,7 @@ file_wish::file_wish(const request_head& x)
       needed_tags{joined_values(x, "if-match")}, needed_date{joined_values(
                                                    x, "if-unmodified-since")} {}
 
-file_answer answer_with_file(const file_wish& x, const file_facts& file) {
+file_answer answer_with_file(const file_wish& x, const file_info& file) {
   const auto tag = tag_of(file);
   const auto changed
     = std::chrono::floor<std::chrono::seconds>(file.changed.time_since_epoch());
@@ -275,4 +275,4 @@ std::string_view type_of_file(std::string_view path) {
 
 std::span<const file_type> usual_file_types() { return known_file_types; }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct byte_range {
   std::uint64_t first = 0;
@@ -50,7 +50,7 @@ struct file_wish {
   std::string needed_date; ///< and If-Unmodified-Since.
 };
 
-struct file_facts {
+struct file_info {
   std::string_view path;
   std::uint64_t bytes = 0;
   wall_point changed{};
@@ -64,7 +64,7 @@ struct file_answer {
   std::string fields;      ///< All that the response needs, whole lines.
 };
 
-[[nodiscard]] file_answer answer_with_file(const file_wish& x, const file_facts& file);
+[[nodiscard]] file_answer answer_with_file(const file_wish& x, const file_info& file);
 
 /// "text/html" for "index.html", in any letter case. Knows all endings that nginx knows.
 [[nodiscard]] std::string_view type_of_file(std::string_view path);
@@ -73,4 +73,4 @@ struct file_answer {
 [[nodiscard]] std::span<const std::pair<std::string_view, std::string_view>>
 usual_file_types();
 
-} // namespace troupe::router
+} // namespace troupe::router::front

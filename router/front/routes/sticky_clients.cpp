@@ -9,7 +9,7 @@
 #include <charconv>
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
@@ -50,4 +50,4 @@ void sticky_clients::append_cookie(
     result);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

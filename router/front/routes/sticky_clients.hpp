@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class sticky_clients {
 public:
@@ -34,4 +34,4 @@ private:
   std::vector<std::string> values_; // By server.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::apps {
+namespace troupe::router::front {
 
 [[noreturn]] inline void
 reject_unknown(const toml_entry& x, const toml_entry::names& known) {
@@ -44,4 +44,4 @@ Config read_table(
   return result.of<Config>();
 }
 
-} // namespace troupe::apps
+} // namespace troupe::router::front

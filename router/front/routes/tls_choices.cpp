@@ -7,11 +7,11 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 namespace {
 
-tls_context trial_context() { return {SSL_CTX_new(TLS_method()), SSL_CTX_free}; }
+actors::tls_context trial_context() { return {SSL_CTX_new(TLS_method()), SSL_CTX_free}; }
 
 // The context of the chosen certificate would replace a list of the first context.
 int set_own_ciphers(SSL* ssl, int*, void* list) {
@@ -48,8 +48,8 @@ bool are_curves(const std::string& list) {
 }
 
 void narrow_offer(
-  const tls_certificates& x, const std::string& ciphers, const std::string& curves,
-  bool has_tickets) {
+  const actors::tls_certificates& x, const std::string& ciphers,
+  const std::string& curves, bool has_tickets) {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): OpenSSL only hands it back.
   auto* list = const_cast<char*>(ciphers.c_str());
   if (!ciphers.empty())
@@ -62,4 +62,4 @@ void narrow_offer(
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

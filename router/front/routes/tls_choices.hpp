@@ -4,9 +4,11 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
-
+namespace troupe::actors {
 class tls_certificates;
+} // namespace troupe::actors
+
+namespace troupe::router::front {
 
 /// The ciphers of TLS 1.2 that `make_tls_context` offers.
 inline constexpr auto front_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
@@ -23,7 +25,7 @@ inline constexpr auto front_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 /// An empty list changes nothing.
 /// @pre no connection uses `x` yet. The lists are valid, and `ciphers` outlives all handshakes.
 void narrow_offer(
-  const tls_certificates& x, const std::string& ciphers, const std::string& curves,
-  bool has_tickets);
+  const actors::tls_certificates& x, const std::string& ciphers,
+  const std::string& curves, bool has_tickets);
 
-} // namespace troupe::router
+} // namespace troupe::router::front

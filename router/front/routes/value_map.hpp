@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 struct value_map {
   route_template subject;
@@ -33,4 +33,4 @@ struct value_maps {
   std::map<std::string, value_map> by_name; ///< In lower case.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 std::uint64_t
 waiting_requests::add(std::size_t thread, std::optional<std::size_t> bound) {
@@ -36,4 +36,4 @@ waiting_requests::next_turn(const room_check& has_room) {
   return turn{next->first, next->second.thread};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::front

@@ -13,7 +13,7 @@
 #include <map>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::router::front {
 
 class waiting_request {
 public:
@@ -70,4 +70,4 @@ private:
   bool repeats_round_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::front

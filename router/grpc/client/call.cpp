@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -13,14 +13,13 @@ constexpr auto response_field_bytes_max = std::size_t{48} << 10U;
 
 } // namespace
 
-void grpc_call::attach(
-  grpc_carrier& to, std::int32_t stream, std::size_t message_bytes_max) {
+void call::attach(carrier& to, std::int32_t stream, std::size_t message_bytes_max) {
   carrier_ = &to;
   stream_ = stream;
-  reader_ = grpc_message_reader{message_bytes_max, true};
+  reader_ = message_reader{message_bytes_max, true};
 }
 
-std::size_t grpc_call::read_body(char* to, std::size_t size) {
+std::size_t call::read_body(char* to, std::size_t size) {
   const auto count = body.copy(to, size, sent_);
   sent_ += count;
   has_left_ = has_left_ || count > 0;
@@ -31,7 +30,7 @@ std::size_t grpc_call::read_body(char* to, std::size_t size) {
   return count;
 }
 
-void grpc_call::upload(std::string_view bytes, bool is_last) {
+void call::upload(std::string_view bytes, bool is_last) {
   if (!is_open() || is_uploaded_)
     return;
   body += bytes;
@@ -39,12 +38,11 @@ void grpc_call::upload(std::string_view bytes, bool is_last) {
   carrier_->resume(stream_);
 }
 
-std::optional<std::string> grpc_call::take_head() {
+std::optional<std::string> call::take_head() {
   return std::exchange(has_new_head_, false) ? std::optional{ending_.head} : std::nullopt;
 }
 
-void grpc_call::take_field(
-  std::string_view name, std::string_view value, bool is_trailer) {
+void call::take_field(std::string_view name, std::string_view value, bool is_trailer) {
   field_bytes_ += name.size() + value.size() + 32;
   if (field_bytes_ > response_field_bytes_max)
     return refuse_response(fail(ec::too_large, "its metadata has more than 48 KiB"));
@@ -57,7 +55,7 @@ void grpc_call::take_field(
     ending_.take(name, value, is_trailer);
 }
 
-void grpc_call::take_data(std::string_view bytes) {
+void call::take_data(std::string_view bytes) {
   if (!is_grpc_) // The error page of a proxy, or of a web server.
     return answered();
   if (streams) {
@@ -77,10 +75,10 @@ void grpc_call::take_data(std::string_view bytes) {
       fail(ec::malformed, "it has several messages, but the method returns no stream"));
 }
 
-void grpc_call::answered() {
+void call::answered() {
   if (!has_status_)
     ending_.status = {
-      grpc_code_of_http(http_status_),
+      code_of_http(http_status_),
       fmt::format(
         "the server has answered HTTP {} without a status of gRPC", http_status_)};
   // Errors are logged, and a server may quote a token. Its client gets the text from `ending_`.
@@ -95,20 +93,20 @@ void grpc_call::answered() {
   close({std::move(why), is_unknown ? outcome::abandoned : outcome::failed, ending_});
 }
 
-void grpc_call::broken(std::string_view why, bool is_refused) {
+void call::broken(std::string_view why, bool is_refused) {
   const auto may_have_run = http_status_ != 0 || (has_left_ && !is_refused);
   close(
     {fail(may_have_run ? ec::link_lost : ec::unreachable, std::string{why}),
      may_have_run ? outcome::abandoned : outcome::not_executed});
 }
 
-void grpc_call::expire() {
+void call::expire() {
   close(
     {fail(ec::deadline_exceeded, "the server has not answered in time"),
      has_left_ ? outcome::failed : outcome::not_executed});
 }
 
-void grpc_call::refuse_response(const error& why) {
+void call::refuse_response(const error& why) {
   input_.clear();
   taken_ = 0;
   close({fail(
@@ -116,19 +114,19 @@ void grpc_call::refuse_response(const error& why) {
     "the server's response is refused: " + sentence_of(why))});
 }
 
-void grpc_call::cancel() {
+void call::cancel() {
   changed = nullptr;
   if (is_open())
     close({fail(ec::cancelled, "the caller has withdrawn the call")});
 }
 
-void grpc_call::close(grpc_result x) {
+void call::close(grpc_result x) {
   (streams ? last_ : result_) = std::move(x);
   if (auto* from = std::exchange(carrier_, nullptr))
     from->reset(stream_);
 }
 
-std::optional<std::string> grpc_call::next() {
+std::optional<std::string> call::next() {
   if (!streams || result_)
     return result_ ? std::exchange(reply_, std::nullopt) : std::nullopt;
   auto rest = std::string_view{input_}.substr(taken_);
@@ -149,10 +147,10 @@ std::optional<std::string> grpc_call::next() {
   return std::nullopt;
 }
 
-void grpc_call::tell() {
+void call::tell() {
   // It may cancel the call, and so destroy itself.
   if (const auto to = is_open() ? changed : std::exchange(changed, nullptr))
     to(*this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

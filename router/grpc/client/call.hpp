@@ -16,10 +16,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// What a call needs of its connection.
-class grpc_carrier {
+class carrier {
 public:
   virtual void consumed(std::int32_t stream, std::size_t bytes) = 0;
   virtual void reset(std::int32_t stream) = 0;
@@ -27,19 +27,19 @@ public:
   virtual void resume(std::int32_t stream) = 0;
 
 protected:
-  ~grpc_carrier() = default;
+  ~carrier() = default;
 };
 
 struct grpc_result {
   error why{};
   /// Of an error: `failed` is the server's answer, and `abandoned` means that nobody knows.
   outcome failure = outcome::failed;
-  std::optional<grpc_ending> answer{}; ///< None if the server has sent no status.
+  std::optional<ending> answer{}; ///< None if the server has sent no status.
 
   [[nodiscard]] bool is(grpc_code x) const { return answer && answer->status.code == x; }
 };
 
-class grpc_call {
+class call {
 public:
   // -- for its user
 
@@ -53,7 +53,7 @@ public:
   bool tells_head = false;
   /// It has ended, a stream has input, or bytes of an upload have left.
   /// Never called from a function of the user.
-  std::function<void(grpc_call&)> changed;
+  std::function<void(call&)> changed;
 
   /// The reply, or the next message of a stream. None: there is none yet, or no more.
   [[nodiscard]] std::optional<std::string> next();
@@ -74,7 +74,7 @@ public:
 
   // -- for its connection
 
-  void attach(grpc_carrier& to, std::int32_t stream, std::size_t message_bytes_max);
+  void attach(carrier& to, std::int32_t stream, std::size_t message_bytes_max);
   /// Moves the next bytes of `body` to `to`. From then on, the server may execute the call.
   [[nodiscard]] std::size_t read_body(char* to, std::size_t size);
   [[nodiscard]] bool is_body_sent() const {
@@ -97,7 +97,7 @@ public:
 private:
   void refuse_response(const error& why);
 
-  grpc_carrier* carrier_ = nullptr;
+  carrier* carrier_ = nullptr;
   std::int32_t stream_ = 0;
   std::size_t sent_ = 0;     // Bytes of `body`.
   std::uint64_t erased_ = 0; // Bytes that were sent before those.
@@ -108,8 +108,8 @@ private:
   bool is_grpc_ = false;
   bool has_status_ = false;
   std::size_t field_bytes_ = 0;
-  grpc_ending ending_;
-  grpc_message_reader reader_{0, true};
+  ending ending_;
+  message_reader reader_{0, true};
   std::optional<std::string> reply_;
   std::string input_;
   std::size_t taken_ = 0;           // Bytes of `input_`.
@@ -117,4 +117,4 @@ private:
   std::optional<grpc_result> result_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

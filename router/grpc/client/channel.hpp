@@ -8,16 +8,16 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-class grpc_channel {
+class channel {
 public:
-  grpc_channel() = default;
-  grpc_channel(const grpc_channel&) = delete;
-  grpc_channel& operator=(const grpc_channel&) = delete;
-  virtual ~grpc_channel() = default;
+  channel() = default;
+  channel(const channel&) = delete;
+  channel& operator=(const channel&) = delete;
+  virtual ~channel() = default;
 
-  virtual void start(std::shared_ptr<grpc_call> x) = 0;
+  virtual void start(std::shared_ptr<call> x) = 0;
 
   /// Keeps the deadlines, as exactly as it is called.
   virtual void tick() = 0;
@@ -33,4 +33,4 @@ public:
   std::function<void(const std::string& why)> broken;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -12,7 +12,7 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -28,26 +28,28 @@ struct channel_tools {
   actors::event_loop& loop;
   const actors::node_clock& clock;
   channel_options options;
-  std::weak_ptr<socket_poller> shared_poller{};
+  std::weak_ptr<actors::socket_poller> shared_poller{};
 
-  std::shared_ptr<socket_poller> poller() {
+  std::shared_ptr<actors::socket_poller> poller() {
     auto result = shared_poller.lock();
     if (!result)
-      result.reset(new socket_poller{loop.sockets()}, [](socket_poller* x) {
-        x->close(); // It must outlive the handlers that it has posted.
-        boost::asio::post(x->executor(), [owned = std::unique_ptr<socket_poller>{x}] {});
-      });
+      result.reset(
+        new actors::socket_poller{loop.sockets()}, [](actors::socket_poller* x) {
+          x->close(); // It must outlive the handlers that it has posted.
+          boost::asio::post(
+            x->executor(), [owned = std::unique_ptr<actors::socket_poller>{x}] {});
+        });
     shared_poller = result;
     return result;
   }
 };
 
-class server_connection final : public socket_stream_owner,
+class server_connection final : public actors::socket_stream_owner,
                                 public std::enable_shared_from_this<server_connection> {
 public:
   server_connection(
     const std::shared_ptr<channel_tools>& tools, const actors::address& to,
-    std::weak_ptr<grpc_channel> owner)
+    std::weak_ptr<grpc::channel> owner)
       : tools_{tools}, to_{to}, owner_{std::move(owner)}, poller_{tools->poller()},
         query_{tools->loop.sockets()}, socket_{tools->loop.sockets()},
         stream_{*poller_, *this}, heard_at_{tools->clock.now()},
@@ -122,7 +124,7 @@ private:
   void readable() override {
     const auto self = shared_from_this();
     const auto in = stream_.read();
-    if (in.end != socket_stream::ending::none)
+    if (in.end != actors::socket_stream::ending::none)
       return broken();
     stream_.await_input();
     if (in.bytes.empty())
@@ -159,11 +161,11 @@ private:
 
   std::shared_ptr<channel_tools> tools_;
   actors::address to_;
-  std::weak_ptr<grpc_channel> owner_;
-  std::shared_ptr<socket_poller> poller_;
+  std::weak_ptr<grpc::channel> owner_;
+  std::shared_ptr<actors::socket_poller> poller_;
   actors::name_query query_;
   tcp::socket socket_; // Until it is connected.
-  socket_stream stream_;
+  actors::socket_stream stream_;
   time_point heard_at_;
   time_point answer_by_;
   bool is_woken_ = false;
@@ -171,7 +173,7 @@ private:
   std::unique_ptr<grpc_session> session_;
 };
 
-class tcp_channel final : public grpc_channel,
+class tcp_channel final : public channel,
                           public std::enable_shared_from_this<tcp_channel> {
 public:
   tcp_channel(std::shared_ptr<channel_tools> tools, actors::address to)
@@ -182,7 +184,7 @@ public:
       x->close("the server is no provider any more");
   }
 
-  void start(std::shared_ptr<grpc_call> x) override {
+  void start(std::shared_ptr<call> x) override {
     choose().start(std::move(x), tools_->clock.now());
   }
 
@@ -263,4 +265,4 @@ channel_maker tcp_channels(
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

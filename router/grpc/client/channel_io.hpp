@@ -14,7 +14,7 @@ namespace troupe::actors {
 class event_loops;
 } // namespace troupe::actors
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct channel_options {
   std::vector<std::string> networks; ///< To which they may connect.
@@ -29,12 +29,11 @@ struct channel_options {
 [[nodiscard]] error
 check_server_host(const std::string& host, const std::vector<std::string>& networks);
 
-using channel_maker
-  = std::function<std::shared_ptr<grpc_channel>(const actors::address&)>;
+using channel_maker = std::function<std::shared_ptr<channel>(const actors::address&)>;
 
 /// The channels run on the node's loop.
 /// @pre `loops` and `clock` outlive them.
 [[nodiscard]] channel_maker tcp_channels(
   actors::event_loops& loops, const actors::node_clock& clock, channel_options options);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

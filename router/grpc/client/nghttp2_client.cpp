@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -26,7 +26,7 @@ constexpr auto own_fields_bytes = std::size_t{320};
 // Frames that wait for a server that takes no more streams, also those of calls that have ended.
 constexpr auto queued_frames_max = std::size_t{20'000};
 
-class library_client final : public grpc_session, public grpc_carrier {
+class library_client final : public grpc_session, public carrier {
 public:
   library_client(
     std::string authority, std::size_t message_bytes_max, std::function<void()> wake)
@@ -57,7 +57,7 @@ public:
     nghttp2_session_del(library_);
   }
 
-  void start(std::shared_ptr<grpc_call> x, time_point now) override {
+  void start(std::shared_ptr<grpc::call> x, time_point now) override {
     if (auto why = check_head_size(*x)) {
       x->close({std::move(why)});
       due_.push_back(std::move(x));
@@ -163,14 +163,14 @@ public:
 private:
   static library_client& of(void* self) { return *static_cast<library_client*>(self); }
 
-  [[nodiscard]] grpc_call* find(std::int32_t id) const {
+  [[nodiscard]] grpc::call* find(std::int32_t id) const {
     const auto found = calls_.find(id);
     return found != calls_.end() ? found->second.get() : nullptr;
   }
 
   // Headers above the server's limit can make it close the connection, which other calls share.
   // Source of the formula: RFC 9113, section 6.5.2.
-  [[nodiscard]] error check_head_size(const grpc_call& x) const {
+  [[nodiscard]] error check_head_size(const grpc::call& x) const {
     auto bytes = own_fields_bytes + authority_.size() + x.path.size();
     for_each_field(x.fields, [&](std::string_view name, std::string_view value) {
       bytes += name.size() + value.size() + 32;
@@ -184,7 +184,7 @@ private:
       fmt::format("{} takes {} bytes of metadata, not {}", authority_, most, bytes));
   }
 
-  std::int32_t submit(const grpc_call& x, time_point now) {
+  std::int32_t submit(const grpc::call& x, time_point now) {
     constexpr auto lasting = NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE;
     const auto add = [this](std::string_view name, std::string_view value, int flags) {
       pairs_.push_back(
@@ -199,7 +199,7 @@ private:
     add("te", "trailers", lasting);
     add("content-type", "application/grpc", lasting);
     const auto timeout
-      = x.deadline == time_point::max() ? "" : grpc_timeout_text(x.deadline - now);
+      = x.deadline == time_point::max() ? "" : timeout_text(x.deadline - now);
     if (!timeout.empty())
       add("grpc-timeout", timeout, 0);
     // Each trace is new, and would push the other fields out of HPACK's table.
@@ -323,8 +323,8 @@ private:
   std::size_t message_bytes_max_;
   std::function<void()> wake_;
   nghttp2_session* library_ = nullptr;
-  std::map<std::int32_t, std::shared_ptr<grpc_call>> calls_; // That are open.
-  std::vector<std::shared_ptr<grpc_call>> due_;
+  std::map<std::int32_t, std::shared_ptr<grpc::call>> calls_; // That are open.
+  std::vector<std::shared_ptr<grpc::call>> due_;
   std::vector<nghttp2_nv> pairs_; // A member, to reuse its memory.
   std::int32_t closing_ = 0;      // This stream needs no reset.
   bool is_greeted_ = false;
@@ -341,4 +341,4 @@ std::unique_ptr<grpc_session> grpc_session::make(
     std::move(authority), message_bytes_max, std::move(wake));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

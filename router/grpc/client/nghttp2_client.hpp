@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 class grpc_session {
 public:
@@ -28,7 +28,7 @@ public:
   virtual ~grpc_session() = default;
 
   /// @pre `takes_calls()`
-  virtual void start(std::shared_ptr<grpc_call> x, time_point now) = 0;
+  virtual void start(std::shared_ptr<call> x, time_point now) = 0;
   virtual void receive(std::string_view input) = 0;
   /// Appends frames until there are no more, or `result` has `bytes_max`. Then it wakes again.
   virtual void take_output(std::size_t bytes_max, std::string& result) = 0;
@@ -50,4 +50,4 @@ public:
   [[nodiscard]] virtual bool is_over() const = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

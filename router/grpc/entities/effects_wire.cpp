@@ -14,7 +14,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -47,7 +47,7 @@ error mistake(fmt::format_string<Arguments...> text, Arguments&&... arguments) {
 
 class change_collector {
 public:
-  explicit change_collector(const turn_facts& turn)
+  explicit change_collector(const turn_info& turn)
       : turn_{turn}, timers_{turn.terms, turn.key} {}
 
   expected<entity_changes> collect(const code_v1::Effects& x) && {
@@ -189,7 +189,7 @@ private:
     return {};
   }
 
-  const turn_facts& turn_;
+  const turn_info& turn_;
   timer_plan timers_;
   entity_changes result_;
 };
@@ -212,7 +212,7 @@ error read_effects(const std::string& bytes, code_v1::Effects& result) {
   return {};
 }
 
-expected<entity_changes> changes_of(const code_v1::Effects& x, const turn_facts& turn) {
+expected<entity_changes> changes_of(const code_v1::Effects& x, const turn_info& turn) {
   return change_collector{turn}.collect(x);
 }
 
@@ -221,4 +221,4 @@ std::string quoted_start(std::string_view x) {
   return fmt::format("{:?}{}", x.substr(0, bytes_max), x.size() > bytes_max ? "..." : "");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

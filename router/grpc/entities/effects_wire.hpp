@@ -7,12 +7,12 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace code_v1 = troupe::entities::v1;
 
 /// The turn that has had the effects.
-struct turn_facts {
+struct turn_info {
   const entity_schema& schema;
   const timer_terms& terms;
   const std::string& key;
@@ -26,9 +26,9 @@ struct turn_facts {
 
 /// Fails with ec::malformed for a mistake of the code, and otherwise as `timer_plan::take`.
 [[nodiscard]] expected<entity_changes>
-changes_of(const code_v1::Effects& x, const turn_facts& turn);
+changes_of(const code_v1::Effects& x, const turn_info& turn);
 
 /// A text of the server for a message: in quotes, escaped, and cut if it is long.
 [[nodiscard]] std::string quoted_start(std::string_view x);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

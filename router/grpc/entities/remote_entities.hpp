@@ -16,8 +16,10 @@
 #include <vector>
 
 namespace troupe::router {
-
 class type_checks;
+} // namespace troupe::router
+
+namespace troupe::router::grpc {
 
 /// What entities need of their node.
 struct entity_node {
@@ -51,4 +53,4 @@ entity_server_title(const std::string& service, const std::string& address) {
 [[nodiscard]] expected<service_definition>
 define_remote_entities(entity_server server, const entity_node& node);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

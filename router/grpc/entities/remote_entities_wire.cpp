@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -104,7 +104,7 @@ private:
 entity_node entity_node_of(parts::environment& in) {
   return {
     &in.context, in.config_of<entity_config>(), in.random.fork(),
-    in.board->get<std::shared_ptr<type_checks>>()};
+    in.locator->get<std::shared_ptr<type_checks>>()};
 }
 
 expected<service_definition>
@@ -129,4 +129,4 @@ define_remote_entities(entity_server server, const entity_node& node) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

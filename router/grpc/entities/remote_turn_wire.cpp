@@ -26,7 +26,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -294,4 +294,4 @@ void run_remote_turn(
   std::make_shared<remote_turn>(with, std::move(turn), request)->proceed();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

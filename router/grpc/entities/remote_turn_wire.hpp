@@ -10,7 +10,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct turn_tools {
   const entity_schema& schema;
@@ -25,4 +25,4 @@ struct turn_tools {
 void run_remote_turn(
   const turn_tools& with, entity_turn turn, const google::protobuf::Message& request);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 expected<std::shared_ptr<const entity_schema>> entity_schema::read(
   std::shared_ptr<const service_description> description,
@@ -38,7 +38,7 @@ expected<std::shared_ptr<const entity_schema>> entity_schema::read(
 
 bool entity_schema::reaches(std::string_view name) const {
   return std::ranges::any_of(
-    reach_, [name](const auto& x) { return troupe::glob_matches(x, name); });
+    reach_, [name](const auto& x) { return glob_matches(x, name); });
 }
 
 error entity_schema::add_method(const google::protobuf::MethodDescriptor& x) {
@@ -97,4 +97,4 @@ std::unique_ptr<google::protobuf::Message> entity_schema::parse(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -14,7 +14,7 @@
 
 #include <google/protobuf/dynamic_message.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// Thread-safe. Must outlive the messages that are made from it.
 class entity_schema {
@@ -61,4 +61,4 @@ private:
   std::vector<declared_root> stored_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

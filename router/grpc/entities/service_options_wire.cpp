@@ -6,7 +6,7 @@
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/unknown_field_set.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -80,4 +80,4 @@ void subscribe_to_events(
   subscribe(runtime, who, log);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

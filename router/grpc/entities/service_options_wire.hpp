@@ -10,7 +10,7 @@
 
 #include <google/protobuf/descriptor.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct entity_options {
   std::string key;   ///< The name of a field. Empty: the service is no entity.
@@ -33,4 +33,4 @@ void subscribe_to_events(
   service_runtime& runtime, const google::protobuf::ServiceDescriptor& x,
   const registry::service_name& name, const logger& log);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// It is no service of the cluster: a caller could pass any state to it.
 inline constexpr auto entity_code_service
@@ -27,4 +27,4 @@ struct turn_call {
 using turn_sender
   = std::function<void(turn_call, std::function<void(expected<std::string>)> done)>;
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -80,7 +80,7 @@ rpc_exchange::~rpc_exchange() {
 
 // -- the request
 
-grpc_status rpc_exchange::obstacle(const request_head& head) const {
+status rpc_exchange::obstacle(const request_head& head) const {
   if (caller_.refusal.code != grpc_code::ok && target_ != rpc_target::health_check)
     return caller_.refusal;
   const auto is_unary = dialect_.protocol == rpc_protocol::connect_unary;
@@ -91,7 +91,7 @@ grpc_status rpc_exchange::obstacle(const request_head& head) const {
   if (target_ == rpc_target::health_watch && is_unary)
     return {grpc_code::unimplemented, "Watch returns a stream; call Check"};
   return is_unary && head.body_bytes > bytes_max_ ? grpc_status_of(too_large())
-                                                  : grpc_status{};
+                                                  : status{};
 }
 
 error rpc_exchange::too_large() const {
@@ -223,7 +223,7 @@ void rpc_exchange::check_health() {
       = backend_.is_ready() ? serving_state::serving : serving_state::not_serving;
     return take(
       {health_reply(state, dialect_.form),
-       grpc_ending{.head = std::string{troupe_port_line}}});
+       ending{.head = std::string{troupe_port_line}}});
   }
   if (caller_.refusal.code != grpc_code::ok)
     return take(rpc_failure(caller_.refusal));
@@ -256,7 +256,7 @@ void rpc_exchange::reflect() {
   } else if (reader_.held_bytes() > 0) {
     refuse(incomplete_request());
   } else {
-    take({.ending = grpc_ending{}});
+    take({.ending = grpc::ending{}});
   }
 }
 
@@ -323,4 +323,4 @@ void rpc_exchange::output_moved() {
     backend_.credit(dialect_.form, rpc_credit{ticket_, meter_.count()});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

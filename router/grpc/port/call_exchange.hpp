@@ -19,13 +19,12 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// What the port has found out about a client.
 struct rpc_caller {
   actors::client_identity who{};
-  grpc_status
-    refusal{}; ///< Unless it is `ok`, the client may only check the node's health.
+  status refusal{}; ///< Unless it is `ok`, the client may only check the node's health.
   /// Whether its key and rights still permit this service. Null: nothing can change that.
   std::function<bool(const std::string& service)> may_stay{};
 };
@@ -79,7 +78,7 @@ public:
 private:
   enum class request_form : std::uint8_t { unknown, asked, single, stream };
 
-  [[nodiscard]] grpc_status obstacle(const request_head& head) const;
+  [[nodiscard]] status obstacle(const request_head& head) const;
   [[nodiscard]] error too_large() const;
   [[nodiscard]] error read_body(std::string_view payload);
   [[nodiscard]] expected<std::optional<std::string>> read_frame(std::string_view& input);
@@ -108,7 +107,7 @@ private:
   rpc_caller caller_;
   std::string service_; // Only for `may_stay`.
   rpc_order order_;
-  grpc_message_reader reader_;
+  message_reader reader_;
   rpc_response response_;
   std::string unread_; // Waits for a reply of reflection, or for the form.
   request_form form_ = request_form::single;
@@ -123,4 +122,4 @@ private:
   std::shared_ptr<rpc_exchange*> self_ = std::make_shared<rpc_exchange*>(this);
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

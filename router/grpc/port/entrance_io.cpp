@@ -10,12 +10,12 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
 template <class Message>
-void send_to_worker(const grpc_workers& all, content_form form, Message&& x) {
+void send_to_worker(const workers& all, content_form form, Message&& x) {
   caf::anon_send(
     form == content_form::json ? all.json : all.protobuf, std::forward<Message>(x));
 }
@@ -27,19 +27,19 @@ void deliver(const std::weak_ptr<rpc_exchange*>& to, rpc_event&& x) {
 
 } // namespace
 
-grpc_entrance::grpc_entrance(const parts::environment& in) : in_{in} {
-  message_bytes_max = in.config_of<grpc_config>().message_max.bytes;
+entrance::entrance(const parts::environment& in) : in_{in} {
+  message_bytes_max = in.config_of<config>().message_max.bytes;
 }
 
-void grpc_entrance::leave() const {
+void entrance::leave() const {
   for (const auto form : {content_form::protobuf, content_form::json})
-    send_to_worker(in_.board->get<grpc_workers>(), form, atom::drain_v);
+    send_to_worker(in_.locator->get<workers>(), form, atom::drain_v);
 }
 
-void grpc_entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
-  in_.board->get<service_aliases>().resolve(x.what.interface_name);
+void entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
+  in_.locator->get<service_aliases>().resolve(x.what.interface_name);
   auto& loop = in_.loops->of_node();
-  const auto workers = in_.board->get<grpc_workers>();
+  const auto workers = in_.locator->get<grpc::workers>();
   if (!workers.reflection)
     return loop.post([to = std::move(to)] {
       deliver(
@@ -72,19 +72,19 @@ void grpc_entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
     send_to_worker(workers, form, std::move(x));
 }
 
-void grpc_entrance::cancel(content_form form, rpc_cancel x) {
-  send_to_worker(in_.board->get<grpc_workers>(), form, x);
+void entrance::cancel(content_form form, rpc_cancel x) {
+  send_to_worker(in_.locator->get<workers>(), form, x);
 }
 
-void grpc_entrance::credit(content_form form, rpc_credit x) {
-  send_to_worker(in_.board->get<grpc_workers>(), form, x);
+void entrance::credit(content_form form, rpc_credit x) {
+  send_to_worker(in_.locator->get<workers>(), form, x);
 }
 
-void grpc_entrance::upload(rpc_upload&& x) {
-  caf::anon_send(in_.board->get<grpc_workers>().protobuf, std::move(x));
+void entrance::upload(rpc_upload&& x) {
+  caf::anon_send(in_.locator->get<workers>().protobuf, std::move(x));
 }
 
-void grpc_entrance::ended(grpc_code how) {
+void entrance::ended(grpc_code how) {
   auto*& calls = calls_.at(static_cast<std::size_t>(how));
   if (calls == nullptr)
     calls = &in_.context.metrics->make_counter(
@@ -94,6 +94,6 @@ void grpc_entrance::ended(grpc_code how) {
   calls->add();
 }
 
-bool grpc_entrance::is_ready() const { return in_.board->get<parts::health>().ready; }
+bool entrance::is_ready() const { return in_.locator->get<parts::health>().ready; }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

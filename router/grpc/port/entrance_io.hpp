@@ -7,12 +7,12 @@
 #include <array>
 #include <memory>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-class grpc_entrance final : public rpc_backend {
+class entrance final : public rpc_backend {
 public:
   /// @pre `in` has loops, and outlives the entrance.
-  explicit grpc_entrance(const parts::environment& in);
+  explicit entrance(const parts::environment& in);
 
   /// The node leaves, so streams must end. Any thread may call it.
   void leave() const;
@@ -30,4 +30,4 @@ private:
   std::array<counter*, static_cast<std::size_t>(grpc_code::unauthenticated) + 1> calls_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

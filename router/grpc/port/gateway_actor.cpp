@@ -2,7 +2,7 @@
 
 #include "router/calls/caller_name.hpp"
 #include "router/calls/keyed_calls.hpp"
-#include "router/data/board.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/grpc/port/method_search.hpp"
 #include "router/grpc/protocol/framing.hpp"
 #include "router/http/response.hpp"
@@ -16,7 +16,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -38,7 +38,7 @@ constexpr auto keyed_bytes_max = std::size_t{64} << 20U;
 
 } // namespace
 
-void grpc_gateway_state::start(
+void gateway_state::start(
   const service_client_environment* environment, external_calls_actor describer,
   duration passed_deadline, random_source random) {
   environment_ = environment;
@@ -47,12 +47,12 @@ void grpc_gateway_state::start(
   client_.emplace(environment, "", random, caf::actor_cast<service_client_parts>(self_));
 }
 
-grpc_gateway_state::open_order* grpc_gateway_state::find(std::uint64_t ticket) {
+gateway_state::open_order* gateway_state::find(std::uint64_t ticket) {
   const auto found = orders_.find(ticket);
   return found != orders_.end() ? &found->second : nullptr;
 }
 
-void grpc_gateway_state::on(rpc_order&& x) {
+void gateway_state::on(rpc_order&& x) {
   const auto ticket = x.ticket;
   auto service = x.what.interface_name.empty() ? "" : x.what.service();
   if (!service.empty() && !permits(x.who.rights, actors::right::call, service))
@@ -73,8 +73,7 @@ void grpc_gateway_state::on(rpc_order&& x) {
 
 // -- until there is a provider
 
-duration
-grpc_gateway_state::limit_of(const open_order& x, const choice_table* routes) const {
+duration gateway_state::limit_of(const open_order& x, const choice_table* routes) const {
   const auto& what = x.order.what;
   const auto& config = environment_->calls;
   const auto usual = routes != nullptr
@@ -84,7 +83,7 @@ grpc_gateway_state::limit_of(const open_order& x, const choice_table* routes) co
     what.deadline.value_or(usual), std::max<duration>(usual, config.deadline_max));
 }
 
-void grpc_gateway_state::advance(open_order& x) {
+void gateway_state::advance(open_order& x) {
   const auto& what = x.order.what;
   const auto* routes = client_->routes_of(x.service);
   x.limit = limit_of(x, routes);
@@ -105,18 +104,18 @@ void grpc_gateway_state::advance(open_order& x) {
     routes = nullptr;
   // The client should hear the reason before its own deadline passes.
   auto why = missing_method(routes, x.service, what.method);
-  const auto patience = why.code == grpc_code::unavailable
-                          ? x.limit - std::min(x.limit / 2, 4 * look_interval)
-                        : routes->traits().methods.empty()
-                          ? std::min(x.limit / 2, unknown_after)
-                          : duration{};
-  if (now() - x.order.since < patience)
+  const auto timeout = why.code == grpc_code::unavailable
+                         ? x.limit - std::min(x.limit / 2, 4 * look_interval)
+                       : routes->traits().methods.empty()
+                         ? std::min(x.limit / 2, unknown_after)
+                         : duration{};
+  if (now() - x.order.since < timeout)
     wait(x);
   else
     end(x.order.ticket, rpc_failure(std::move(why)));
 }
 
-void grpc_gateway_state::wait(const open_order& x) {
+void gateway_state::wait(const open_order& x) {
   if (waiting_.size() >= environment_->calls.calls_max)
     return fail_with(
       x,
@@ -129,7 +128,7 @@ void grpc_gateway_state::wait(const open_order& x) {
   plan_tick(x.told ? watch_interval : look_interval);
 }
 
-void grpc_gateway_state::plan_tick(duration delay) {
+void gateway_state::plan_tick(duration delay) {
   if (const auto at = now() + delay; at < next_tick_) {
     next_tick_ = at;
     environment_->context->clock->after(
@@ -137,7 +136,7 @@ void grpc_gateway_state::plan_tick(duration delay) {
   }
 }
 
-void grpc_gateway_state::tell_health(open_order& x, const choice_table* routes) {
+void gateway_state::tell_health(open_order& x, const choice_table* routes) {
   const auto state = leaves_since_       ? serving_state::not_serving
                      : x.service.empty() ? serving_state::serving
                                          : serving_state_of(routes);
@@ -154,11 +153,11 @@ void grpc_gateway_state::tell_health(open_order& x, const choice_table* routes) 
   } else if (state == serving_state::unknown) {
     fail_with(x, fail(ec::not_found, fmt::format("there is no service {}", x.service)));
   } else {
-    end(x.order.ticket, {health_reply(state, form), grpc_ending{}});
+    end(x.order.ticket, {health_reply(state, form), ending{}});
   }
 }
 
-void grpc_gateway_state::on(const routes_changed& x) {
+void gateway_state::on(const routes_changed& x) {
   client_->on(x);
   for (const auto ticket : std::vector(waiting_.begin(), waiting_.end()))
     if (auto* order = find(ticket);
@@ -168,7 +167,7 @@ void grpc_gateway_state::on(const routes_changed& x) {
     }
 }
 
-void grpc_gateway_state::tick(std::uint64_t number) {
+void gateway_state::tick(std::uint64_t number) {
   if (number != tick_number_)
     return; // An earlier tick has replaced this one.
   next_tick_ = time_point::max();
@@ -189,14 +188,14 @@ void grpc_gateway_state::tick(std::uint64_t number) {
     plan_tick(look_interval);
 }
 
-void grpc_gateway_state::leave() {
+void gateway_state::leave() {
   leaves_since_ = now();
   plan_tick({});
 }
 
 // -- the call
 
-void grpc_gateway_state::begin(
+void gateway_state::begin(
   open_order& x, const choice_table& routes, method_traits traits) {
   const auto& what = x.order.what;
   const auto is_protobuf = what.dialect.form == content_form::protobuf;
@@ -240,7 +239,7 @@ void grpc_gateway_state::begin(
 }
 
 std::shared_ptr<const passed_call>
-grpc_gateway_state::passed_call_of(open_order& x, bool uploads) {
+gateway_state::passed_call_of(open_order& x, bool uploads) {
   auto& what = x.order.what;
   auto result = passed_call{std::move(what.metadata), uploads};
   // A stored reply must not reach a client that the server would have refused. A token that the
@@ -264,7 +263,7 @@ grpc_gateway_state::passed_call_of(open_order& x, bool uploads) {
   return std::make_shared<const passed_call>(std::move(result));
 }
 
-void grpc_gateway_state::describe(const open_order& x, method_traits traits) {
+void gateway_state::describe(const open_order& x, method_traits traits) {
   const auto ticket = x.order.ticket;
   const auto left = std::max(x.limit - (now() - x.order.since), duration{});
   self_
@@ -278,7 +277,7 @@ void grpc_gateway_state::describe(const open_order& x, method_traits traits) {
       [this, ticket](const error& why) { answered(ticket, actors::ours(why)); });
 }
 
-void grpc_gateway_state::described(
+void gateway_state::described(
   std::uint64_t ticket, description_ptr description, method_traits traits) {
   auto* x = find(ticket);
   if (x == nullptr)
@@ -299,7 +298,7 @@ void grpc_gateway_state::described(
   send(*x, {traits.idempotent || is_idempotent(*method), method->server_streaming()});
 }
 
-void grpc_gateway_state::send(open_order& x, method_traits traits) {
+void gateway_state::send(open_order& x, method_traits traits) {
   auto& what = x.order.what;
   const auto ticket = x.order.ticket;
   if (traits.streams && what.dialect.protocol == rpc_protocol::connect_unary)
@@ -338,7 +337,7 @@ void grpc_gateway_state::send(open_order& x, method_traits traits) {
     still->call = id;
 }
 
-void grpc_gateway_state::send_keyed(
+void gateway_state::send_keyed(
   const open_order& x, const std::string& service, call_request request) {
   if (keyed_bytes_ >= keyed_bytes_max)
     return fail_with(
@@ -354,23 +353,23 @@ void grpc_gateway_state::send_keyed(
     });
 }
 
-void grpc_gateway_state::on(const rpc_cancel& x) {
+void gateway_state::on(const rpc_cancel& x) {
   end(x.ticket, rpc_failure({grpc_code::cancelled}));
 }
 
-void grpc_gateway_state::on(const rpc_credit& x) {
+void gateway_state::on(const rpc_credit& x) {
   if (const auto* order = find(x.ticket); order != nullptr && order->call)
     client_->credit(*order->call, x.consumed);
 }
 
-void grpc_gateway_state::on(const rpc_upload& x) {
+void gateway_state::on(const rpc_upload& x) {
   if (auto* order = find(x.ticket); order != nullptr && order->upload) {
     order->upload->append(x.bytes, x.is_last);
     flush_upload(*order);
   }
 }
 
-void grpc_gateway_state::flush_upload(open_order& x) {
+void gateway_state::flush_upload(open_order& x) {
   const auto to_provider
     = [this](upload_part part) { return client_->upload(std::move(part)); };
   if (x.call && !x.upload->flush(*x.call, to_provider))
@@ -378,7 +377,7 @@ void grpc_gateway_state::flush_upload(open_order& x) {
 }
 
 // Each time another upload is the first, so that the oldest ones cannot take all the room.
-void grpc_gateway_state::room_came() {
+void gateway_state::room_came() {
   const auto tickets = std::vector(stalled_.begin(), stalled_.end());
   stalled_.clear();
   ++room_count_;
@@ -388,7 +387,7 @@ void grpc_gateway_state::room_came() {
 
 // -- its answers
 
-void grpc_gateway_state::progressed(std::uint64_t ticket, const call_progress& news) {
+void gateway_state::progressed(std::uint64_t ticket, const call_progress& news) {
   auto* x = find(ticket);
   if (x == nullptr)
     return;
@@ -398,10 +397,10 @@ void grpc_gateway_state::progressed(std::uint64_t ticket, const call_progress& n
     x->order.tell({.uploaded = news.uploaded});
   }
   if (!news.metadata.empty())
-    x->order.tell({.head = grpc_ending_of({}, news.metadata).head});
+    x->order.tell({.head = ending_of({}, news.metadata).head});
 }
 
-void grpc_gateway_state::pass_on(std::uint64_t ticket, rpc_event x) {
+void gateway_state::pass_on(std::uint64_t ticket, rpc_event x) {
   const auto* to = find(ticket);
   if (to == nullptr)
     return;
@@ -417,14 +416,14 @@ void grpc_gateway_state::pass_on(std::uint64_t ticket, rpc_event x) {
     to->order.tell(std::move(x));
 }
 
-void grpc_gateway_state::answered(std::uint64_t ticket, expected<call_answer> answer) {
+void gateway_state::answered(std::uint64_t ticket, expected<call_answer> answer) {
   auto* x = find(ticket);
   if (x == nullptr)
     return;
   x->call.reset();
   if (!answer)
     return fail_with(*x, answer.error());
-  auto last = rpc_event{.ending = grpc_ending_of({}, answer->metadata)};
+  auto last = rpc_event{.ending = ending_of({}, answer->metadata)};
   if (answer->stored)
     last.ending->trailers += "troupe-stored: true\r\n";
   if (!x->streams)
@@ -432,8 +431,8 @@ void grpc_gateway_state::answered(std::uint64_t ticket, expected<call_answer> an
   pass_on(ticket, std::move(last));
 }
 
-void grpc_gateway_state::fail_with(const open_order& x, const error& why) {
-  auto ending = grpc_ending_of(why);
+void gateway_state::fail_with(const open_order& x, const error& why) {
+  auto ending = ending_of(why);
   const auto& wished = x.order.what.deadline;
   if (
     why == ec::deadline_exceeded && wished != x.limit
@@ -447,7 +446,7 @@ void grpc_gateway_state::fail_with(const open_order& x, const error& why) {
   end(x.order.ticket, {.ending = std::move(ending)});
 }
 
-void grpc_gateway_state::end(std::uint64_t ticket, rpc_event last) {
+void gateway_state::end(std::uint64_t ticket, rpc_event last) {
   const auto ended = orders_.extract(ticket);
   if (ended.empty())
     return;
@@ -459,7 +458,7 @@ void grpc_gateway_state::end(std::uint64_t ticket, rpc_event last) {
 }
 
 grpc_gateway_actor::behavior_type make_grpc_gateway(
-  grpc_gateway_state::pointer self, const service_client_environment* environment,
+  gateway_state::pointer self, const service_client_environment* environment,
   external_calls_actor describer, duration passed_deadline, random_source random) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
@@ -482,4 +481,4 @@ grpc_gateway_actor::behavior_type make_grpc_gateway(
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -17,18 +17,18 @@
 #include <set>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 // `timeout_atom` is private: time to look at the orders that wait.
-using grpc_gateway_actor = grpc_worker::extend_with<service_client_parts>::extend<
+using grpc_gateway_actor = worker::extend_with<service_client_parts>::extend<
   caf::reacts_to<caf::timeout_atom, std::uint64_t>, caf::reacts_to<actors::room_came>>;
 
-class grpc_gateway_state {
+class gateway_state {
 public:
   static inline constexpr const char* name = "grpc-gateway";
-  using pointer = grpc_gateway_actor::stateful_pointer<grpc_gateway_state>;
+  using pointer = grpc_gateway_actor::stateful_pointer<gateway_state>;
 
-  explicit grpc_gateway_state(pointer self) : self_{self} {}
+  explicit gateway_state(pointer self) : self_{self} {}
 
   void start(
     const service_client_environment* environment, external_calls_actor describer,
@@ -97,7 +97,7 @@ private:
 /// @param passed_deadline The setting `grpc.deadline`.
 /// @pre `environment` outlives the actor.
 grpc_gateway_actor::behavior_type make_grpc_gateway(
-  grpc_gateway_state::pointer self, const service_client_environment* environment,
+  gateway_state::pointer self, const service_client_environment* environment,
   external_calls_actor describer, duration passed_deadline, random_source random);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

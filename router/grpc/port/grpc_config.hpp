@@ -8,9 +8,9 @@
 #include <chrono>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-struct grpc_config {
+struct config {
   byte_size message_max = mib(4);
   std::chrono::milliseconds deadline = std::chrono::hours{1};
 
@@ -18,4 +18,4 @@ struct grpc_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

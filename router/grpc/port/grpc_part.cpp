@@ -3,38 +3,39 @@
 #include "router/grpc/port/parts.hpp"
 #include "router/grpc/port/reflection_actor.hpp"
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
 std::vector<actors::child_spec> grpc_children(parts::environment& in) {
   if (in.loops == nullptr) // A simulated node has no HTTP port.
     return {};
-  const auto gateway = [&in](grpc_worker grpc_workers::*which) {
+  const auto gateway = [&in](worker workers::*which) {
     return [&in, which](caf::actor_system& engine) -> expected<actors::child_handle> {
       const auto actor = actors::spawn_at(
-        which == &grpc_workers::json ? actors::home_for_app(in.loops) : nullptr, engine,
-        make_grpc_gateway, in.board->get<const service_client_environment*>(),
-        in.board->get<external_calls_actor>(),
-        duration{in.config_of<grpc_config>().deadline}, in.random.fork());
-      auto all = in.board->get<grpc_workers>();
+        which == &workers::json ? actors::home_for_app(in.loops) : nullptr, engine,
+        make_grpc_gateway, in.locator->get<const service_client_environment*>(),
+        in.locator->get<external_calls_actor>(),
+        duration{in.config_of<config>().deadline}, in.random.fork());
+      auto all = in.locator->get<workers>();
       all.*which = actor;
-      in.board->put(all);
+      in.locator->put(all);
       return actors::child_handle{actor};
     };
   };
   const auto reflection
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    auto all = in.board->get<grpc_workers>();
+    auto all = in.locator->get<workers>();
     all.reflection = actors::spawn_at(
       actors::home_for_app(in.loops), engine, make_grpc_reflection, &in.context,
-      in.board->get<registry::registry_actor>(), in.board->get<external_calls_actor>());
-    in.board->put(all);
+      in.locator->get<registry::registry_actor>(),
+      in.locator->get<external_calls_actor>());
+    in.locator->put(all);
     return actors::child_handle{all.reflection};
   };
   return {
-    {"grpc-calls", gateway(&grpc_workers::protobuf)},
-    {"grpc-json-calls", gateway(&grpc_workers::json)},
+    {"grpc-calls", gateway(&workers::protobuf)},
+    {"grpc-json-calls", gateway(&workers::json)},
     {"grpc-reflection", reflection}};
 }
 
@@ -46,8 +47,8 @@ parts::part grpc_part() {
     .stage = parts::part_stage::member,
     .needs = {"router"},
     .restarts_with = {"router"},
-    .config = {schema_of<grpc_config>()},
+    .config = {schema_of<grpc::config>()},
     .children = grpc_children};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

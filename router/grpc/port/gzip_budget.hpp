@@ -8,7 +8,7 @@
 #include <chrono>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 class gzip_budget {
 public:
@@ -34,4 +34,4 @@ private:
   time_point paid_until_ = time_point::min();
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -7,14 +7,14 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::rpc_order)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::rpc_cancel)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::rpc_credit)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::rpc_upload)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_cancel)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_credit)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_upload)
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-using grpc_worker = caf::typed_actor<
+using worker = caf::typed_actor<
   caf::reacts_to<rpc_order>,
   // Unknown tickets are ignored.
   caf::reacts_to<rpc_cancel>, caf::reacts_to<rpc_credit>, caf::reacts_to<rpc_upload>,
@@ -22,14 +22,13 @@ using grpc_worker = caf::typed_actor<
   caf::reacts_to<atom::drain>>;
 
 /// Answers each order with one message, or with a failure.
-using grpc_reflection_actor = caf::typed_actor<caf::reacts_to<rpc_order>>;
+using reflection_actor = caf::typed_actor<caf::reacts_to<rpc_order>>;
 
-/// On the board. All are null until the node has joined its cluster; `reflection` comes last.
-struct grpc_workers {
-  grpc_worker
-    protobuf;       ///< On the loop of the port, so that a call wakes no other thread.
-  grpc_worker json; ///< On a loop of the app, because translating takes long.
-  grpc_reflection_actor reflection;
+/// In the locator. All are null until the node has joined its cluster; `reflection` comes last.
+struct workers {
+  worker protobuf; ///< On the loop of the port, so that a call wakes no other thread.
+  worker json;     ///< On a loop of the app, because translating takes long.
+  reflection_actor reflection;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

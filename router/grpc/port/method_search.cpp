@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 serving_state serving_state_of(const choice_table* routes) {
   // Statistics outlive the providers.
@@ -22,7 +22,7 @@ serving_state serving_state_of(const choice_table* routes) {
            : serving_state::not_serving;
 }
 
-grpc_status missing_method(
+status missing_method(
   const choice_table* routes, const std::string& service, const std::string& method) {
   if (
     routes == nullptr || routes->lacks_rules()
@@ -46,4 +46,4 @@ grpc_status missing_method(
   return {grpc_code::unimplemented, std::move(text)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -7,7 +7,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// A service is `unknown` until this node has seen a provider of it.
 /// @param routes Null if they have not arrived.
@@ -15,7 +15,7 @@ namespace troupe::router {
 
 /// Why a call has found no provider with its method. It is `unavailable` if the method has had
 /// one, or if the node cannot know.
-[[nodiscard]] grpc_status missing_method(
+[[nodiscard]] status missing_method(
   const choice_table* routes, const std::string& service, const std::string& method);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -10,12 +10,12 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// A unary reply has a message and an ending. All other events have one member.
 struct rpc_event {
   std::optional<std::string> message{};
-  std::optional<grpc_ending> ending{};
+  std::optional<grpc::ending> ending{};
   std::optional<std::string> head{}; ///< The lines of a server's initial metadata.
   /// The method takes a stream of requests, and this many of its bytes are passed on.
   std::optional<std::uint64_t> uploaded{};
@@ -23,8 +23,8 @@ struct rpc_event {
   bool needs_request = false;
 };
 
-[[nodiscard]] inline rpc_event rpc_failure(grpc_status why) {
-  return {.ending = grpc_ending{std::move(why)}};
+[[nodiscard]] inline rpc_event rpc_failure(status why) {
+  return {.ending = grpc::ending{std::move(why)}};
 }
 
 struct rpc_order {
@@ -53,4 +53,4 @@ struct rpc_credit {
   std::uint64_t consumed = 0; ///< Messages since the beginning.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

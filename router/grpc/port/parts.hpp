@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-/// Has the actors behind `grpc_entrance`.
+/// Has the actors behind `entrance`.
 [[nodiscard]] parts::part grpc_part();
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

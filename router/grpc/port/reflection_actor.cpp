@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -21,11 +21,11 @@ constexpr auto searches_max = std::size_t{256};
 
 /// Asks one service after the other.
 struct description_search : std::enable_shared_from_this<description_search> {
-  grpc_reflection_state::pointer self = nullptr;
+  reflection_state::pointer self = nullptr;
   rpc_order order;
   time_point until;
   std::vector<registry::service_name> left;
-  error trouble; // The first one.
+  error failure; // The first one.
 
   void begin(const std::vector<registry::view_entry>& providers) {
     auto names = std::set<registry::service_name>{};
@@ -49,7 +49,7 @@ struct description_search : std::enable_shared_from_this<description_search> {
         ec::deadline_exceeded, "the providers do not send their descriptions in time"));
     if (left.empty())
       return give_up(
-        trouble ? trouble : fail(ec::not_found, "no service has this symbol or file"));
+        failure ? failure : fail(ec::not_found, "no service has this symbol or file"));
     const auto service = to_string(left.back());
     left.pop_back();
     self
@@ -64,8 +64,8 @@ struct description_search : std::enable_shared_from_this<description_search> {
             search->go_on();
         },
         [search = shared_from_this()](const error& why) {
-          if (!search->trouble && why != ec::unauthorized)
-            search->trouble = actors::ours(why);
+          if (!search->failure && why != ec::unauthorized)
+            search->failure = actors::ours(why);
           search->go_on();
         });
   }
@@ -82,8 +82,8 @@ struct description_search : std::enable_shared_from_this<description_search> {
 
 } // namespace
 
-grpc_reflection_actor::behavior_type make_grpc_reflection(
-  grpc_reflection_state::pointer self, const actors::actor_context* context,
+reflection_actor::behavior_type make_grpc_reflection(
+  reflection_state::pointer self, const actors::actor_context* context,
   const registry::registry_actor& entries, external_calls_actor describer) {
   actors::install_defaults(self, context);
   self->state.clock = context->clock;
@@ -106,4 +106,4 @@ grpc_reflection_actor::behavior_type make_grpc_reflection(
   }};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

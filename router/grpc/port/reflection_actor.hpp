@@ -5,13 +5,13 @@
 #include "router/calls/external_calls_actor.hpp"
 #include "router/grpc/port/messages.hpp"
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-struct grpc_reflection_state {
+struct reflection_state {
   static inline constexpr const char* name = "grpc-reflection";
-  using pointer = grpc_reflection_actor::stateful_pointer<grpc_reflection_state>;
+  using pointer = reflection_actor::stateful_pointer<reflection_state>;
 
-  grpc_reflection_state() = default;
+  reflection_state() = default;
 
   const actors::node_clock* clock = nullptr;
   external_calls_actor describer;
@@ -20,8 +20,8 @@ struct grpc_reflection_state {
 
 /// Spawn function.
 /// @pre `context` outlives the actor.
-grpc_reflection_actor::behavior_type make_grpc_reflection(
-  grpc_reflection_state::pointer self, const actors::actor_context* context,
+reflection_actor::behavior_type make_grpc_reflection(
+  reflection_state::pointer self, const actors::actor_context* context,
   const registry::registry_actor& entries, external_calls_actor describer);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -10,7 +10,7 @@
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/text_format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -133,11 +133,11 @@ reflection_reply(const std::string& request, const service_description& from) {
   return reply.SerializeAsString();
 }
 
-std::string reflection_failure(const std::string& request, const grpc_status& why) {
+std::string reflection_failure(const std::string& request, const status& why) {
   auto reply = reply_for(request);
   reply.mutable_failure()->set_code(static_cast<int>(why.code));
   reply.mutable_failure()->set_message(why.message);
   return reply.SerializeAsString();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// The services whose descriptions may answer `request`, the most likely last. None for a list.
 [[nodiscard]] std::vector<registry::service_name> reflection_candidates(
@@ -27,6 +27,6 @@ namespace troupe::router {
 reflection_reply(const std::string& request, const service_description& from);
 
 [[nodiscard]] std::string
-reflection_failure(const std::string& request, const grpc_status& why);
+reflection_failure(const std::string& request, const status& why);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -40,8 +40,7 @@ rpc_target target_of(std::string_view path) {
            : rpc_target::service;
 }
 
-grpc_status
-take_deadline(std::string_view name, std::string_view value, rpc_request& to) {
+status take_deadline(std::string_view name, std::string_view value, rpc_request& to) {
   const auto is_grpc = name == "grpc-timeout";
   const auto found
     = is_grpc ? parse_grpc_timeout(value) : parse_grpc_timeout(std::string{value} + 'm');
@@ -74,8 +73,7 @@ void take_metadata(std::string_view name, std::string_view value, rpc_request& t
   }
 }
 
-grpc_status
-take_rpc_field(std::string_view name, std::string_view value, rpc_request& to) {
+status take_rpc_field(std::string_view name, std::string_view value, rpc_request& to) {
   if (
     name == "grpc-timeout" || name == "connect-timeout-ms"
     || name == "tri-service-timeout")
@@ -130,7 +128,7 @@ std::string rpc_request::service() const {
            : to_string(registry::service_name{group, interface_name, version});
 }
 
-grpc_status read_rpc_request(const request_head& head, rpc_request& result) {
+status read_rpc_request(const request_head& head, rpc_request& result) {
   const auto path = head.path();
   const auto slash = path.rfind('/');
   result.target = target_of(path);
@@ -168,4 +166,4 @@ grpc_status read_rpc_request(const request_head& head, rpc_request& result) {
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 enum class rpc_protocol : std::uint8_t {
   grpc,
@@ -58,9 +58,9 @@ struct rpc_request {
 
 /// Returns why the call is refused, or `ok`.
 /// @pre `result.dialect` is that of `head`.
-[[nodiscard]] grpc_status read_rpc_request(const request_head& head, rpc_request& result);
+[[nodiscard]] status read_rpc_request(const request_head& head, rpc_request& result);
 
 /// Whether `text` can be a part of the name of a service or a method.
 [[nodiscard]] bool is_rpc_name(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -24,15 +24,14 @@ constexpr auto connect_statuses = std::to_array<unsigned>(
   {200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401});
 
 void append_message(const rpc_message& x, std::string& result) {
-  append_grpc_message(
-    x.bytes, result, x.is_gzip ? grpc_compressed_flag : std::uint8_t{0});
+  append_grpc_message(x.bytes, result, x.is_gzip ? compressed_flag : std::uint8_t{0});
 }
 
 /// Connect reads `code`, and Triple `status`.
-std::string connect_error(const grpc_ending& x) {
+std::string connect_error(const ending& x) {
   auto details = std::string{};
   for_each_field(x.trailers, [&](std::string_view name, std::string_view value) {
-    if (name == grpc_details_field)
+    if (name == details_field)
       details = R"(,"details":)" + connect_details(value);
   });
   return fmt::format(
@@ -42,16 +41,16 @@ std::string connect_error(const grpc_ending& x) {
 
 /// Without those that the error has.
 template <class Visit>
-void for_each_connect_trailer(const grpc_ending& x, const Visit& visit) {
+void for_each_connect_trailer(const ending& x, const Visit& visit) {
   if (!x.status.troupe_code.empty())
     visit("troupe-code", encode_grpc_text(x.status.troupe_code));
   for_each_field(x.trailers, [&](std::string_view name, std::string_view value) {
-    if (name != grpc_details_field)
+    if (name != details_field)
       visit(name, value);
   });
 }
 
-std::string connect_end(const grpc_ending& x, std::string_view late_fields) {
+std::string connect_end(const ending& x, std::string_view late_fields) {
   auto values = std::map<std::string_view, std::vector<std::string>>{};
   const auto add = [&](std::string_view name, std::string_view value) {
     values[name].push_back(parts::json_text(value));
@@ -99,7 +98,7 @@ void rpc_response::send(const rpc_message& x) {
   send_frames({}, {.data = data});
 }
 
-void rpc_response::end(const std::optional<rpc_message>& last, const grpc_ending& how) {
+void rpc_response::end(const std::optional<rpc_message>& last, const ending& how) {
   if (dialect_.protocol == rpc_protocol::connect_unary)
     return end_unary(last.value_or(rpc_message{}), how);
   auto data = std::string{};
@@ -117,7 +116,7 @@ void rpc_response::end(const std::optional<rpc_message>& last, const grpc_ending
   send_frames(how.head, {.data = data, .last = true, .trailers = trailers});
 }
 
-void rpc_response::end_unary(const rpc_message& reply, const grpc_ending& how) {
+void rpc_response::end_unary(const rpc_message& reply, const ending& how) {
   const auto is_ok = how.status.code == grpc_code::ok;
   const auto failure = is_ok ? std::string{} : connect_error(how);
   const auto body = is_ok ? reply.bytes : std::string_view{failure};
@@ -133,4 +132,4 @@ void rpc_response::end_unary(const rpc_message& reply, const grpc_ending& how) {
     {connect_statuses.at(static_cast<std::size_t>(how.status.code)), lines}, body);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct rpc_message {
   std::string_view bytes;
@@ -30,11 +30,11 @@ public:
 
   /// Does not finish the exchange. If the head has left without fields, `how.head`
   /// joins the trailers.
-  void end(const std::optional<rpc_message>& last, const grpc_ending& how);
+  void end(const std::optional<rpc_message>& last, const ending& how);
 
 private:
   void send_frames(std::string_view fields, response_part part);
-  void end_unary(const rpc_message& reply, const grpc_ending& how);
+  void end_unary(const rpc_message& reply, const ending& how);
 
   http_client& to_;
   rpc_dialect dialect_;
@@ -43,4 +43,4 @@ private:
   bool has_sent_fields_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

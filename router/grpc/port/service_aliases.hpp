@@ -1,11 +1,11 @@
-/// Further names by which clients of the port can call services. On the board.
+/// Further names by which clients of the port can call services. In the locator.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct service_aliases {
   using table = std::map<std::string, std::string>; ///< Interfaces by alias.
@@ -19,4 +19,4 @@ struct service_aliases {
   std::shared_ptr<const table> all;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

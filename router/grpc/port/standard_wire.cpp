@@ -12,7 +12,7 @@
 #include <google/protobuf/stubs/strutil.h>
 #include <google/protobuf/util/json_util.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 std::optional<std::string> health_subject(const std::string& request, content_form form) {
   auto message = v1::GrpcHealthRequest{};
@@ -45,4 +45,4 @@ std::string connect_details(std::string_view field) {
   return fmt::format("[{}]", fmt::join(all, ","));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 class upload_buffer {
 public:
@@ -63,4 +63,4 @@ private:
   bool is_end_sent_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -20,7 +20,7 @@ bool fill_to(std::size_t size, std::string& text, std::string_view& input) {
 
 std::size_t announced_size(std::string_view prefix) {
   auto result = std::size_t{0};
-  for (const auto x : prefix.substr(1, grpc_prefix_bytes - 1))
+  for (const auto x : prefix.substr(1, prefix_bytes - 1))
     result = result << 8U | static_cast<std::uint8_t>(x);
   return result;
 }
@@ -28,7 +28,7 @@ std::size_t announced_size(std::string_view prefix) {
 } // namespace
 
 bool is_one_grpc_message(std::string_view body) {
-  return !body.empty() && body.size() == grpc_prefix_bytes + announced_size(body);
+  return !body.empty() && body.size() == prefix_bytes + announced_size(body);
 }
 
 void append_grpc_message(
@@ -39,12 +39,12 @@ void append_grpc_message(
   result += payload;
 }
 
-expected<std::optional<std::string>> grpc_message_reader::next(std::string_view& input) {
+expected<std::optional<std::string>> message_reader::next(std::string_view& input) {
   using message = std::optional<std::string>;
-  if (!fill_to(grpc_prefix_bytes, prefix_, input))
+  if (!fill_to(prefix_bytes, prefix_, input))
     return message{};
   const auto flags = static_cast<std::uint8_t>(prefix_.front());
-  if (flags > grpc_compressed_flag)
+  if (flags > compressed_flag)
     return fail(ec::malformed, "a message does not begin with gRPC's prefix");
   if (flags != 0 && !has_encoding_)
     return fail(ec::malformed, "a message is compressed, but the head names no encoding");
@@ -65,4 +65,4 @@ expected<std::optional<std::string>> grpc_message_reader::next(std::string_view&
   return message{std::move(*plain)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

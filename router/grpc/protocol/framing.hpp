@@ -11,10 +11,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
-inline constexpr auto grpc_prefix_bytes = std::size_t{5};
-inline constexpr auto grpc_compressed_flag = std::uint8_t{1};
+inline constexpr auto prefix_bytes = std::size_t{5};
+inline constexpr auto compressed_flag = std::uint8_t{1};
 
 void append_grpc_message(
   std::string_view payload, std::string& result, std::uint8_t flags = 0);
@@ -23,11 +23,11 @@ void append_grpc_message(
 [[nodiscard]] bool is_one_grpc_message(std::string_view body);
 
 /// Finds the messages in a body that may be cut anywhere. Holds at most one.
-class grpc_message_reader {
+class message_reader {
 public:
   /// @param bytes_max of a message, before and after decompression
   /// @param has_encoding The head names gzip or deflate.
-  grpc_message_reader(std::size_t bytes_max, bool has_encoding)
+  message_reader(std::size_t bytes_max, bool has_encoding)
       : bytes_max_{bytes_max}, has_encoding_{has_encoding} {}
 
   /// Removes the next message from `input`. Returns none if it has used all input and needs
@@ -46,4 +46,4 @@ private:
   std::string payload_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

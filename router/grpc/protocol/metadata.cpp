@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -122,9 +122,8 @@ bool is_grpc_metadata(std::string_view name, std::string_view value) {
          && std::ranges::all_of(value, [](char x) { return x >= ' ' && x <= '~'; });
 }
 
-void grpc_ending::take(std::string_view name, std::string_view value, bool is_trailer) {
-  const auto is_about_status
-    = name == grpc_details_field || name == "grpc-retry-pushback-ms";
+void ending::take(std::string_view name, std::string_view value, bool is_trailer) {
+  const auto is_about_status = name == details_field || name == "grpc-retry-pushback-ms";
   if (name == "grpc-status")
     status.code = parse_grpc_code(value);
   else if (name == "grpc-message")
@@ -137,15 +136,15 @@ void grpc_ending::take(std::string_view name, std::string_view value, bool is_tr
     append_field(name, value, is_trailer || is_about_status ? trailers : head);
 }
 
-std::string grpc_ending::encode() const {
-  if (status == grpc_status{} && head.empty() && trailers.empty())
+std::string ending::encode() const {
+  if (status == grpc::status{} && head.empty() && trailers.empty())
     return {};
   auto result = head + "\r\n";
   append_trailers(result);
   return result;
 }
 
-void grpc_ending::append_trailers(std::string& result) const {
+void ending::append_trailers(std::string& result) const {
   append_field("grpc-status", static_cast<std::uint64_t>(status.code), result);
   if (!status.message.empty())
     append_field("grpc-message", encoded_message(status.message), result);
@@ -154,9 +153,9 @@ void grpc_ending::append_trailers(std::string& result) const {
   result += trailers;
 }
 
-grpc_ending grpc_ending_of(const error& why, std::string_view metadata) {
+ending ending_of(const error& why, std::string_view metadata) {
   const auto of_error = metadata_of(why);
-  auto result = grpc_ending{};
+  auto result = ending{};
   auto is_trailer = false;
   for_each_field(
     why ? std::string_view{of_error} : metadata,
@@ -171,4 +170,4 @@ grpc_ending grpc_ending_of(const error& why, std::string_view metadata) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

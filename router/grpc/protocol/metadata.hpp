@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// Whether a field belongs to HTTP, gRPC, Connect or Triple, and so ends at this hop.
 /// @pre `name` is in lower case.
@@ -35,16 +35,16 @@ void append_metadata(std::string_view name, std::string_view value, std::string&
 /// Whether gRPC allows this field: a name of `a-z0-9_.-`, and printable ASCII.
 [[nodiscard]] bool is_grpc_metadata(std::string_view name, std::string_view value);
 
-inline constexpr auto grpc_details_field = std::string_view{"grpc-status-details-bin"};
+inline constexpr auto details_field = std::string_view{"grpc-status-details-bin"};
 
 /// In a node's answer to a health check. A node that adopted such a port would call itself.
 inline constexpr auto troupe_port_line = std::string_view{"troupe-port: true\r\n"};
 
 /// A response without its messages.
-struct grpc_ending {
-  grpc_status status{};
+struct ending {
+  grpc::status status{};
   std::string head{};     ///< Lines with the app's fields.
-  std::string trailers{}; ///< The same, and `grpc_details_field`.
+  std::string trailers{}; ///< The same, and `details_field`.
 
   /// Takes any field of a server's response. Drops those that must not be passed on. The caller
   /// limits their size, and notices if `grpc-status` is missing.
@@ -59,7 +59,6 @@ struct grpc_ending {
 
 /// How a call ends for a gRPC client. The status of a server in `metadata` replaces that of `why`.
 /// @param metadata of the answer; that of `why` counts if it is an error.
-[[nodiscard]] grpc_ending
-grpc_ending_of(const error& why, std::string_view metadata = {});
+[[nodiscard]] ending ending_of(const error& why, std::string_view metadata = {});
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

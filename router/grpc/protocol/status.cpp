@@ -9,11 +9,11 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
-constexpr auto grpc_code_names = std::to_array<std::string_view>(
+constexpr auto code_names = std::to_array<std::string_view>(
   {"ok", "canceled", "unknown", "invalid_argument", "deadline_exceeded", "not_found",
    "already_exists", "permission_denied", "resource_exhausted", "failed_precondition",
    "aborted", "out_of_range", "unimplemented", "internal", "unavailable", "data_loss",
@@ -64,19 +64,19 @@ grpc_code grpc_code_of(ec x) {
 } // namespace
 
 std::string_view to_string(grpc_code x) {
-  return grpc_code_names.at(static_cast<std::size_t>(x));
+  return code_names.at(static_cast<std::size_t>(x));
 }
 
 grpc_code parse_grpc_code(std::string_view digits) {
   auto number = 0U;
   const auto* end = digits.data() + digits.size();
   const auto [rest, wrong] = std::from_chars(digits.data(), end, number);
-  return wrong == std::errc{} && rest == end && number < grpc_code_names.size()
+  return wrong == std::errc{} && rest == end && number < code_names.size()
            ? static_cast<grpc_code>(number)
            : grpc_code::unknown;
 }
 
-grpc_code grpc_code_of_http(unsigned status) {
+grpc_code code_of_http(unsigned status) {
   switch (status) {
     case 400:
       return grpc_code::internal;
@@ -96,7 +96,7 @@ grpc_code grpc_code_of_http(unsigned status) {
   }
 }
 
-grpc_status grpc_status_of(const error& why) {
+status grpc_status_of(const error& why) {
   if (!why)
     return {};
   const auto code = code_of(why);
@@ -105,7 +105,7 @@ grpc_status grpc_status_of(const error& why) {
     code == ec::app_failed ? subject_of(why) : std::string{to_string(code)}};
 }
 
-error error_of(const grpc_status& x) {
+error error_of(const status& x) {
   if (x.code == grpc_code::ok)
     return {};
   if (x.code == grpc_code::unavailable)
@@ -153,4 +153,4 @@ std::string decode_grpc_text(std::string_view field) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

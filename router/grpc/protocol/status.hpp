@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// The values are on the wire.
 enum class grpc_code : std::uint8_t {
@@ -38,23 +38,23 @@ enum class grpc_code : std::uint8_t {
 [[nodiscard]] grpc_code parse_grpc_code(std::string_view digits);
 
 /// For a response without `grpc-status`. Source: gRPC, "HTTP to gRPC Status Code Mapping".
-[[nodiscard]] grpc_code grpc_code_of_http(unsigned status);
+[[nodiscard]] grpc_code code_of_http(unsigned status);
 
-struct grpc_status {
+struct status {
   grpc_code code = grpc_code::ok;
   std::string message{}; ///< UTF-8
   /// The trailer `troupe-code`: the code of the app, or the name of troupe's. May be empty.
   std::string troupe_code{};
 
-  friend bool operator==(const grpc_status&, const grpc_status&) = default;
+  friend bool operator==(const status&, const status&) = default;
 };
 
-/// Ignores the metadata of `why`; see `grpc_ending_of`.
-[[nodiscard]] grpc_status grpc_status_of(const error& why);
+/// Ignores the metadata of `why`; see `ending_of`.
+[[nodiscard]] status grpc_status_of(const error& why);
 
 /// The answer of a server. None for `ok`. The code is never one that says "not executed":
 /// `unavailable` becomes ec::link_lost. Codes that troupe lacks become ec::app_failed.
-[[nodiscard]] error error_of(const grpc_status& x);
+[[nodiscard]] error error_of(const status& x);
 
 /// Encodes a text for the field `grpc-message`.
 [[nodiscard]] std::string encode_grpc_text(std::string_view text);
@@ -62,4 +62,4 @@ struct grpc_status {
 /// Never fails. The result is UTF-8: other bytes become `?`.
 [[nodiscard]] std::string decode_grpc_text(std::string_view field);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -32,7 +32,7 @@ std::optional<duration> parse_grpc_timeout(std::string_view text) {
   return unit * std::min<std::int64_t>(count, timeout_max / unit);
 }
 
-std::string grpc_timeout_text(duration x) {
+std::string timeout_text(duration x) {
   x = std::clamp<duration>(x, 1ns, timeout_max);
   // Milliseconds repeat from call to call, so HPACK has them in its table.
   const auto index = x > 1ms * timeout_count_max ? 3U : 2U;
@@ -40,4 +40,4 @@ std::string grpc_timeout_text(duration x) {
   return std::to_string((x + unit - 1ns) / unit) + timeout_letters[index];
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -13,7 +13,7 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -150,7 +150,7 @@ void adopter_state::update() {
   if (wanted_->has_changed())
     follow_wishes();
   const auto is_ready
-    = in_->board->get<parts::health>().ready; // It neither starts nor leaves.
+    = in_->locator->get<parts::health>().ready; // It neither starts nor leaves.
   for (auto& [called, server] : servers_) {
     if (is_ready && server.hosted != server.core->serving())
       update_hosts(called, server);
@@ -315,4 +315,4 @@ adopter_actor::behavior_type make_adopter(
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

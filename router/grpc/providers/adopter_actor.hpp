@@ -20,13 +20,13 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// Outlives the adopter and its hosts.
 struct adopter_environment {
   service_host_environment hosts;
   actors::directory* names = nullptr;
-  const parts::board* board = nullptr;
+  const parts::locator* locator = nullptr;
   entity_node entities;
   provider_config config;
   channel_maker connect;
@@ -69,7 +69,7 @@ private:
     std::string server;
     registry::entry_key key;
     std::shared_ptr<const service_description> description;
-    std::shared_ptr<grpc_channel> channel;
+    std::shared_ptr<grpc::channel> channel;
     bool is_registered
       = false; // It may wait for the rules, or for the check of its types.
     bool retires = false;
@@ -109,4 +109,4 @@ adopter_actor::behavior_type make_adopter(
   adopter_state::pointer self, const adopter_environment* environment,
   random_source random);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

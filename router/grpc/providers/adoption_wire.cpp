@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -28,7 +28,7 @@ missing_right(const wanted_server& server, const google::protobuf::ServiceDescri
   const auto cover
     = [](const std::vector<std::string>& patterns, const std::string& name) {
         return std::ranges::any_of(
-          patterns, [&](const auto& y) { return troupe::glob_matches(y, name); });
+          patterns, [&](const auto& y) { return glob_matches(y, name); });
       };
   if (!cover(server.permitted, x.full_name()))
     return server.is_of_dubbo
@@ -68,11 +68,11 @@ void adoption::tick() {
 }
 
 void adoption::ask(std::string path, const std::string& request, step then) {
-  call_ = std::make_shared<grpc_call>();
+  call_ = std::make_shared<call>();
   call_->path = std::move(path);
   append_grpc_message(request, call_->body);
   call_->deadline = with_.now() + with_.config.check_deadline;
-  call_->changed = [this, then](grpc_call& x) {
+  call_->changed = [this, then](call& x) {
     if (is_answered(*x.result()))
       (this->*then)(*x.result(), x.next().value_or(""));
   };
@@ -233,4 +233,4 @@ void adoption::lose(const std::string& why) {
   next_round_ = with_.now() + with_.config.check_interval / 5;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -18,12 +18,12 @@
 #include <set>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 class adoption {
 public:
   struct tools {
-    std::shared_ptr<grpc_channel> channel;
+    std::shared_ptr<grpc::channel> channel;
     provider_config config;
     std::function<time_point()> now;
     std::function<void()>
@@ -43,7 +43,7 @@ public:
   /// Why some or all services take no calls, or empty.
   [[nodiscard]] const std::string& problem() const { return problem_; }
   [[nodiscard]] const wanted_server& wanted() const { return what_; }
-  [[nodiscard]] const std::shared_ptr<grpc_channel>& channel() const {
+  [[nodiscard]] const std::shared_ptr<grpc::channel>& channel() const {
     return with_.channel;
   }
 
@@ -66,7 +66,7 @@ private:
 
   wanted_server what_;
   tools with_;
-  std::shared_ptr<grpc_call> call_; // Null between rounds.
+  std::shared_ptr<call> call_; // Null between rounds.
   time_point next_round_ = time_point::min();
   std::optional<reflection_dialogue> dialogue_;
   std::optional<std::size_t> reflected_at_; // The channel's count of connections.
@@ -84,4 +84,4 @@ private:
   std::string problem_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -12,7 +12,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -124,7 +124,7 @@ error parse_descriptors(const std::string& content, protobuf::FileDescriptorSet&
 } // namespace
 
 bool names_method(const std::string& pattern, const protobuf::MethodDescriptor& x) {
-  return troupe::glob_matches(
+  return glob_matches(
     pattern, pattern.find('.') == std::string::npos ? x.name() : x.full_name());
 }
 
@@ -258,4 +258,4 @@ found_services reflection_dialogue::result() const {
   return all;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -14,7 +14,7 @@
 
 #include <google/protobuf/descriptor.pb.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 using service_descriptions = std::vector<std::shared_ptr<const service_description>>;
 
@@ -66,4 +66,4 @@ private:
     = false; // The reflection of Node.js loses the option that marks them.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

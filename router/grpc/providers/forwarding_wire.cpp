@@ -15,7 +15,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -33,10 +33,10 @@ class forwarded_stream final : public message_source,
                                public std::enable_shared_from_this<forwarded_stream> {
 public:
   forwarded_stream(
-    std::shared_ptr<grpc_call> call, const call_id& id, service_runtime& runtime)
+    std::shared_ptr<grpc::call> call, const call_id& id, service_runtime& runtime)
       : call_{std::move(call)}, id_{id}, runtime_{runtime} {
     call_->streams = true;
-    call_->changed = [this](grpc_call&) {
+    call_->changed = [this](grpc::call&) {
       if ((waiting_ || owes_report()) && !std::exchange(is_posted_, true))
         runtime_.post([weak = weak_from_this()] {
           if (const auto self = weak.lock())
@@ -93,7 +93,7 @@ private:
       next(std::exchange(waiting_, nullptr));
   }
 
-  std::shared_ptr<grpc_call> call_;
+  std::shared_ptr<grpc::call> call_;
   call_id id_;
   service_runtime& runtime_;
   std::uint64_t received_ = 0; // Bytes of the upload.
@@ -108,7 +108,7 @@ class forwarder {
 public:
   forwarder(
     std::shared_ptr<const service_description> description, const server_spec& server,
-    std::weak_ptr<grpc_channel> channel, service_runtime& runtime)
+    std::weak_ptr<grpc::channel> channel, service_runtime& runtime)
       : description_{std::move(description)}, channel_{std::move(channel)}, runtime_{
                                                                               runtime} {
     if (!server.group.empty())
@@ -172,17 +172,17 @@ public:
 
 private:
   struct running_call {
-    std::shared_ptr<grpc_call> call;
+    std::shared_ptr<grpc::call> call;
     responder to;
     const MethodDescriptor* translated = nullptr;
     bool keyed = false;
   };
 
-  std::shared_ptr<grpc_call>
+  std::shared_ptr<grpc::call>
   call_of(std::string_view path, const invocation& x, std::string_view request) {
-    auto result = std::make_shared<grpc_call>();
+    auto result = std::make_shared<grpc::call>();
     result->path = path;
-    result->fields = grpc_fields_of(x) + fields_;
+    result->fields = fields_of(x) + fields_;
     result->tells_head = x.from.empty() && x.id != call_id{}; // A turn has no id.
     result->uploads = x.uploads;
     if (!x.uploads)
@@ -197,7 +197,7 @@ private:
     if (!channel)
       return x.to(server_removed(), {outcome::not_executed});
     const auto place = running_.emplace(id, std::move(x));
-    place->second.call->changed = [this, place](grpc_call& call) {
+    place->second.call->changed = [this, place](grpc::call& call) {
       if (call.result())
         answer(running_.extract(place).mapped());
       else if (const auto head = call.take_head())
@@ -225,7 +225,7 @@ private:
   }
 
   std::shared_ptr<const service_description> description_;
-  std::weak_ptr<grpc_channel> channel_;
+  std::weak_ptr<grpc::channel> channel_;
   service_runtime& runtime_;
   std::string fields_;
   std::multimap<call_id, running_call> running_;
@@ -260,7 +260,7 @@ std::vector<method_definition> forwarded_methods(
 
 } // namespace
 
-std::string grpc_fields_of(const invocation& x) {
+std::string fields_of(const invocation& x) {
   auto result = x.metadata;
   const auto has_trace = result.starts_with("traceparent:")
                          || result.find("\ntraceparent:") != std::string::npos;
@@ -283,7 +283,7 @@ std::string grpc_fields_of(const invocation& x) {
 
 expected<service_definition> define_forwarded(
   const std::shared_ptr<const service_description>& description,
-  const wanted_server& wanted, const std::weak_ptr<grpc_channel>& channel,
+  const wanted_server& wanted, const std::weak_ptr<grpc::channel>& channel,
   const entity_node& node) {
   const auto& server = wanted.spec;
   const auto& service = description->service();
@@ -312,4 +312,4 @@ expected<service_definition> define_forwarded(
   return with_description(std::move(*result), &service);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

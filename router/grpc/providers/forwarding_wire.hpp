@@ -9,16 +9,16 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// The lines with the metadata of a call, or else its attachments, and with its trace and caller.
-[[nodiscard]] std::string grpc_fields_of(const invocation& x);
+[[nodiscard]] std::string fields_of(const invocation& x);
 
 /// Its host must run on the thread of the channel.
 /// Fails as `define_remote_entities` does.
 [[nodiscard]] expected<service_definition> define_forwarded(
   const std::shared_ptr<const service_description>& description,
-  const wanted_server& wanted, const std::weak_ptr<grpc_channel>& channel,
+  const wanted_server& wanted, const std::weak_ptr<grpc::channel>& channel,
   const entity_node& node);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 class kept_calls {
 public:
@@ -33,4 +33,4 @@ private:
   std::map<std::string, std::shared_ptr<keyed_calls>> all_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

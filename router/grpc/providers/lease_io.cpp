@@ -8,10 +8,10 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 void answer_lease(
-  const parts::board& node, http_request&& x, actors::client_identity who,
+  const parts::locator& node, http_request&& x, actors::client_identity who,
   const http_responder& respond) {
   const auto done = [respond](const expected<lease_state>& result) {
     const auto made = result ? service_response{200, lease_json(*result) + "\n"}
@@ -34,4 +34,4 @@ void answer_lease(
     done(fail(ec::stopping, "this node is not ready; try again soon"));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -2,17 +2,17 @@
 #pragma once
 
 #include "actors/access/rights.hpp"
-#include "actors/parts/board.hpp"
+#include "actors/parts/locator.hpp"
 #include "router/http/handler_io.hpp"
 
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 inline constexpr auto lease_path = std::string_view{"/providers"};
 
 void answer_lease(
-  const parts::board& node, http_request&& x, actors::client_identity who,
+  const parts::locator& node, http_request&& x, actors::client_identity who,
   const http_responder& respond);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -109,4 +109,4 @@ proto_files mend_loose_files(proto_files all) {
   return all;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -7,11 +7,11 @@
 
 #include <google/protobuf/descriptor.pb.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// By name.
 using proto_files = std::map<std::string, google::protobuf::FileDescriptorProto>;
 
 [[nodiscard]] proto_files mend_loose_files(proto_files all);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -1,4 +1,4 @@
-/// The adopter as its users see it. It is on the board of real nodes that have joined.
+/// The adopter as its users see it. It is in the locator of real nodes that have joined.
 #pragma once
 
 #include "actors/parts/document.hpp"
@@ -11,7 +11,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// The name of the document with the servers of `provider add`.
 inline constexpr auto servers_document = std::string_view{"provider-servers"};
@@ -36,9 +36,9 @@ using adopter_actor = caf::typed_actor<
   // Private: a server has changed; the actor's own timer.
   caf::reacts_to<caf::update_atom>, caf::reacts_to<caf::tick_atom>>;
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::lease_order)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::lease_request)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::lease_state)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::shared_servers)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_request)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_state)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::shared_servers)

@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// Makes gRPC servers providers.
 [[nodiscard]] parts::part providers_part();
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -18,16 +18,17 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
 using shown_receiver = parts::receiver<parts::shown>;
 
-constexpr auto added_servers = apps::catalog_document{
+constexpr auto added_servers = catalog_document{
   servers_document, "gRPC servers", "'provider add HOST:PORT' adds one"};
 
-expected<server_spec> typed_server(const parts::asked& in, const parts::invocation& x) {
+expected<server_spec>
+typed_server(const parts::rpc_context& in, const parts::invocation& x) {
   auto result = server_spec{
     .address = x.arguments[1],
     .group = x.value_of("--group"),
@@ -55,7 +56,7 @@ expected<server_spec> typed_server(const parts::asked& in, const parts::invocati
 }
 
 error change_servers(
-  const parts::asked& in, const parts::invocation& x, const shown_receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const shown_receiver& to) {
   if (x.arguments.size() != 2)
     return fail(
       ec::invalid_argument, fmt::format("write: provider {} HOST:PORT", x.arguments[0]));
@@ -78,7 +79,7 @@ error change_servers(
         "'provider add' has not added this server; 'provider list' shows those that it has");
     return server_list_text(*all);
   };
-  apps::edit_document(added_servers, in, x, change, to);
+  edit_document(added_servers, in, x, change, to);
   return {};
 }
 
@@ -115,7 +116,7 @@ view_servers(const list_versions& x, const known_providers& known) {
   return parts::shown{fmt::format("[{}]", fmt::join(rows, ",")), std::move(text)};
 }
 
-error list_servers(const parts::asked& in, const shown_receiver& to) {
+error list_servers(const parts::rpc_context& in, const shown_receiver& to) {
   auto query = apps::v1::DocumentQuery{};
   query.set_name(std::string{servers_document});
   in.ask(query, [in, to](const expected<list_versions>& list) {
@@ -132,7 +133,7 @@ error list_servers(const parts::asked& in, const shown_receiver& to) {
 } // namespace
 
 parts::command provider_command_with_servers() {
-  auto result = apps::provider_command();
+  auto result = provider_command();
   static const auto details
     = "provider add HOST:PORT           makes a gRPC server a provider, or changes it\n"
       "provider remove HOST:PORT        withdraws it; its calls in progress end\n"
@@ -149,17 +150,17 @@ parts::command provider_command_with_servers() {
                          {"--weight", "N"},
                          {"--group", "NAME"},
                          {"--idempotent", "METHOD,..."}});
-  result.run
-    = [others = result.run](
-        const parts::asked& in, const parts::invocation& x, const shown_receiver& to) {
-        const auto& action = x.arguments.front();
-        if (action != "add" && x.flags.size() > x.flags.count("--version"))
-          return fail(ec::invalid_argument, "only 'provider add' takes these flags");
-        if (action == "add" || action == "remove")
-          return change_servers(in, x, to);
-        return action == "list" ? list_servers(in, to) : others(in, x, to);
-      };
+  result.run = [others = result.run](
+                 const parts::rpc_context& in, const parts::invocation& x,
+                 const shown_receiver& to) {
+    const auto& action = x.arguments.front();
+    if (action != "add" && x.flags.size() > x.flags.count("--version"))
+      return fail(ec::invalid_argument, "only 'provider add' takes these flags");
+    if (action == "add" || action == "remove")
+      return change_servers(in, x, to);
+    return action == "list" ? list_servers(in, to) : others(in, x, to);
+  };
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

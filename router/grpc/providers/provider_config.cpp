@@ -3,7 +3,7 @@
 #include "router/grpc/client/channel_io.hpp"
 #include "router/grpc/providers/spec_wire.hpp"
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 using namespace std::chrono_literals;
 
@@ -51,4 +51,4 @@ error provider_config::validate() const {
   return check_ranges(keys(), *this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

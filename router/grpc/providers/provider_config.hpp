@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct provider_config {
   std::string servers{};
@@ -27,4 +27,4 @@ struct provider_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

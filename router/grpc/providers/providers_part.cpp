@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -43,7 +43,7 @@ std::vector<actors::child_spec> provider_children(parts::environment& in) {
       return own.error();
     const auto& config = in.config_of<provider_config>();
     auto* environment = in.make<adopter_environment>(adopter_environment{
-      host_environment_of(in), in.names, in.board, entity_node_of(in), config,
+      host_environment_of(in), in.names, in.locator, entity_node_of(in), config,
       tcp_channels(
         *in.loops, *in.context.clock,
         {config.networks, config.reply_max.bytes, config.check_deadline}),
@@ -58,16 +58,16 @@ std::vector<actors::child_spec> provider_children(parts::environment& in) {
         x.server->name + ' ' + to_string(x.name), environment->hosts.config);
     };
     const auto actor = engine.spawn(make_adopter, environment, in.random.fork());
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"adopter", start}};
 }
 
 void lease_for(
-  const parts::asked& in, const v1::LeaseCommand& x,
+  const parts::rpc_context& in, const v1::LeaseCommand& x,
   const parts::answer<v1::LeaseCommand>& to) {
-  const auto adopter = in.node->board->get<adopter_actor>();
+  const auto adopter = in.node->locator->get<adopter_actor>();
   if (!adopter)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   in.self
@@ -76,14 +76,14 @@ void lease_for(
       lease_request{
         from_wire(x.server()),
         x.leaving(),
-        {{}, in.who, parts::rights_of(in.who, in.node->board)}})
+        {{}, in.who, parts::rights_of(in.who, in.node->locator)}})
     .then([to](const lease_state& state) { to(to_wire(state)); }, to.failed());
 }
 
 void check_servers(
-  const parts::asked& in, const std::string& text,
+  const parts::rpc_context& in, const std::string& text,
   const std::function<void(const error&)>& done) {
-  if (!permits(parts::rights_of(in.who, in.node->board), actors::right::provide, "*"))
+  if (!permits(parts::rights_of(in.who, in.node->locator), actors::right::provide, "*"))
     return done(
       fail(ec::unauthorized, "adding and removing servers needs the right provide=*"));
   parts::parsed_by (&parse_server_list)(in, text, done);
@@ -98,11 +98,11 @@ parts::part providers_part() {
     .needs = {"data", "router", "types"},
     .config = {schema_of<provider_config>()},
     .children = provider_children,
-    .questions = {parts::using_services(parts::answering(lease_for))},
+    .rpcs = {parts::using_services(parts::answering(lease_for))},
     .commands = {provider_command_with_servers()},
     .documents
     = {{.name = servers_document, .journal_kind = "provider", .check = check_servers, .apply = &parts::sent_to<adopter_actor>}},
     .check_files = check_provider_files};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

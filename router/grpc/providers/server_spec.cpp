@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -69,4 +69,4 @@ error check_spec(const server_spec& x) {
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

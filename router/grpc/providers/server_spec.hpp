@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 inline constexpr auto descriptors_bytes_max = std::size_t{4} << 20U;
 
@@ -35,4 +35,4 @@ struct server_spec {
 /// Fails with ec::invalid_argument. Does not look into the descriptors.
 [[nodiscard]] error check_spec(const server_spec& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 std::string servers_setting_of(const toml_entry& root) {
   auto all = std::vector<server_spec>{};
@@ -49,11 +49,11 @@ error load_descriptors(server_spec& x) {
   if (auto why = check_spec(x); why || x.descriptors_file.empty())
     return why;
   const auto path = std::exchange(x.descriptors_file, {});
-  const auto content = apps::read_regular_file("the descriptors", path);
+  const auto content = actors::read_regular_file("the descriptors", path);
   if (!content)
     return content.error();
   const auto why = take_descriptors(*content, x);
   return why ? fail(ec::invalid_argument, path + ": " + sentence_of(why)) : why;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

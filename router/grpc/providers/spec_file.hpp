@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 /// Turns the tables `[[providers]]` into the value of the setting `provider.servers`.
 [[nodiscard]] std::string servers_setting_of(const toml_entry& root);
@@ -14,4 +14,4 @@ namespace troupe::router {
 /// Replaces `descriptors_file` by its content, and checks all of `x`.
 [[nodiscard]] error load_descriptors(server_spec& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

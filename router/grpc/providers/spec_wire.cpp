@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 #include <google/protobuf/util/json_util.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -143,4 +143,4 @@ expected<server_spec> parse_server_json(const std::string& text) {
   return from_wire(message);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -8,12 +8,12 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
-
-namespace v1 {
+namespace troupe::router::v1 {
 class LeaseCommand_Reply; // NOLINT(readability-identifier-naming): protoc names them.
 class ServerSpec;         // NOLINT(readability-identifier-naming)
-} // namespace v1
+} // namespace troupe::router::v1
+
+namespace troupe::router::grpc {
 
 [[nodiscard]] v1::ServerSpec to_wire(const server_spec& x);
 [[nodiscard]] server_spec from_wire(const v1::ServerSpec& x);
@@ -28,4 +28,4 @@ class ServerSpec;         // NOLINT(readability-identifier-naming)
 [[nodiscard]] expected<server_spec> parse_server_json(const std::string& text);
 [[nodiscard]] std::string lease_json(const lease_state& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 namespace {
 
@@ -141,4 +141,4 @@ std::map<std::string, const wanted_server*> wanted_servers::all() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

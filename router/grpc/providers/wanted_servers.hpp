@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::grpc {
 
 struct lease_request {
   server_spec server;
@@ -101,4 +101,4 @@ private:
   bool has_changed_ = true;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::grpc

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -61,4 +61,4 @@ bool absent_watches::was_deleted(std::string_view key, std::int64_t since) const
   return is_own && is_used() && version_of(cells_[place_of(key).index].load()) != since;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class absent_watches {
 public:
@@ -50,4 +50,4 @@ private:
   std::vector<std::atomic<std::uint64_t>> cells_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

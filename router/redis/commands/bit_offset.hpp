@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto bad_bit_offset = "ERR bit offset is not an integer or out of range";
 
@@ -22,4 +22,4 @@ parse_bit_offset(std::string_view text, unsigned unit_bits = 1) {
   return static_cast<std::uint64_t>(*number) * unit_bits;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

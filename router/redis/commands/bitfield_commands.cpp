@@ -15,7 +15,7 @@
 #include <array>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -142,8 +142,8 @@ std::string_view read_bitfield_plan(request_arguments words, bitfield_plan& out)
       continue;
     }
     auto step = bitfield_step{.overflow = overflow};
-    if (const auto trouble = read_bitfield_step(words, step); !trouble.empty())
-      return trouble;
+    if (const auto failure = read_bitfield_step(words, step); !failure.empty())
+      return failure;
     if (step.action != bitfield_action::read)
       out.size_min = std::max(out.size_min, (step.offset + step.type.width + 7) / 8);
     out.steps.push_back(step);
@@ -185,8 +185,8 @@ bool run_bitfield_plan(
 void bitfield_ro(
   const data_command& x, live_rows& rows, const limits&, std::string& out) {
   auto plan = bitfield_plan{};
-  if (const auto trouble = read_bitfield_plan(x.from(1), plan); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_bitfield_plan(x.from(1), plan); !failure.empty())
+    return put_error(out, failure);
   if (plan.size_min > 0)
     return put_error(out, "ERR BITFIELD_RO only supports the GET subcommand");
   put_bitfield_reads(out, plan, rows.find(x.arguments[0]));
@@ -196,8 +196,8 @@ void bitfield_ro(
 ///   | OVERFLOW WRAP | SAT | FAIL] ...
 std::string bitfield(const data_command& x, live_rows& rows, const limits& most) {
   auto plan = bitfield_plan{};
-  if (const auto trouble = read_bitfield_plan(x.from(1), plan); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_bitfield_plan(x.from(1), plan); !failure.empty())
+    return error_reply(failure);
   const auto key = x.arguments[0];
   const auto found = rows.find(key);
   auto reply = std::string{};
@@ -229,4 +229,4 @@ constexpr auto bitfield_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> bitfield_commands() { return bitfield_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

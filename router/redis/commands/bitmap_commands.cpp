@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -142,8 +142,8 @@ void bitpos(const data_command& x, live_rows& rows, const limits&, std::string& 
   if (!is_string(*found))
     return put_error(out, wrong_type);
   auto positions = bitmap_positions{};
-  if (const auto trouble = read_bitpos_range(x.from(2), positions); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_bitpos_range(x.from(2), positions); !failure.empty())
+    return put_error(out, failure);
   const auto range = positions.in(found->bytes);
   auto at = find_bit(found->bytes, range, *bit == 1);
   // Without a last position, the range includes the zeros behind the string.
@@ -241,4 +241,4 @@ constexpr auto bitmap_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> bitmap_commands() { return bitmap_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

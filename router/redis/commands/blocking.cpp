@@ -18,7 +18,7 @@
 #include <tuple>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -189,4 +189,4 @@ bool uses_awaited_key(
   return !holds_for_all_commands(x, std::cref(is_free));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Reads a timeout in seconds, as BLPOP has it. Returns Redis's error, or "" if there is none.
 [[nodiscard]] std::string read_block_seconds(std::string_view text, data_command& out);
@@ -75,4 +75,4 @@ may_serve_line(std::string_view line, const note& event, event_class type);
   const data_command& x, const awaited_keys& awaited,
   const std::function<bool(std::optional<std::string_view>)>& test);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -102,4 +102,4 @@ std::string channel_refusal(
     "NOPERM this user has no permissions to access one of the channels used as arguments");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the error for a client whose rights do not cover all keys; else nothing. Reads need
 /// the right to read, writes that to write. Writes that could show what a key contained need
@@ -21,4 +21,4 @@ refusal_of(const data_command& x, const actors::rights_ptr& rights);
 [[nodiscard]] std::string channel_refusal(
   std::string_view channel, actors::right needed, const actors::rights_ptr& rights);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

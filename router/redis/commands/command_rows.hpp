@@ -10,7 +10,7 @@
 #include <span>
 #include <type_traits>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto one_key = key_positions{1, 1, 1};
 inline constexpr auto all_keys = key_positions{1, -1, 1};
@@ -98,4 +98,4 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 [[nodiscard]] std::span<const command_spec> transaction_commands();
 [[nodiscard]] std::span<const command_spec> unsupported_commands();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <array>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -210,4 +210,4 @@ command_lookup look_up_command(request_arguments request) {
   return {spec, {}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct data_command;
 class live_rows;
@@ -190,7 +190,7 @@ inline constexpr auto export_remedy = "'troupe redis export FILE' writes an RDB 
 
 struct command_lookup {
   const command_spec* spec = nullptr;
-  std::string trouble; ///< If `spec` is null: why, in the words of Redis.
+  std::string failure; ///< If `spec` is null: why, in the words of Redis.
 };
 
 /// Finds the command or subcommand of a request, and checks the number of arguments.
@@ -214,4 +214,4 @@ void for_each_key(const command_spec& spec, request_arguments arguments, Visit v
     visit(arguments[static_cast<std::size_t>(i)]);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -206,8 +206,8 @@ constexpr auto restore_time_is_negative = std::int64_t{-2};
 
 /// RESTORE key time value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]
 std::string read_restore(request_arguments request, data_command& out) {
-  if (auto trouble = read_restore_options(request.subspan(4), out); !trouble.empty())
-    return trouble;
+  if (auto failure = read_restore_options(request.subspan(4), out); !failure.empty())
+    return failure;
   const auto time = parse_integer(request[2]);
   if (!time || *time < 0) {
     out.number = time ? restore_time_is_negative : restore_time_is_no_number;
@@ -297,4 +297,4 @@ constexpr auto copy_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> copy_commands() { return copy_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

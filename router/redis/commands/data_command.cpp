@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -134,8 +134,8 @@ std::string parse_data_command(
 std::variant<data_command, command_syntax_error>
 parse_data_command(const command_spec& spec, request_arguments request) {
   auto result = data_command{};
-  if (auto trouble = parse_data_command(spec, request, result); !trouble.empty())
-    return command_syntax_error{std::move(trouble)};
+  if (auto failure = parse_data_command(spec, request, result); !failure.empty())
+    return command_syntax_error{std::move(failure)};
   return result;
 }
 
@@ -143,7 +143,7 @@ std::optional<slot> common_slot(const data_command& x) {
   auto result = std::optional<slot>{};
   auto same = true;
   x.for_each_key([&](std::string_view key) {
-    auto in = key_slot(key);
+    auto in = storage::key_slot(key);
     same = same && (!result || *result == in);
     result = in;
   });
@@ -228,4 +228,4 @@ command_origin origin_of(std::string_view bytes) {
   return reader{bytes}.origin(result) ? result : command_origin{};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -18,7 +18,7 @@
 
 #include <boost/container/small_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Options of a command. The port checks which of them may be combined. They are sent
 /// between nodes, so no value is ever reused.
@@ -74,7 +74,7 @@ struct data_command {
   /// Calls `visit(key)` for each key, in order.
   template <class Visit>
   void for_each_key(Visit visit) const {
-    router::for_each_key(*spec, from(0), visit);
+    for_each_key(*spec, from(0), visit);
   }
 
   friend bool operator==(const data_command&, const data_command&) = default;
@@ -114,4 +114,4 @@ parse_data_command(const command_spec& spec, request_arguments request);
 /// The same for its origin.
 [[nodiscard]] command_origin origin_of(std::string_view bytes);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -21,7 +21,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -405,4 +405,4 @@ command_to_expire_rows(std::uint32_t database, std::span<const std::string_view>
   return database_command(expire_rows_id, {.id = database}, rows.first(count));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto scan_id = command_id{430};
 inline constexpr auto keys_id = command_id{431};
@@ -77,4 +77,4 @@ scan_reply(std::uint64_t cursor, const std::vector<std::string>& keys);
 [[nodiscard]] storage::command
 command_to_expire_rows(std::uint32_t database, std::span<const std::string_view> rows);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

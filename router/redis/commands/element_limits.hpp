@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Of those that are changed one by one, or drawn.
 inline constexpr auto one_command_elements_max = std::uint64_t{250'000};
@@ -33,4 +33,4 @@ inline constexpr auto evaluation_changed_bytes_max = std::size_t{256} << 20;
     to_text(most.reply_max));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::optional<std::uint64_t> parse_at_least(std::string_view text, std::int64_t least) {
   const auto number = parse_integer(text);
@@ -67,4 +67,4 @@ std::string too_many_members() {
     visited_members_max);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto count_is_negative = "ERR value is out of range, must be positive";
 inline constexpr auto key_count_is_wrong = "ERR numkeys should be greater than 0";
@@ -83,4 +83,4 @@ bool put_members(
 /// The error of a command that would visit more than `visited_members_max`.
 [[nodiscard]] std::string too_many_members();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include "router/redis/commands/resumed_commands.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::string refusal_if_full(const live_rows& rows, const command_spec& spec) {
   if (!rows.is_full() || !spec.has_flag("denyoom"))
@@ -34,4 +34,4 @@ void execute_on(
   rows.end_command();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the error -OOM if the command has the flag `denyoom`, and its database is full; else
 /// nothing. `execute_on` checks that until a command of the evaluation has written, as Redis does
@@ -26,4 +26,4 @@ inline void announce_arguments(const data_command& x, live_rows& rows) {
     rows.add_work(64 * x.arguments.size());
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

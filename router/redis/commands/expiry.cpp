@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -68,4 +68,4 @@ void put_until(
   rows.put(key, std::move(value));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto not_an_integer = "ERR value is not an integer or out of range";
 
@@ -46,4 +46,4 @@ void remove_expiry(live_rows& rows, std::string_view key, const storage::row_ref
 void put_until(
   live_rows& rows, std::string_view key, storage::row value, std::int64_t at);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

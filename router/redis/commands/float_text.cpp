@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::optional<long double> parse_float(std::string_view text) {
   constexpr auto text_bytes_max = std::size_t{5} * 1'024;
@@ -36,4 +36,4 @@ std::string to_float_text(long double x) {
   return result == "-0" ? "0" : result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Parses a number in any form of C, also "inf". Returns none for any other text, NaN, and
 /// numbers out of range.
@@ -17,4 +17,4 @@ namespace troupe::router {
 /// @pre `x` is finite.
 [[nodiscard]] std::string to_float_text(long double x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -13,7 +13,7 @@
 #include <cmath>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -254,4 +254,4 @@ constexpr auto hash_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> hash_commands() { return hash_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

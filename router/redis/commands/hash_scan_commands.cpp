@@ -20,7 +20,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -203,8 +203,8 @@ void hscan(const data_command& x, live_rows& rows, const limits& most, std::stri
     return put_error(out, wrong_type);
   auto options = scan_options{};
   if (hash.size() > 0)
-    if (const auto trouble = read_scan_options(x.from(2), options); !trouble.empty())
-      return put_error(out, trouble);
+    if (const auto failure = read_scan_options(x.from(2), options); !failure.empty())
+      return put_error(out, failure);
   const auto from = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));
   auto part = scan_names(hash, from, options, rows);
   if (!part)
@@ -362,4 +362,4 @@ constexpr auto hash_scan_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> hash_scan_commands() { return hash_scan_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <array>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -26,7 +26,7 @@ constexpr auto hll_keys_max = std::size_t{10'000};
 constexpr auto hll_bytes_max = 2 * hll_register_count + 16;
 
 /// Returns Redis's error, or "" if the row is absent or has the header of a HyperLogLog.
-std::string_view hll_trouble(const std::optional<storage::row_ref>& found) {
+std::string_view hll_failure(const std::optional<storage::row_ref>& found) {
   if (!found)
     return {};
   if (!is_string(*found))
@@ -56,8 +56,8 @@ hll_change raise_hll_of(live_rows& rows, storage::row& value, hll_mark x) {
 /// PFADD key [element ...]
 std::string pfadd(const data_command& x, live_rows& rows, const limits&) {
   const auto found = rows.find(x.arguments[0]);
-  if (const auto trouble = hll_trouble(found); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = hll_failure(found); !failure.empty())
+    return error_reply(failure);
   auto value = hll_copy(found);
   auto has_changed = !found;
   auto tried = hll_registers{}; // Spares a repeated element the search in a sparse value.
@@ -91,8 +91,8 @@ std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& ou
   rows.add_work(hll_register_count / 2);
   for (const auto key : x.arguments) {
     const auto found = rows.find(key);
-    if (const auto trouble = hll_trouble(found); !trouble.empty())
-      return std::string{trouble};
+    if (const auto failure = hll_failure(found); !failure.empty())
+      return std::string{failure};
     if (!found)
       continue;
     if (counts_one)
@@ -108,16 +108,16 @@ std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& ou
 /// turn a read into a record of the log, which costs more than to count again.
 void pfcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   auto all = hll_union{};
-  if (const auto trouble = read_hll_union(x, rows, all); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_hll_union(x, rows, all); !failure.empty())
+    return put_error(out, failure);
   put_integer(out, all.stored_count ? *all.stored_count : estimate_count(all.registers));
 }
 
 /// PFMERGE destination [key ...]
 std::string pfmerge(const data_command& x, live_rows& rows, const limits&) {
   auto all = hll_union{};
-  if (const auto trouble = read_hll_union(x, rows, all); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_hll_union(x, rows, all); !failure.empty())
+    return error_reply(failure);
   auto value = hll_copy(rows.find(x.arguments[0]));
   auto own = hll_registers{};
   if (
@@ -148,4 +148,4 @@ constexpr auto hyperloglog_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> hyperloglog_commands() { return hyperloglog_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -232,7 +232,8 @@ std::string staging_key(slot in) {
     auto result = std::vector<std::uint32_t>(storage::slot_count, 0);
     auto missing = result.size();
     for (auto tag = std::uint32_t{1}; missing > 0; ++tag)
-      if (auto& place = result[key_slot(std::to_string(tag)).value()]; place == 0) {
+      if (auto& place = result[storage::key_slot(std::to_string(tag)).value()];
+          place == 0) {
         place = tag;
         --missing;
       }
@@ -290,4 +291,4 @@ std::optional<digest_progress> read_digest_reply(std::string_view reply) {
   return text != nullptr ? digest_in(*text) : std::nullopt;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

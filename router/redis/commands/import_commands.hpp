@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// While a database follows a Redis, this is added to each expiry. Only the source may decide
 /// that a key has expired: a command that renews it may still be on its way.
@@ -69,4 +69,4 @@ struct digest_progress {
 /// Returns none for an error.
 [[nodiscard]] std::optional<digest_progress> read_digest_reply(std::string_view reply);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

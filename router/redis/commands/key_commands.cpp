@@ -12,7 +12,7 @@
 #include <array>
 #include <limits>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -73,8 +73,8 @@ std::string read_conditions(request_arguments words, data_command& out) {
 /// EXPIRE key time [NX | XX | GT | LT]
 template <time_unit In, bool FromNow>
 std::string read_expire(request_arguments request, data_command& out) {
-  if (auto trouble = read_conditions(request.subspan(3), out); !trouble.empty())
-    return trouble;
+  if (auto failure = read_conditions(request.subspan(3), out); !failure.empty())
+    return failure;
   if (FromNow)
     out.add(flag::from_now);
   return read_expiry(request[2], In, true, out);
@@ -182,4 +182,4 @@ constexpr auto key_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> key_commands() { return key_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <functional>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct database_report {
   std::uint32_t number = 0; ///< As SELECT names it.
@@ -38,4 +38,4 @@ public:
   virtual void reset_counts(const port_client& client, std::function<void()> done) = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

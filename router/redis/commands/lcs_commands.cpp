@@ -12,7 +12,7 @@
 #include <array>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -77,8 +77,8 @@ void lcs(
   if (!is_string(first) || !is_string(second))
     return put_error(out, "ERR The specified keys must contain string values");
   auto options = lcs_options{};
-  if (const auto trouble = read_lcs_options(x.from(2), options); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_lcs_options(x.from(2), options); !failure.empty())
+    return put_error(out, failure);
   if (first.bytes.size() * second.bytes.size() > lcs_pairs_max)
     return put_error(
       out, "ERR the strings are too long for LCS: the product of their lengths exceeds "
@@ -110,4 +110,4 @@ constexpr auto lcs_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> lcs_commands() { return lcs_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -151,4 +151,4 @@ constexpr auto lease_rows = std::array{
 
 std::span<const command_spec> lease_commands() { return lease_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

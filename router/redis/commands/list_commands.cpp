@@ -13,7 +13,7 @@
 #include <limits>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -281,8 +281,8 @@ std::string read_list_position(request_arguments words, list_position_options& o
 void list_position(
   const data_command& x, live_rows& rows, const list_limits& most, std::string& out) {
   auto options = list_position_options{};
-  if (const auto trouble = read_list_position(x.from(0), options); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_list_position(x.from(0), options); !failure.empty())
+    return put_error(out, failure);
   const auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return put_error(out, wrong_type);
@@ -351,4 +351,4 @@ constexpr auto list_command_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> list_commands() { return list_command_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -143,17 +143,17 @@ std::string read_list_multi_pop(request_arguments words, list_multi_pop_options&
 
 std::string read_list_blocking_multi_pop(request_arguments request, data_command& out) {
   auto options = list_multi_pop_options{};
-  const auto trouble = read_list_multi_pop(request.subspan(2), options);
-  return trouble.empty() ? read_block_seconds(request[1], out) : trouble;
+  const auto failure = read_list_multi_pop(request.subspan(2), options);
+  return failure.empty() ? read_block_seconds(request[1], out) : failure;
 }
 
 template <bool Blocks>
 std::string
 list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
   auto options = list_multi_pop_options{};
-  if (const auto trouble = read_list_multi_pop(x.from(Blocks ? 1 : 0), options);
-      !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_list_multi_pop(x.from(Blocks ? 1 : 0), options);
+      !failure.empty())
+    return error_reply(failure);
   for (const auto key : options.keys) {
     auto list = stored_list{rows, key};
     if (list.is_other())
@@ -253,4 +253,4 @@ constexpr auto list_pop_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> list_pop_commands() { return list_pop_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

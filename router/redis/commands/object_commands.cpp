@@ -14,7 +14,7 @@
 #include <array>
 #include <initializer_list>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -138,8 +138,8 @@ private:
     const auto* spec = find_command(request[0]);
     auto command = data_command{};
     TROUPE_ASSERT(spec != nullptr && spec->answer != nullptr);
-    const auto trouble = parse_data_command(*spec, request, command);
-    TROUPE_ASSERT(trouble.empty());
+    const auto failure = parse_data_command(*spec, request, command);
+    TROUPE_ASSERT(failure.empty());
     auto result = std::string{};
     spec->answer(command, *rows_, *most_, result);
     return result;
@@ -262,4 +262,4 @@ constexpr auto object_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> object_commands() { return object_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

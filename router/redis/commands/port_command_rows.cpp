@@ -3,7 +3,7 @@
 
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -278,4 +278,4 @@ constexpr auto port_rows = std::array{
 
 std::span<const command_spec> port_commands() { return port_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The connection that has sent a command.
 struct port_client {
@@ -96,4 +96,4 @@ public:
   }
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -87,4 +87,4 @@ constexpr auto pubsub_rows = std::array{
 
 std::span<const command_spec> pubsub_commands() { return pubsub_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

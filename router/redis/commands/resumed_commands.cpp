@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -139,4 +139,4 @@ resume_read(const data_command& x, live_rows& rows, const string_evaluator_confi
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

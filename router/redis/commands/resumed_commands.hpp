@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the command as if it waited only for this key. The result points into `x`'s texts.
 [[nodiscard]] data_command narrowed_to(const data_command& x, std::string_view key);
@@ -24,4 +24,4 @@ resume_write(const data_command& x, live_rows& rows, const string_evaluator_conf
 [[nodiscard]] std::string
 resume_read(const data_command& x, live_rows& rows, const string_evaluator_config& most);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -109,7 +109,7 @@ script_calls::refusal_of_call(const data_command& x, std::string_view name) cons
   auto is_in_slot = true;
   if (rows_.database().is_spread() && x.spec->group != "pubsub")
     x.for_each_key([&](std::string_view key) {
-      is_in_slot = is_in_slot && key_slot(key) == rows_.in();
+      is_in_slot = is_in_slot && storage::key_slot(key) == rows_.in();
     });
   if (is_in_slot)
     return {};
@@ -173,4 +173,4 @@ void script_calls::write_log(script_stop stop) const {
     log->stopped(script_.arguments.front());
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

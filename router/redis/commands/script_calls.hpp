@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class script_calls final : public script_host {
 public:
@@ -60,4 +60,4 @@ private:
   std::vector<std::pair<int, std::string>> lines_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <mutex>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class script_clock {
 public:
@@ -39,4 +39,4 @@ private:
   std::chrono::microseconds last_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

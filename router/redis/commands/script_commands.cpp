@@ -17,7 +17,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -55,8 +55,8 @@ std::string script_stop_reply(script_stop why, const string_evaluator_config& mo
 /// Returns the error if the script must not begin; else "".
 std::string_view script_refusal(
   const data_command& x, const script_header& header, const live_rows& rows) {
-  if (!header.trouble.empty())
-    return header.trouble;
+  if (!header.failure.empty())
+    return header.failure;
   const auto may_write = header.has_shebang && !header.is_read_only;
   if (may_write && is_read(x.spec->id))
     return "ERR Can not execute a script with write flag using *_ro command.";
@@ -72,7 +72,7 @@ std::string script_evaluate(
     = has_script(x) ? decode_script_caller(x.arguments.back()) : std::nullopt;
   if (!caller)
     return error_reply("ERR only the Redis port can send a script");
-  if (const auto wrong = key_count_trouble(x); !wrong.empty())
+  if (const auto wrong = key_count_failure(x); !wrong.empty())
     return error_reply(wrong);
   const auto text = x.arguments[x.arguments.size() - 2];
   const auto header = read_script_header(text);
@@ -228,7 +228,7 @@ bool names_a_digest(const command_spec& spec) {
          || spec.id == command_id{evalsha_ro_number};
 }
 
-std::string_view key_count_trouble(const data_command& x) {
+std::string_view key_count_failure(const data_command& x) {
   const auto count = parse_integer(x.arguments[1]);
   if (!count)
     return not_an_integer;
@@ -256,4 +256,4 @@ bool has_script(const data_command& x) {
 
 std::span<const command_spec> script_commands() { return script_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// What a script must know about its client.
 struct script_caller {
@@ -27,7 +27,7 @@ struct script_caller {
 [[nodiscard]] bool names_a_digest(const command_spec& spec);
 
 /// Returns Redis's error if the number of keys of a parsed command is wrong; else "".
-[[nodiscard]] std::string_view key_count_trouble(const data_command& x);
+[[nodiscard]] std::string_view key_count_failure(const data_command& x);
 
 /// Gives a parsed command the form that a master executes. `x` then points to the arguments.
 /// @param digest `script_digest(text)`
@@ -39,4 +39,4 @@ void attach_script(
 
 [[nodiscard]] bool has_script(const data_command& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

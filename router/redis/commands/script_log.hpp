@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Thread-safe; no function blocks.
 class script_log {
@@ -20,4 +20,4 @@ public:
   virtual void stopped(std::string_view digest) = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <set>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -194,8 +194,8 @@ void set_count_common(
   const data_command& x, live_rows& rows, const string_evaluator_config&,
   std::string& out) {
   auto options = set_count_options{};
-  if (const auto trouble = read_set_count(x.from(0), options); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_set_count(x.from(0), options); !failure.empty())
+    return put_error(out, failure);
   auto operands = set_operands{rows, options.keys};
   if (operands.has_other())
     return put_error(out, wrong_type);
@@ -243,4 +243,4 @@ constexpr auto set_algebra_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> set_algebra_commands() { return set_algebra_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -17,7 +17,7 @@
 #include <set>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -347,8 +347,8 @@ void set_scan(
     return put_error(out, wrong_type);
   auto part = set_scan_part{rows, most};
   if (members.size() > 0)
-    if (const auto trouble = part.read_options(x.from(2)); !trouble.empty())
-      return put_error(out, trouble);
+    if (const auto failure = part.read_options(x.from(2)); !failure.empty())
+      return put_error(out, failure);
   part.put(
     out, members,
     static_cast<std::uint32_t>(parse_set_cursor(x.arguments[1]).value_or(0)));
@@ -396,4 +396,4 @@ constexpr auto set_command_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> set_commands() { return set_command_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

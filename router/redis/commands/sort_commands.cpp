@@ -23,7 +23,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -340,8 +340,8 @@ void sort_answer(
   const data_command& x, live_rows& rows, const string_evaluator_config& most,
   std::string& out) {
   auto options = sort_options{};
-  if (const auto trouble = read_sort<MayStore>(x.from(0), options); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_sort<MayStore>(x.from(0), options); !failure.empty())
+    return put_error(out, failure);
   if (!options.pattern_option.empty() && rows.database().is_spread())
     return put_error(
       out, fmt::format(
@@ -349,13 +349,13 @@ void sort_answer(
   const auto store_at = options.store_at;
   auto run = sort_run{std::move(options), rows};
   auto values = sort_values{};
-  auto trouble = run.read(x.arguments[0]);
-  if (trouble.empty() && !rows.lacks_rows())
-    trouble = run.sort();
-  if (trouble.empty() && !rows.lacks_rows())
-    trouble = run.collect(values);
-  if (!trouble.empty())
-    put_error(out, trouble);
+  auto failure = run.read(x.arguments[0]);
+  if (failure.empty() && !rows.lacks_rows())
+    failure = run.sort();
+  if (failure.empty() && !rows.lacks_rows())
+    failure = run.collect(values);
+  if (!failure.empty())
+    put_error(out, failure);
   else if (store_at && !rows.lacks_rows())
     store_sort_values(x.arguments[*store_at], values, rows, most, out);
   else
@@ -394,4 +394,4 @@ std::string_view sort_pattern_option(const data_command& x) {
   return read_sort<true>(x.from(0), options).empty() ? options.pattern_option : "";
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

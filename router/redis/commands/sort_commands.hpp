@@ -5,10 +5,10 @@
 
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns "BY" or "GET" if `x` is a SORT or SORT_RO that reads keys by a pattern of that option.
 /// Else the result is empty.
 [[nodiscard]] std::string_view sort_pattern_option(const data_command& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

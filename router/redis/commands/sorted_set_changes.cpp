@@ -3,7 +3,7 @@
 #include "router/redis/commands/element_limits.hpp"
 #include "router/redis/protocol/reply.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 void save_sorted_set(
   stored_sorted_set& set, live_rows& rows, std::string_view key, std::string_view event) {
@@ -49,4 +49,4 @@ std::string store_sorted_set(
   return integer_reply(static_cast<std::int64_t>(members.size()));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

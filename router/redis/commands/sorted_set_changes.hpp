@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Saves a set that has changed, and notifies `event`, and "del" if the set is empty.
 void save_sorted_set(
@@ -28,4 +28,4 @@ void save_sorted_set(
   live_rows& rows, std::string_view key, std::span<const scored_member> members,
   std::string_view event);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 
 #include <boost/container/small_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -88,8 +88,8 @@ zadd_score(const zadd_request& asked, double given, std::optional<double> old) {
 template <bool Increments>
 std::string zadd(const data_command& x, live_rows& rows, const limits&) {
   auto asked = zadd_request{.increments = Increments};
-  if (const auto trouble = read_zadd(x.from(0), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_zadd(x.from(0), asked); !failure.empty())
+    return error_reply(failure);
   auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return error_reply(wrong_type);
@@ -204,4 +204,4 @@ constexpr auto sorted_set_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> sorted_set_commands() { return sorted_set_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

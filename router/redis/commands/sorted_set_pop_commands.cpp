@@ -15,7 +15,7 @@
 #include <optional>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -96,8 +96,8 @@ std::string read_zpop(request_arguments words, zpop_request& out) {
 template <bool TakesMax>
 std::string zpop(const data_command& x, live_rows& rows, const limits& most) {
   auto asked = zpop_request{.takes_max = TakesMax};
-  if (const auto trouble = read_zpop(x.from(0), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_zpop(x.from(0), asked); !failure.empty())
+    return error_reply(failure);
   if (x.arguments.size() == 2)
     asked.form = member_form_of(true, x.protocol());
   return zpop_first(asked, x.protocol(), rows, most).value_or("*0\r\n");
@@ -149,16 +149,16 @@ std::string read_zmpop(request_arguments words, zpop_request& out) {
 template <std::size_t Skipped>
 std::string check_zmpop(request_arguments request, data_command& out) {
   auto asked = zpop_request{};
-  const auto trouble = read_zmpop(request.subspan(1 + Skipped), asked);
-  return trouble.empty() && Skipped > 0 ? read_block_seconds(request[1], out) : trouble;
+  const auto failure = read_zmpop(request.subspan(1 + Skipped), asked);
+  return failure.empty() && Skipped > 0 ? read_block_seconds(request[1], out) : failure;
 }
 
 template <std::size_t Skipped>
 std::string zmpop(const data_command& x, live_rows& rows, const limits& most) {
   auto asked
     = zpop_request{.reply = zpop_reply::key_and_members, .form = member_form::pair};
-  if (const auto trouble = read_zmpop(x.from(Skipped), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_zmpop(x.from(Skipped), asked); !failure.empty())
+    return error_reply(failure);
   if (auto result = zpop_first(asked, x.protocol(), rows, most))
     return *std::move(result);
   return nothing_yet(x, rows, null_array_reply(x.protocol()));
@@ -199,4 +199,4 @@ constexpr auto sorted_set_pop_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> sorted_set_pop_commands() { return sorted_set_pop_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -74,8 +74,8 @@ std::string read_zrange(request_arguments words, zrange_form form, zrange_reques
   words = words.subspan(form.stores ? 2 : 1);
   out.range.kind = form.kind;
   out.is_reverse = form.is_reverse;
-  if (auto trouble = read_zrange_options(words.subspan(2), form, out); !trouble.empty())
-    return trouble;
+  if (auto failure = read_zrange_options(words.subspan(2), form, out); !failure.empty())
+    return failure;
   if (out.count != -1 && out.range.kind == range_kind::rank)
     return "ERR syntax error, LIMIT is only supported in combination with either BYSCORE "
            "or BYLEX";
@@ -109,8 +109,8 @@ template <const zrange_form& Form>
 void zrange(
   const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   auto asked = zrange_request{};
-  if (const auto trouble = read_zrange(x.from(0), Form, asked); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_zrange(x.from(0), Form, asked); !failure.empty())
+    return put_error(out, failure);
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
@@ -127,8 +127,8 @@ void zrange(
 
 std::string zrangestore(const data_command& x, live_rows& rows, const limits& most) {
   auto asked = zrange_request{};
-  if (const auto trouble = read_zrange(x.from(0), zrange_stores, asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_zrange(x.from(0), zrange_stores, asked); !failure.empty())
+    return error_reply(failure);
   const auto set = stored_sorted_set{rows, x.arguments[1]};
   if (set.is_other())
     return error_reply(wrong_type);
@@ -147,8 +147,8 @@ std::string check_member_range(request_arguments request, data_command&) {
 template <range_kind Kind>
 void zcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   auto range = member_range{Kind};
-  if (const auto trouble = range.read(x.arguments[1], x.arguments[2]); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = range.read(x.arguments[1], x.arguments[2]); !failure.empty())
+    return put_error(out, failure);
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
@@ -158,8 +158,8 @@ void zcount(const data_command& x, live_rows& rows, const limits&, std::string& 
 template <range_kind Kind>
 std::string zremrange(const data_command& x, live_rows& rows, const limits& most) {
   auto range = member_range{Kind};
-  if (const auto trouble = range.read(x.arguments[1], x.arguments[2]); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = range.read(x.arguments[1], x.arguments[2]); !failure.empty())
+    return error_reply(failure);
   auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return error_reply(wrong_type);
@@ -229,4 +229,4 @@ std::span<const command_spec> sorted_set_range_commands() {
   return sorted_set_range_rows;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -18,7 +18,7 @@
 #include <set>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -134,8 +134,8 @@ void zscan(const data_command& x, live_rows& rows, const limits& most, std::stri
     return put_error(out, wrong_type);
   auto part = zscan_part{rows, most};
   if (set.size() > 0)
-    if (const auto trouble = part.read_options(x.from(2)); !trouble.empty())
-      return put_error(out, trouble);
+    if (const auto failure = part.read_options(x.from(2)); !failure.empty())
+      return put_error(out, failure);
   part.put(
     out, set, static_cast<std::uint32_t>(parse_zscan_cursor(x.arguments[1]).value_or(0)));
 }
@@ -232,4 +232,4 @@ constexpr auto sorted_set_scan_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> sorted_set_scan_commands() { return sorted_set_scan_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

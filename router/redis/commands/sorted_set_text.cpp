@@ -9,7 +9,7 @@
 #include <cmath>
 #include <cstdlib>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -132,4 +132,4 @@ bool member_writer::put(
   return fits();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Parses a number in any form of C, also "inf". Returns none for any other text, NaN, and
 /// numbers out of range.
@@ -74,4 +74,4 @@ private:
   std::uint64_t size_max_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -212,9 +212,9 @@ std::string read_zcombine_options(
       return i + value_count < words.size() && equals_ignoring_case(words[i], x);
     };
     if (has_weights && is("weights", out.inputs.size())) {
-      if (auto trouble = read_zweights(words.subspan(i + 1), out.inputs);
-          !trouble.empty())
-        return trouble;
+      if (auto failure = read_zweights(words.subspan(i + 1), out.inputs);
+          !failure.empty())
+        return failure;
       i += out.inputs.size();
     } else if (has_weights && is("aggregate", 1)) {
       const auto aggregate = parse_zaggregate(words[++i]);
@@ -246,7 +246,7 @@ bool open_zinput(live_rows& rows, std::string_view key, zinput& out) {
 }
 
 struct zcombined {
-  std::string trouble{};
+  std::string failure{};
   std::vector<scored_member> members{}; // In order, unless they are only counted.
   bool with_scores = false;
 };
@@ -256,16 +256,16 @@ zcombined
 zcombine(const data_command& x, live_rows& rows, zcombination how, zcombined_to to) {
   const auto words = x.from(to == zcombined_to::key ? 1 : 0);
   auto keys = request_arguments{};
-  if (auto trouble = read_zcombine_keys(words, x.spec->name, keys); !trouble.empty())
-    return {std::move(trouble)};
+  if (auto failure = read_zcombine_keys(words, x.spec->name, keys); !failure.empty())
+    return {std::move(failure)};
   auto asked = zcombine_request{};
   for (const auto key : keys)
     if (!open_zinput(rows, key, asked.inputs.emplace_back()))
       return {wrong_type};
-  if (auto trouble
+  if (auto failure
       = read_zcombine_options(words.subspan(1 + keys.size()), how, to, asked);
-      !trouble.empty())
-    return {std::move(trouble)};
+      !failure.empty())
+    return {std::move(failure)};
   auto combiner = zcombiner{asked};
   auto members = combiner.combine(how);
   constexpr auto work_per_step = 256; // A step takes up to a microsecond.
@@ -283,8 +283,8 @@ template <zcombination How>
 void zcombine_reply(
   const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   const auto done = zcombine(x, rows, How, zcombined_to::reply);
-  if (!done.trouble.empty())
-    return put_error(out, done.trouble);
+  if (!done.failure.empty())
+    return put_error(out, done.failure);
   const auto begin = out.size();
   auto members = member_writer{
     out, done.members.size(), member_form_of(done.with_scores, x.protocol()),
@@ -297,15 +297,15 @@ void zcombine_reply(
 template <zcombination How>
 std::string zcombine_store(const data_command& x, live_rows& rows, const limits&) {
   const auto done = zcombine(x, rows, How, zcombined_to::key);
-  if (!done.trouble.empty())
-    return error_reply(done.trouble);
+  if (!done.failure.empty())
+    return error_reply(done.failure);
   return store_sorted_set(rows, x.arguments[0], done.members, x.spec->name);
 }
 
 void zintercard(const data_command& x, live_rows& rows, const limits&, std::string& out) {
   const auto done = zcombine(x, rows, zcombination::intersect, zcombined_to::count);
-  if (!done.trouble.empty())
-    return put_error(out, done.trouble);
+  if (!done.failure.empty())
+    return put_error(out, done.failure);
   put_integer(out, static_cast<std::int64_t>(done.members.size()));
 }
 
@@ -375,4 +375,4 @@ std::span<const command_spec> sorted_set_union_commands() {
   return sorted_set_union_rows;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

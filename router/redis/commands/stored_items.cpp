@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -306,4 +306,4 @@ bool store_piece(live_rows& rows, std::string_view key, std::string_view piece) 
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

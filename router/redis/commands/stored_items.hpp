@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Where a walk through a value continues. It is valid as long as the value does not change.
 struct walk_cursor {
@@ -42,4 +42,4 @@ bool walk_value(
 [[nodiscard]] bool
 store_piece(live_rows& rows, std::string_view key, std::string_view piece);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 #include <optional>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -70,8 +70,8 @@ std::string read_xtrim_options(request_arguments& words, xtrim_request& out) {
   while (words.size() >= 2) {
     const auto is = [&](std::string_view x) { return equals_ignoring_case(words[0], x); };
     if (is("maxlen") || is("minid")) {
-      if (auto trouble = read_xtrim_threshold(words, out); !trouble.empty())
-        return trouble;
+      if (auto failure = read_xtrim_threshold(words, out); !failure.empty())
+        return failure;
       continue;
     }
     if (!is("limit"))
@@ -100,8 +100,8 @@ std::string check_xtrim_options(const xtrim_request& x, bool must_trim) {
 /// key MAXLEN|MINID [=|~] threshold [LIMIT count]
 std::string read_xtrim(request_arguments words, xtrim_request& out) {
   words = words.subspan(1);
-  if (auto trouble = read_xtrim_options(words, out); !trouble.empty())
-    return trouble;
+  if (auto failure = read_xtrim_options(words, out); !failure.empty())
+    return failure;
   return words.empty() ? check_xtrim_options(out, true) : "ERR syntax error";
 }
 
@@ -117,16 +117,16 @@ bool read_xadd_id(std::string_view text, xadd_request& out) {
 /// key [NOMKSTREAM] [options of XTRIM] id field value [field value ...]
 std::string read_xadd(request_arguments words, xadd_request& out) {
   for (words = words.subspan(1);; words = words.subspan(1)) {
-    if (auto trouble = read_xtrim_options(words, out.trim); !trouble.empty())
-      return trouble;
+    if (auto failure = read_xtrim_options(words, out.trim); !failure.empty())
+      return failure;
     if (words.empty() || !equals_ignoring_case(words[0], "nomkstream"))
       break;
     out.creates = false;
   }
   if (!words.empty() && !read_xadd_id(words[0], out))
     return bad_stream_id;
-  if (auto trouble = check_xtrim_options(out.trim, false); !trouble.empty())
-    return trouble;
+  if (auto failure = check_xtrim_options(out.trim, false); !failure.empty())
+    return failure;
   if (words.size() < 3 || words.size() % 2 == 0)
     return "ERR wrong number of arguments for 'xadd' command";
   out.fields = words.subspan(1);
@@ -180,8 +180,8 @@ xadd_id(const xadd_request& asked, stream_id last, std::uint64_t wall_ms) {
 
 std::string xadd(const data_command& x, live_rows& rows, const limits&) {
   auto asked = xadd_request{};
-  if (const auto trouble = read_xadd(x.from(0), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xadd(x.from(0), asked); !failure.empty())
+    return error_reply(failure);
   const auto key = x.arguments[0];
   auto stream = stored_stream{rows, key};
   if (stream.is_other())
@@ -211,8 +211,8 @@ std::string xadd(const data_command& x, live_rows& rows, const limits&) {
 
 std::string xtrim(const data_command& x, live_rows& rows, const limits&) {
   auto asked = xtrim_request{};
-  if (const auto trouble = read_xtrim(x.from(0), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xtrim(x.from(0), asked); !failure.empty())
+    return error_reply(failure);
   auto stream = stored_stream{rows, x.arguments[0]};
   if (stream.is_other())
     return error_reply(wrong_type);
@@ -239,8 +239,8 @@ std::string xdel(const data_command& x, live_rows& rows, const limits&) {
   if (x.from(1).size() > one_command_elements_max)
     return error_reply(one_command_refusal("entries"));
   auto ids = std::vector<stream_id>{};
-  if (const auto trouble = read_stream_ids(x.from(1), ids); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_stream_ids(x.from(1), ids); !failure.empty())
+    return error_reply(failure);
   auto removed = std::int64_t{0};
   for (const auto id : ids)
     removed += stream.remove(id) ? 1 : 0;
@@ -269,10 +269,10 @@ struct xrange_request {
 /// key start end [COUNT count]
 template <bool IsReverse>
 std::string read_xrange(request_arguments words, xrange_request& out) {
-  if (auto trouble = read_first_id(words[IsReverse ? 2 : 1], out.first); !trouble.empty())
-    return trouble;
-  if (auto trouble = read_last_id(words[IsReverse ? 1 : 2], out.last); !trouble.empty())
-    return trouble;
+  if (auto failure = read_first_id(words[IsReverse ? 2 : 1], out.first); !failure.empty())
+    return failure;
+  if (auto failure = read_last_id(words[IsReverse ? 1 : 2], out.last); !failure.empty())
+    return failure;
   for (words = words.subspan(3); !words.empty(); words = words.subspan(2)) {
     if (words.size() < 2 || !equals_ignoring_case(words[0], "count"))
       return "ERR syntax error";
@@ -288,8 +288,8 @@ template <bool IsReverse>
 void xrange(
   const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   auto asked = xrange_request{};
-  if (const auto trouble = read_xrange<IsReverse>(x.from(0), asked); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_xrange<IsReverse>(x.from(0), asked); !failure.empty())
+    return put_error(out, failure);
   const auto stream = stored_stream{rows, x.arguments[0]};
   if (stream.is_other())
     return put_error(out, wrong_type);
@@ -343,8 +343,8 @@ std::string read_xsetid(request_arguments words, xsetid_request& out) {
 
 std::string xsetid(const data_command& x, live_rows& rows, const limits&) {
   auto asked = xsetid_request{};
-  if (const auto trouble = read_xsetid(x.from(0), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xsetid(x.from(0), asked); !failure.empty())
+    return error_reply(failure);
   auto stream = stored_stream{rows, x.arguments[0]};
   if (!stream.exists())
     return error_reply(stream.is_other() ? wrong_type : "ERR no such key");
@@ -395,4 +395,4 @@ constexpr auto stream_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> stream_commands() { return stream_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <array>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -67,8 +67,8 @@ std::string read_xgroup_options(const data_command& x, xgroup_options& out) {
 template <std::string (*Subcommand)(xgroup_call&)>
 std::string xgroup(const data_command& x, live_rows& rows, const limits&) {
   auto options = xgroup_options{};
-  if (const auto trouble = read_xgroup_options(x, options); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xgroup_options(x, options); !failure.empty())
+    return error_reply(failure);
   auto stream = stored_stream{rows, x.arguments[1]};
   if (stream.is_other())
     return error_reply(wrong_type);
@@ -205,4 +205,4 @@ constexpr auto stream_group_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> stream_group_commands() { return stream_group_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

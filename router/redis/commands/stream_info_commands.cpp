@@ -14,7 +14,7 @@
 #include <limits>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -213,8 +213,8 @@ void xinfo(const data_command& x, live_rows& rows, const limits& most, std::stri
     return put_error(out, stream.is_other() ? wrong_type : "ERR no such key");
   const auto begin = out.size();
   auto writer = xinfo_writer{out, stream, x.protocol(), most};
-  if (const auto trouble = Subcommand(x, rows, stream, writer); !trouble.empty())
-    put_error(out, trouble);
+  if (const auto failure = Subcommand(x, rows, stream, writer); !failure.empty())
+    put_error(out, failure);
   else if (!writer.fits())
     replace_by_error(out, begin, reply_size_refusal(most));
 }
@@ -263,4 +263,4 @@ constexpr auto stream_info_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> stream_info_commands() { return stream_info_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -50,8 +50,8 @@ std::string xack(const data_command& x, live_rows& rows, const limits&) {
   if (x.from(2).size() > one_command_elements_max)
     return error_reply(one_command_refusal("entries"));
   auto ids = std::vector<stream_id>{};
-  if (const auto trouble = read_stream_ids(x.from(2), ids); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_stream_ids(x.from(2), ids); !failure.empty())
+    return error_reply(failure);
   auto removed = std::int64_t{0};
   for (const auto id : ids)
     removed += stream.groups().remove_pending(*group, id) ? 1 : 0;
@@ -92,8 +92,8 @@ std::string read_xpending(request_arguments words, xpending_request& out) {
   out.count = *count;
   if (words.size() > 3)
     out.consumer = words[3];
-  if (auto trouble = read_first_id(words[0], out.first); !trouble.empty())
-    return trouble;
+  if (auto failure = read_first_id(words[0], out.first); !failure.empty())
+    return failure;
   return read_last_id(words[1], out.last);
 }
 
@@ -159,8 +159,8 @@ bool put_xpending_entries(
 void xpending(
   const data_command& x, live_rows& rows, const limits& most, std::string& out) {
   auto asked = xpending_request{};
-  if (const auto trouble = read_xpending(x.from(0), asked); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_xpending(x.from(0), asked); !failure.empty())
+    return put_error(out, failure);
   const auto stream = stored_stream{rows, x.arguments[0]};
   const auto group = stream.groups().find(x.arguments[1]);
   if (!group)
@@ -319,9 +319,9 @@ std::string xclaim(const data_command& x, live_rows& rows, const limits& most) {
   if (!group)
     return error_reply(no_pending_group(x, stream));
   auto asked = xclaim_request{};
-  if (const auto trouble = read_xclaim(x.from(3), rows.wall_ms(), asked);
-      !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xclaim(x.from(3), rows.wall_ms(), asked);
+      !failure.empty())
+    return error_reply(failure);
   auto claimer = xclaimer{x, rows, stream, *group, asked.terms};
   if (!xclaim_fits(stream, claimer, asked, most))
     return error_reply(reply_size_refusal(most));
@@ -360,8 +360,8 @@ std::string read_xautoclaim(request_arguments words, xautoclaim_request& out) {
   if (!idle)
     return "ERR Invalid min-idle-time argument for XAUTOCLAIM";
   out.terms.idle_ms_min = *idle;
-  if (auto trouble = read_first_id(words[4], out.first); !trouble.empty())
-    return trouble;
+  if (auto failure = read_first_id(words[4], out.first); !failure.empty())
+    return failure;
   for (auto i = std::size_t{5}; i < words.size(); ++i) {
     if (i + 1 < words.size() && equals_ignoring_case(words[i], "count")) {
       const auto count = parse_integer(words[++i]).value_or(0);
@@ -409,8 +409,8 @@ xautoclaim_plan plan_xautoclaim(
 
 std::string xautoclaim(const data_command& x, live_rows& rows, const limits& most) {
   auto asked = xautoclaim_request{.terms = {.delivered_ms = rows.wall_ms()}};
-  if (const auto trouble = read_xautoclaim(x.from(0), asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xautoclaim(x.from(0), asked); !failure.empty())
+    return error_reply(failure);
   auto stream = stored_stream{rows, x.arguments[0]};
   const auto group = stream.groups().find(x.arguments[1]);
   if (!group)
@@ -457,4 +457,4 @@ constexpr auto stream_pending_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> stream_pending_commands() { return stream_pending_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 bool stream_progress::has_gap_from(stream_id first) const {
   const auto gap = history_.max_deleted_id;
@@ -53,4 +53,4 @@ stream_consumer meet_consumer(
   return *std::move(found);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

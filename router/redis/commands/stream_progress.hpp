@@ -9,7 +9,7 @@
 #include <optional>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Valid while no entry is added or removed.
 class stream_progress {
@@ -38,4 +38,4 @@ stream_consumer meet_consumer(
   stored_stream& stream, const stream_group& group, std::string_view name,
   live_rows& rows, std::string_view key);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

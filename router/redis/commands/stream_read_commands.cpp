@@ -21,7 +21,7 @@
 #include <optional>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -73,16 +73,16 @@ std::string read_xread(
     const auto is = [&](std::string_view x, std::size_t value_count) {
       return i + value_count < words.size() && equals_ignoring_case(words[i], x);
     };
-    auto trouble = std::string{};
+    auto failure = std::string{};
     if (is("block", 1)) {
-      trouble = read_block_milliseconds(words[++i], timeout);
+      failure = read_block_milliseconds(words[++i], timeout);
     } else if (is("count", 1)) {
       const auto count = parse_integer(words[++i]);
       if (!count)
         return not_an_integer;
       out.count = *count > 0 ? static_cast<std::uint64_t>(*count) : xread_request{}.count;
     } else if (is("streams", 1)) {
-      trouble = read_xread_streams(words, i + 1, out);
+      failure = read_xread_streams(words, i + 1, out);
     } else if (is("group", 2)) {
       if (!is_group)
         return only_for_xreadgroup("GROUP");
@@ -95,8 +95,8 @@ std::string read_xread(
     } else {
       return "ERR syntax error";
     }
-    if (!trouble.empty())
-      return trouble;
+    if (!failure.empty())
+      return failure;
   }
   if (out.keys.empty())
     return "ERR syntax error";
@@ -207,8 +207,8 @@ void xread(const data_command& x, live_rows& rows, const limits& most, std::stri
     return;
   }
   auto asked = xread_request{};
-  if (const auto trouble = read_xread(x.from(0), false, asked); !trouble.empty())
-    return put_error(out, trouble);
+  if (const auto failure = read_xread(x.from(0), false, asked); !failure.empty())
+    return put_error(out, failure);
   auto reply = xread_reply{x.protocol(), most};
   auto last_ids = std::vector<std::string>{};
   for (auto i = std::size_t{0}; i < asked.keys.size(); ++i) {
@@ -319,11 +319,11 @@ void xreadgroup_pending(
 
 std::string xreadgroup(const data_command& x, live_rows& rows, const limits& most) {
   auto asked = xread_request{};
-  if (const auto trouble = read_xread(x.from(0), true, asked); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xread(x.from(0), true, asked); !failure.empty())
+    return error_reply(failure);
   auto last_ids = std::vector<stream_id>{};
-  if (const auto trouble = read_xreadgroup_ids(asked, rows, last_ids); !trouble.empty())
-    return error_reply(trouble);
+  if (const auto failure = read_xreadgroup_ids(asked, rows, last_ids); !failure.empty())
+    return error_reply(failure);
   auto reply = xread_reply{x.protocol(), most};
   for (auto i = std::size_t{0}; i < asked.keys.size() && !reply.is_full(); ++i) {
     if (const auto first = id_after(last_ids[i]))
@@ -362,4 +362,4 @@ std::string_view group_of_xreadgroup(const data_command& x) {
   return read_xread(x.from(0), true, asked).empty() ? asked.group.value_or("") : "";
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

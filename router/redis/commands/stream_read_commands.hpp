@@ -5,8 +5,8 @@
 
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 [[nodiscard]] std::string_view group_of_xreadgroup(const data_command& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -140,4 +140,4 @@ std::string bad_stream_subcommand(const data_command& x) {
     upper_case(x.spec->name.substr(0, x.spec->name.find('|'))));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

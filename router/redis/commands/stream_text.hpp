@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto bad_stream_id
   = "ERR Invalid stream ID specified as stream command argument";
@@ -70,4 +70,4 @@ struct counted_replies {
 /// @param x a subcommand of XGROUP or XINFO
 [[nodiscard]] std::string bad_stream_subcommand(const data_command& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::string& revise_string(
   live_rows& rows, std::string_view key, const std::optional<storage::row_ref>& found,
@@ -23,4 +23,4 @@ std::string& revise_string(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

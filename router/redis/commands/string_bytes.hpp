@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto string_too_long
   = "ERR string exceeds maximum allowed size (resp.bulk_max)";
@@ -20,4 +20,4 @@ inline constexpr auto string_too_long
   live_rows& rows, std::string_view key, const std::optional<storage::row_ref>& found,
   std::size_t size_min);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -326,11 +326,11 @@ std::string read_incrby(request_arguments request, data_command& out) {
 }
 
 std::string read_decrby(request_arguments request, data_command& out) {
-  auto trouble = read_incrby(request, out);
+  auto failure = read_incrby(request, out);
   if (out.number == std::numeric_limits<std::int64_t>::min())
     return "ERR decrement would overflow";
   out.number = -out.number;
-  return trouble;
+  return failure;
 }
 
 std::string add(const data_command& x, live_rows& rows, const limits&) {
@@ -438,4 +438,4 @@ constexpr auto string_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> string_commands() { return string_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -17,7 +17,7 @@
 #include <functional>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -31,7 +31,7 @@ std::optional<data_command> understand(const storage::command& what, slot in) {
     return result;
   auto at_home = true;
   result->for_each_key(
-    [&](std::string_view key) { at_home = at_home && key_slot(key) == in; });
+    [&](std::string_view key) { at_home = at_home && storage::key_slot(key) == in; });
   if (!at_home)
     result.reset();
   return result;
@@ -307,4 +307,4 @@ bool string_evaluator::answer(
   return !live.changed();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -27,7 +27,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct data_command;
 class script_log;
@@ -142,4 +142,4 @@ private:
     = std::make_unique<absent_watches>(config_.hash_seed);
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

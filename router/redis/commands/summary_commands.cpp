@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -112,4 +112,4 @@ data_command summary_of_key(std::string_view key) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

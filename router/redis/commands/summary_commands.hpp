@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr std::size_t summary_texts_max = 10;
 inline constexpr std::size_t summary_text_bytes_max = 200;
@@ -19,4 +19,4 @@ inline constexpr std::size_t summary_text_bytes_max = 200;
 /// with "...". For an absent key the array is empty.
 [[nodiscard]] data_command summary_of_key(std::string_view key);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

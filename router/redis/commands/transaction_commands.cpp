@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -52,7 +52,7 @@ bool transaction_share(std::string_view references, std::vector<data_command>& c
 }
 
 bool transaction_has_key(const live_rows& rows, std::string_view key) {
-  return !rows.database().is_spread() || key_slot(key) == rows.in();
+  return !rows.database().is_spread() || storage::key_slot(key) == rows.in();
 }
 
 /// Returns none if a command is malformed or unknown, or has a key of another slot.
@@ -235,4 +235,4 @@ bool holds_for_all_commands(
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

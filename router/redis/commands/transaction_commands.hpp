@@ -11,7 +11,7 @@
 #include <span>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class absent_watches;
 
@@ -35,4 +35,4 @@ void end_absent_watches(
 [[nodiscard]] bool holds_for_all_commands(
   const data_command& x, const std::function<bool(const data_command&)>& test);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -67,4 +67,4 @@ constexpr auto unsupported_rows = std::to_array<command_spec>({
 
 std::span<const command_spec> unsupported_commands() { return unsupported_rows; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct redis_action {
   std::string_view name;
@@ -24,4 +24,4 @@ struct redis_action {
 /// They use the flags --set and --database.
 [[nodiscard]] std::vector<redis_action> database_actions();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -119,4 +119,4 @@ std::vector<redis_action> database_actions() {
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -250,4 +250,4 @@ error database_list::change(
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// All that a port needs to send the commands of a database.
 struct database_place {
@@ -93,4 +93,4 @@ private:
 /// 100,000,000. It also takes "100MiB".
 [[nodiscard]] std::optional<std::uint64_t> parse_memory(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

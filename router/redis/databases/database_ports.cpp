@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -49,4 +49,4 @@ std::vector<database_port> database_ports_config::ports() const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

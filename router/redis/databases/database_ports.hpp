@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct database_port {
   std::string set;
@@ -26,4 +26,4 @@ struct database_ports_config {
   [[nodiscard]] std::vector<database_port> ports() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

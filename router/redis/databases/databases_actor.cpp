@@ -1,7 +1,7 @@
 #include "router/redis/databases/databases_actor.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "actors/parts/question.hpp"
+#include "actors/parts/rpc.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/redis/commands/database_commands.hpp"
@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -216,7 +216,7 @@ private:
     if (!own)
       return {{slot{0}, slot{storage::slot_count - 1}}};
     auto result = std::vector<storage::slot_range>{};
-    const auto map = in_.board->read()->map;
+    const auto map = in_.locator->read()->map;
     for (const auto& x : map->ranges())
       if (std::ranges::count(*own, x.shard) > 0)
         result.push_back(x.slots);
@@ -225,7 +225,7 @@ private:
 
   [[nodiscard]] std::vector<shard_id> mastered_shards() const {
     auto result = std::vector<shard_id>{};
-    const auto snapshot = in_.board->read();
+    const auto snapshot = in_.locator->read();
     for (const auto& [shard, route] : snapshot->map->shards())
       if (route.master == snapshot->self)
         result.push_back(shard);
@@ -325,7 +325,7 @@ private:
       };
       if (!count->ask(now(), add))
         continue;
-      in_.context->clock->after(self_, recent_count::patience, caf::tick_atom_v);
+      in_.context->clock->after(self_, recent_count::timeout, caf::tick_atom_v);
       count_sizes(
         what, spread, now() + keyspace_task_deadline,
         [this, count](const expected<database_sizes>& x) { count->counted(now(), x); });
@@ -376,4 +376,4 @@ databases_actor::behavior_type make_databases(
     [worker](caf::tick_atom) { worker->tick(); }};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,8 +9,8 @@
 #include "actors/base/random.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/document.hpp"
-#include "router/data/board.hpp"
 #include "router/data/data_client_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/redis/databases/directory.hpp"
 
 #include <cstddef>
@@ -19,7 +19,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct passed_work {
   database_work what;
@@ -44,7 +44,7 @@ using databases_actor = caf::typed_actor<
 struct databases_environment {
   const actors::actor_context* context = nullptr;
   database_directory* directory = nullptr;
-  const data_board* board = nullptr;
+  const snapshot_cell* locator = nullptr;
   disk* files = nullptr; ///< Of the node's data directory. Null: the list is not stored.
   data_client_actor client;
   std::size_t reply_bytes_max = 0;
@@ -57,7 +57,7 @@ struct databases_environment {
 databases_actor::behavior_type make_databases(
   databases_actor::pointer self, databases_environment in, random_source random);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::passed_work)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_edit)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::passed_work)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::list_edit)

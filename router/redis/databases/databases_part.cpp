@@ -16,31 +16,31 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
 void prepare_databases(parts::environment& in) {
   auto* directory = in.make<database_directory>();
-  if (auto* files = in.board->get<disk*>())
+  if (auto* files = in.locator->get<disk*>())
     if (const auto why = load_database_list(*files, *directory))
       in.context.log.error(
         "the stored list of databases cannot be used; Redis clients with a key need the catalog",
         "why", why);
-  in.board->put(directory);
+  in.locator->put(directory);
 }
 
 std::vector<actors::child_spec> databases_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    auto* directory = in.board->get<database_directory*>();
+    auto* directory = in.locator->get<database_directory*>();
     const auto actor = in.spawn_blocking(
       make_databases,
       databases_environment{
-        &in.context, directory, in.board->get<const data_board*>(),
-        in.board->get<disk*>(), in.board->get<data_client_actor>(),
+        &in.context, directory, in.locator->get<const snapshot_cell*>(),
+        in.locator->get<disk*>(), in.locator->get<data_client_actor>(),
         in.config_of<resp_limits>().request_max.bytes},
       in.random.fork());
-    in.board->put(actor);
+    in.locator->put(actor);
     directory->work_goes_to(
       [actor](database_work x) { caf::anon_send(actor, passed_work{std::move(x)}); });
     return actors::child_handle{actor};
@@ -51,25 +51,25 @@ std::vector<actors::child_spec> databases_children(parts::environment& in) {
 /// Changes the list, or only reads it from the catalog. `then` gets it as it is afterwards.
 template <class Query>
 void edit_list(
-  const parts::asked& in, const parts::answer<Query>& to,
+  const parts::rpc_context& in, const parts::answer<Query>& to,
   std::function<error(database_list&)> apply,
   std::function<void(const database_list&)> then) {
-  const auto actor = in.node->board->get<databases_actor>();
+  const auto actor = in.node->locator->get<databases_actor>();
   if (!actor)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-  const auto* directory = in.node->board->get<database_directory*>();
+  const auto* directory = in.node->locator->get<database_directory*>();
   in.self->request(actor, in.deadline, list_edit{std::move(apply)})
     .then(
       [directory, then = std::move(then)](caf::ok_atom) { then(*directory->list()); },
       to.failed());
 }
 
-void note_databases(const parts::asked& in, std::string kind, std::string text) {
+void note_databases(const parts::rpc_context& in, std::string kind, std::string text) {
   parts::note(in, {.kind = std::move(kind), .text = std::move(text), .author = in.who});
 }
 
 void list_sets(
-  const parts::asked& in, const v1::RedisSetsQuery&,
+  const parts::rpc_context& in, const v1::RedisSetsQuery&,
   const parts::answer<v1::RedisSetsQuery>& to) {
   edit_list(
     in, to, [](database_list&) { return error{}; },
@@ -87,7 +87,7 @@ void list_sets(
 }
 
 void bind_key(
-  const parts::asked& in, const v1::BindRedisKey& x,
+  const parts::rpc_context& in, const v1::BindRedisKey& x,
   const parts::answer<v1::BindRedisKey>& to) {
   edit_list(
     in, to,
@@ -129,7 +129,7 @@ error apply_settings(database_list& list, const v1::ConfigureRedisDatabase& x) {
 }
 
 void configure_database(
-  const parts::asked& in, const v1::ConfigureRedisDatabase& x,
+  const parts::rpc_context& in, const v1::ConfigureRedisDatabase& x,
   const parts::answer<v1::ConfigureRedisDatabase>& to) {
   edit_list(
     in, to, [x](database_list& list) { return apply_settings(list, x); },
@@ -168,11 +168,11 @@ parts::part redis_databases_part() {
     .config = {schema_of<database_ports_config>()},
     .prepare = prepare_databases,
     .children = databases_children,
-    .questions
-    = {parts::seeing(parts::answering(list_sets)), parts::answering(bind_key), parts::answering(configure_database)},
+    .rpcs
+    = {parts::for_viewers(parts::answering(list_sets)), parts::answering(bind_key), parts::answering(configure_database)},
     .documents
     = {{.name = database_list::document, .journal_kind = "keys", .apply = &parts::sent_to<databases_actor>}},
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -154,4 +154,4 @@ void database_directory::pass_on(database_work x) {
     refuse(x, fail(ec::busy, "this node has not joined its cluster yet"));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

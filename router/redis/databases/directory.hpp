@@ -1,6 +1,6 @@
 /// What this node knows about the databases of the cluster, and the commands on whole databases.
 ///
-/// The part `redis_databases` puts a `database_directory*` on the board when it is prepared.
+/// The part `redis_databases` puts a `database_directory*` in the locator when it is prepared.
 /// Thread-safe; no function blocks.
 #pragma once
 
@@ -19,7 +19,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The databases of a set that were counted, by their numbers. The spread one has no `bytes`.
 using database_sizes = std::map<std::uint32_t, database_size>;
@@ -115,4 +115,4 @@ private:
 /// Answers work that cannot be done.
 void refuse(const database_work& x, const error& why);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <utility>
 #include <variant>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -159,4 +159,4 @@ expected<scanned_keys> read_scan_reply(std::string_view reply) {
   return scanned_keys{static_cast<std::uint64_t>(*cursor), std::move(*keys)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A database, and how to reach it.
 struct keyspace {
@@ -50,4 +50,4 @@ struct scanned_keys {
 /// Reads a master's reply to SCAN. Fails with ec::malformed.
 [[nodiscard]] expected<scanned_keys> read_scan_reply(std::string_view reply);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

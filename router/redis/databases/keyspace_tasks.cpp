@@ -16,7 +16,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -370,4 +370,4 @@ void run_keyspace_task(port_task task, task_environment in, task_done done) {
     ->run();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 #include <memory>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct task_environment {
   shard_asker ask;
@@ -28,4 +28,4 @@ struct task_environment {
 
 void run_keyspace_task(port_task task, task_environment in, task_done done);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Publishes the `database_directory`, and answers questions about it.
 [[nodiscard]] parts::part redis_databases_part();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -16,7 +16,7 @@ bool recent_count::ask(time_point now, receiver to) {
   const auto begins = !counting_since_ && now >= next_count_at_;
   if (begins)
     counting_since_ = now;
-  if (counting_since_ && now < *counting_since_ + patience)
+  if (counting_since_ && now < *counting_since_ + timeout)
     waiting_.push_back(std::move(to));
   else
     to(sizes_);
@@ -38,7 +38,7 @@ void recent_count::counted(time_point now, const expected<database_sizes>& resul
 }
 
 void recent_count::tick(time_point now) {
-  if (counting_since_ && now >= *counting_since_ + patience)
+  if (counting_since_ && now >= *counting_since_ + timeout)
     answer_all();
 }
 
@@ -47,4 +47,4 @@ void recent_count::answer_all() {
     to(sizes_);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,16 +12,16 @@
 #include <optional>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class recent_count {
 public:
   using receiver = std::function<void(const database_sizes&)>;
 
-  static constexpr auto patience = duration{std::chrono::milliseconds{250}};
+  static constexpr auto timeout = duration{std::chrono::milliseconds{250}};
 
   /// Returns whether the caller must begin to count. It then calls `counted` at the end, and
-  /// `tick` after `patience`.
+  /// `tick` after `timeout`.
   [[nodiscard]] bool ask(time_point now, receiver to);
 
   /// After a failure, the former sizes stay.
@@ -39,4 +39,4 @@ private:
   std::vector<receiver> waiting_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include "router/redis/protocol/reply.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 error error_in_reply(const std::string& reply) {
   if (!reply.starts_with('-'))
@@ -29,4 +29,4 @@ std::string no_right_to_all_keys() {
   return error_reply("NOPERM this user has no permissions to write all keys");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct shard_request {
   slot in;
@@ -38,4 +38,4 @@ covers_all_keys(const actors::rights_ptr& rights, actors::right x) {
 /// The reply to a client that lacks these rights.
 [[nodiscard]] std::string no_right_to_all_keys();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -53,4 +53,4 @@ std::optional<storage::scan_place> spread_cursors::find(std::uint64_t cursor) co
                               : std::optional{storage::scan_place{in, found->second}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

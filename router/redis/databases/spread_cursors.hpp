@@ -16,7 +16,7 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 [[nodiscard]] std::uint64_t spread_cursor_of(const storage::scan_place& x);
 
@@ -38,4 +38,4 @@ private:
   std::size_t bytes_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <iterator>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -106,4 +106,4 @@ std::optional<storage::scan_place> spread_scan::next() const {
   return first.keys.empty() ? first.from : std::optional{first.keys.front().at};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

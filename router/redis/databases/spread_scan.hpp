@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct spread_key {
   storage::scan_place at;
@@ -62,4 +62,4 @@ private:
   std::deque<part> parts_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -18,7 +18,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct import_task {
   port_task what;
@@ -29,12 +29,12 @@ struct import_task_end {
   std::function<void()> deliver;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::import_task)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::import_task_end)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::import_task)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::import_task_end)
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -46,7 +46,7 @@ using import_tasks_actor = caf::typed_actor<
   // Private.
   caf::reacts_to<import_task_end>>;
 
-/// On the board. With a data client of their own, imports cannot fill the node's common one.
+/// In the locator. With a data client of their own, imports cannot fill the node's common one.
 struct import_client {
   data_client_actor actor;
 };
@@ -71,20 +71,20 @@ import_tasks_actor::behavior_type make_import_tasks(
 }
 
 std::vector<actors::child_spec> import_children(parts::environment& in) {
-  parts::start_on_demand(*in.board, "redis_import");
+  parts::start_on_demand(*in.locator, "redis_import");
   const auto start_tasks
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = engine.spawn(
-      make_import_tasks, &in.context, in.board->get<database_directory*>());
-    in.board->put(actor);
+      make_import_tasks, &in.context, in.locator->get<database_directory*>());
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   const auto start_client
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto client = engine.spawn(
-      make_data_client, in.board->get<const data_client_environment*>(),
+      make_data_client, in.locator->get<const data_client_environment*>(),
       in.random.fork());
-    in.board->put(import_client{client});
+    in.locator->put(import_client{client});
     return actors::child_handle{client};
   };
   return {{"redis-import-tasks", start_tasks}, {"redis-import-client", start_client}};
@@ -95,10 +95,10 @@ error not_ready_for_imports() {
 }
 
 template <class Request>
-void ask_for_import(const parts::asked& in, Request x, const rows_answered& done) {
+void ask_for_import(const parts::rpc_context& in, Request x, const rows_answered& done) {
   x.time_left = import_call_deadline;
-  parts::demand(*in.node->board, "redis_import");
-  if (const auto client = in.node->board->get<import_client>().actor)
+  parts::demand(*in.node->locator, "redis_import");
+  if (const auto client = in.node->locator->get<import_client>().actor)
     ask_data(in.self, client, std::move(x), done);
   else
     done(not_ready_for_imports());
@@ -111,7 +111,7 @@ data_write_request import_write(slot in, What what) {
 }
 
 void tell_import_limits(
-  const parts::asked& in, const v1::ImportLimitsQuery&,
+  const parts::rpc_context& in, const v1::ImportLimitsQuery&,
   const parts::answer<v1::ImportLimitsQuery>& to) {
   auto reply = v1::ImportLimitsQuery::Reply{};
   reply.set_value_bytes_max(in.node->config_of<resp_limits>().bulk_max.bytes);
@@ -119,7 +119,7 @@ void tell_import_limits(
 }
 
 void send_import_calls(
-  const parts::asked& in, const v1::ImportCalls& x,
+  const parts::rpc_context& in, const v1::ImportCalls& x,
   const parts::answer<v1::ImportCalls>& to) {
   using reply = v1::ImportCalls::Reply;
   for (const auto& call : x.calls())
@@ -146,14 +146,14 @@ void send_import_calls(
 
 template <class Query>
 void run_import_task(
-  const parts::asked& in, const Query& x, std::vector<std::string> words,
+  const parts::rpc_context& in, const Query& x, std::vector<std::string> words,
   const parts::answer<Query>& to) {
-  parts::demand(*in.node->board, "redis_import");
-  const auto actor = in.node->board->get<import_tasks_actor>();
+  parts::demand(*in.node->locator, "redis_import");
+  const auto actor = in.node->locator->get<import_tasks_actor>();
   if (!actor)
     return to.fail(not_ready_for_imports());
   const auto place
-    = in.node->board->get<database_directory*>()->find(x.set(), x.number());
+    = in.node->locator->get<database_directory*>()->find(x.set(), x.number());
   if (!place)
     return to.fail(fail(ec::wrong_state, "this node does not know that database yet"));
   auto task = port_task{find_command(words.front()), std::move(words)};
@@ -172,13 +172,13 @@ void run_import_task(
 }
 
 void list_import_keys(
-  const parts::asked& in, const v1::ImportKeysQuery& x,
+  const parts::rpc_context& in, const v1::ImportKeysQuery& x,
   const parts::answer<v1::ImportKeysQuery>& to) {
   run_import_task(in, x, {"scan", x.cursor(), "count", "1000"}, to);
 }
 
 void flush_for_import(
-  const parts::asked& in, const v1::ImportFlush& x,
+  const parts::rpc_context& in, const v1::ImportFlush& x,
   const parts::answer<v1::ImportFlush>& to) {
   run_import_task(in, x, {"flushdb"}, to);
 }
@@ -197,7 +197,7 @@ void answer_with_record(
 }
 
 void read_import_record(
-  const parts::asked& in, const v1::ImportRecordChange& x,
+  const parts::rpc_context& in, const v1::ImportRecordChange& x,
   const parts::answer<v1::ImportRecordChange>& to) {
   ask_for_import(
     in,
@@ -214,7 +214,7 @@ void read_import_record(
 }
 
 void change_import_record(
-  const parts::asked& in, const v1::ImportRecordChange& x,
+  const parts::rpc_context& in, const v1::ImportRecordChange& x,
   const parts::answer<v1::ImportRecordChange>& to) {
   if (!x.has_next())
     return read_import_record(in, x, to);
@@ -237,7 +237,7 @@ void change_import_record(
 }
 
 /// There are many each second, and some have the data of users.
-parts::question unlogged_import_question(parts::question x) {
+parts::rpc unlogged_import_query(parts::rpc x) {
   x.print = nullptr;
   return x;
 }
@@ -250,11 +250,11 @@ parts::part redis_import_part() {
     .stage = parts::part_stage::member,
     .needs = {"data", "redis_databases"},
     .children = import_children,
-    .questions = {
+    .rpcs = {
       parts::answering(tell_import_limits), parts::answering(flush_for_import),
-      unlogged_import_question(parts::answering(send_import_calls)),
-      unlogged_import_question(parts::answering(list_import_keys)),
-      unlogged_import_question(parts::answering(change_import_record))}};
+      unlogged_import_query(parts::answering(send_import_calls)),
+      unlogged_import_query(parts::answering(list_import_keys)),
+      unlogged_import_query(parts::answering(change_import_record))}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

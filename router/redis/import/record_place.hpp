@@ -3,11 +3,11 @@
 
 #include "storage/model/record.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto import_record_slot = slot{0};
 
 /// The id of a database follows.
 inline constexpr auto import_record_prefix = "import/";
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,12 +14,12 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 using script_words = std::span<const std::string_view>;
 
 /// A unit of work is one instruction of Lua, or what takes as long: about 5 ns. This limits
-/// one step of a library, and with `script_order::limits_work` a whole script.
+/// one step of a library, and with `script_request::limits_work` a whole script.
 inline constexpr auto script_work_max = std::uint64_t{50'000'000};
 
 /// Includes garbage that is not collected yet.
@@ -53,7 +53,7 @@ public:
 /// Whether a script may go on with a step of that length. Empty: it always may.
 using time_check = std::function<bool(duration ahead)>;
 
-struct script_order {
+struct script_request {
   std::string_view digest; ///< `script_digest(text)`
   std::string_view text;
   script_words keys{};
@@ -74,7 +74,7 @@ struct script_result {
   std::uint64_t work = 0; ///< Without that of the host.
 };
 
-[[nodiscard]] script_result run_script(const script_order& what, script_host& host);
+[[nodiscard]] script_result run_script(const script_request& what, script_host& host);
 
 /// Returns Redis's error if the text cannot be compiled, or "".
 [[nodiscard]] std::string compile_error(
@@ -83,4 +83,4 @@ struct script_result {
 /// How many scripts this thread has compiled.
 [[nodiscard]] std::uint64_t compiled_script_count();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

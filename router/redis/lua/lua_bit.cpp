@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -82,4 +82,4 @@ void push_bit_library(lua_State* in) {
   add_functions(in, functions);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

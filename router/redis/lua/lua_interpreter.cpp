@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace lua {
 
@@ -60,7 +60,7 @@ public:
   ~interpreter() { close(); }
 
   /// Without a host, it only compiles. The reply is then the text of an error, or empty.
-  script_result run(const script_order& what, script_host* host) {
+  script_result run(const script_request& what, script_host* host) {
     if (heap_.main == nullptr)
       open();
     auto result = script_result{};
@@ -150,8 +150,8 @@ private:
       return {};
     }
     auto header = read_script_header(order_->text);
-    if (!header.trouble.empty())
-      return std::move(header.trouble);
+    if (!header.failure.empty())
+      return std::move(header.failure);
     ++compiled_count_;
     if (compile(in, header.body, "@user_script") != 0)
       return fmt::format(
@@ -175,13 +175,13 @@ private:
 
   void execute(lua_State* in) {
     lua_rawgeti(in, LUA_REGISTRYINDEX, handler_);
-    auto trouble = push_compiled(in);
+    auto failure = push_compiled(in);
     if (heap_.run.host == nullptr) {
-      *reply_ = std::move(trouble);
+      *reply_ = std::move(failure);
       return;
     }
-    if (!trouble.empty()) {
-      put_error(*reply_, trouble);
+    if (!failure.empty()) {
+      put_error(*reply_, failure);
       return;
     }
     // The limits must not depend on whether this thread has compiled the script before.
@@ -213,7 +213,7 @@ private:
   int entry_ = 0;
 
   // Of the present run.
-  const script_order* order_ = nullptr;
+  const script_request* order_ = nullptr;
   std::string* reply_ = nullptr;
   std::string_view digest_;
 };
@@ -227,7 +227,7 @@ interpreter& interpreter_of_thread() {
 
 } // namespace lua
 
-script_result run_script(const script_order& what, script_host& host) {
+script_result run_script(const script_request& what, script_host& host) {
   return lua::interpreter_of_thread().run(what, &host);
 }
 
@@ -244,4 +244,4 @@ std::uint64_t compiled_script_count() {
   return lua::interpreter_of_thread().compiled_count();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

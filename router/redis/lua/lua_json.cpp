@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -264,4 +264,4 @@ void push_json_library(lua_State* in) {
   make_json_library(in);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

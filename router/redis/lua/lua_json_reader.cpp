@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -63,7 +63,7 @@ private:
       in_, fmt::format(
              "Expected {} but found {} at character {}", wanted,
              token_ == json_token::wrong
-               ? trouble_
+               ? failure_
                : json_token_names.at(static_cast<std::size_t>(token_)),
              begin_ + 1));
   }
@@ -74,7 +74,7 @@ private:
   }
 
   [[nodiscard]] json_token wrong(std::string_view why) {
-    trouble_ = why;
+    failure_ = why;
     begin_ = at_;
     return json_token::wrong;
   }
@@ -258,7 +258,7 @@ private:
   std::size_t begin_ = 0;
   std::string string_;
   double number_ = 0;
-  std::string_view trouble_;
+  std::string_view failure_;
 };
 
 } // namespace
@@ -270,4 +270,4 @@ void push_json(lua_State* in, std::string_view text, const json_settings& settin
   json_reader{in, text, settings}.push_all();
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 // Each of these pushes the table of a library.
 void push_bit_library(lua_State* in);
@@ -34,6 +34,6 @@ void push_error_table(lua_State* in, std::string_view text);
 void push_reply(lua_State* in, std::string_view reply);
 
 /// Pops the result of a script, and appends the reply to its client.
-void pop_reply(lua_State* in, const script_order& to, std::string& out);
+void pop_reply(lua_State* in, const script_request& to, std::string& out);
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

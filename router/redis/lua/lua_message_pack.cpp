@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -268,4 +268,4 @@ void push_message_pack_library(lua_State* in) {
   add_functions(in, functions);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -255,4 +255,4 @@ void push_redis_library(lua_State* in) {
   lua_setfield(in, -2, "REDIS_VERSION");
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

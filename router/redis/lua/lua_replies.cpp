@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -117,7 +117,7 @@ private:
 /// No metatable takes part, so no code of the script runs.
 class reply_writer {
 public:
-  reply_writer(lua_State* in, const script_order& to, std::string& out)
+  reply_writer(lua_State* in, const script_request& to, std::string& out)
       : in_{in}, to_{to}, out_{out} {}
 
   void pop_value(int depth) {
@@ -243,7 +243,7 @@ private:
   }
 
   lua_State* in_;
-  const script_order& to_;
+  const script_request& to_;
   std::string& out_;
 };
 
@@ -263,8 +263,8 @@ void push_reply(lua_State* in, std::string_view reply) {
   reply_reader{in, reply}.push_next();
 }
 
-void pop_reply(lua_State* in, const script_order& to, std::string& out) {
+void pop_reply(lua_State* in, const script_request& to, std::string& out) {
   reply_writer{in, to, out}.pop_value(0);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <limits>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -168,4 +168,4 @@ int compile(lua_State* in, std::string_view text, const char* name) {
   return status;
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

@@ -15,7 +15,7 @@
 
 #include <lua5.1/lua.hpp>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 /// Of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
 inline constexpr auto nesting_max = 1'000;
@@ -36,7 +36,7 @@ struct json_settings {
 /// All that a script can change, besides its own values. Each run begins with a new one.
 struct run_state {
   script_host* host = nullptr;
-  const script_order* order = nullptr;
+  const script_request* order = nullptr;
   script_stop stop = script_stop::none;
   std::exception_ptr failure{}; ///< Of the host.
   std::uint64_t work = 0;
@@ -110,4 +110,4 @@ void add_functions(lua_State* in, std::span<const luaL_Reg> functions);
 /// Like `luaL_loadbuffer`, but refuses bytecode, and counts as work.
 [[nodiscard]] int compile(lua_State* in, std::string_view text, const char* name);
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -356,4 +356,4 @@ void open_sandbox(lua_State* in) {
   lua_remove(in, empty_view);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

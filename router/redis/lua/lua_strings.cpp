@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -264,4 +264,4 @@ void limit_string_library(lua_State* in) {
   add_functions(in, replaced);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

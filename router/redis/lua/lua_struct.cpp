@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::lua {
+namespace troupe::router::redis::lua {
 
 namespace {
 
@@ -216,4 +216,4 @@ void push_struct_library(lua_State* in) {
   add_functions(in, functions);
 }
 
-} // namespace troupe::router::lua
+} // namespace troupe::router::redis::lua

@@ -3,7 +3,7 @@
 #include <ctime>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 bool coarse_ticks::has_ticked() {
   auto now = timespec{};
@@ -12,4 +12,4 @@ bool coarse_ticks::has_ticked() {
   return before >= 0 && before != seen_;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

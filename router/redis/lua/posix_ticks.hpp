@@ -4,7 +4,7 @@
 /// comparison of two large strings.
 #pragma once
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class coarse_ticks {
 public:
@@ -15,4 +15,4 @@ private:
   long seen_ = -1;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

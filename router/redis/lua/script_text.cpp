@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <openssl/sha.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -72,8 +72,8 @@ script_header read_script_header(std::string_view text) {
   if (end == std::string_view::npos)
     return {"ERR Invalid script shebang"};
   auto result = script_header{.body = text.substr(end), .has_shebang = true};
-  result.trouble = read_shebang(std::string{text.substr(0, end)}, result);
+  result.failure = read_shebang(std::string{text.substr(0, end)}, result);
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

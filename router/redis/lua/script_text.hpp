@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto script_bytes_max = std::size_t{1} << 20;
 inline constexpr auto script_digest_size = std::size_t{40};
@@ -15,7 +15,7 @@ inline constexpr auto script_digest_size = std::size_t{40};
 
 /// What a first line such as `#!lua flags=no-writes` says.
 struct script_header {
-  std::string trouble{}; ///< Redis's error, or "".
+  std::string failure{}; ///< Redis's error, or "".
   std::string_view
     body{}; ///< Begins with the end of that line, so lines keep their numbers.
   bool has_shebang = false;
@@ -26,4 +26,4 @@ struct script_header {
 /// Also refuses a text of more than `script_bytes_max`.
 [[nodiscard]] script_header read_script_header(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include <cctype>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -242,4 +242,4 @@ bool text_matcher::set_has(char x, std::size_t item, std::size_t end) {
   return is_complement;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <span>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class text_matcher {
 public:
@@ -39,7 +39,7 @@ public:
   }
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
   /// What is wrong with the pattern, in the words of Lua; or null.
-  [[nodiscard]] const char* trouble() const { return trouble_; }
+  [[nodiscard]] const char* trouble() const { return failure_; }
 
 private:
   static constexpr auto no_match = std::string_view::npos;
@@ -66,10 +66,10 @@ private:
     return item < pattern_.size() ? pattern_[item] : '\0';
   }
   [[nodiscard]] bool has_failed() const {
-    return trouble_ != nullptr || steps_ > steps_max_;
+    return failure_ != nullptr || steps_ > steps_max_;
   }
   [[nodiscard]] std::size_t refuse(const char* why) {
-    trouble_ = why;
+    failure_ = why;
     return no_match;
   }
 
@@ -80,7 +80,7 @@ private:
   std::uint64_t steps_ = 0;
   std::uint64_t steps_max_ = 0;
   int depth_ = 0;
-  const char* trouble_ = nullptr;
+  const char* failure_ = nullptr;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -17,7 +17,7 @@ troupe_library(NAME router_redis_port
     connection_io.cpp
     cross_slots.cpp
     direct_reader_io.cpp
-    facts_io.cpp
+    port_info_io.cpp
     info.cpp
     info_feature_io.cpp
     local_shards.cpp
@@ -37,7 +37,7 @@ troupe_library(NAME router_redis_port
     transaction_jobs.cpp
   COLD
     admin.proto
-    data_questions.cpp
+    data_rpcs.cpp
     redis_part.cpp
   DEPS troupe::router_calls troupe::router_redis_databases troupe::router_redis_pubsub
     troupe::router_redis_scripts)

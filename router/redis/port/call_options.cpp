@@ -3,7 +3,7 @@
 #include "actors/base/letter_case.hpp"
 #include "router/calls/outside_attachments.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 bool is_call_option(std::string_view word) {
   return equals_ignoring_case(word, "deadline") || equals_ignoring_case(word, "attach");
@@ -33,4 +33,4 @@ expected<resp_call_options> parse_call_options(std::span<const std::string> word
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

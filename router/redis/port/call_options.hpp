@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct resp_call_options {
   std::optional<duration> deadline;
@@ -22,4 +22,4 @@ struct resp_call_options {
 [[nodiscard]] expected<resp_call_options>
 parse_call_options(std::span<const std::string> words);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

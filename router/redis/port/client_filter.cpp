@@ -3,13 +3,13 @@
 #include "actors/base/letter_case.hpp"
 #include "router/redis/protocol/integer.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 client_filter::client_filter(const port_task& task)
     : by_{task.client}, kills_{task.spec->id == command_id::client_kill} {
-  const auto trouble = kills_ ? read_kill(task.words) : read_list(task.words);
-  if (!trouble.empty())
-    refusal_ = error_reply(trouble);
+  const auto failure = kills_ ? read_kill(task.words) : read_list(task.words);
+  if (!failure.empty())
+    refusal_ = error_reply(failure);
 }
 
 std::string client_filter::read_type(const std::string& word) {
@@ -56,8 +56,8 @@ std::string client_filter::read_kill(const std::vector<std::string>& words) {
         return "ERR client-id should be greater than 0";
       ids_ = {static_cast<std::uint64_t>(number)};
     } else if (name == "type") {
-      if (auto trouble = read_type(value); !trouble.empty())
-        return trouble;
+      if (auto failure = read_type(value); !failure.empty())
+        return failure;
     } else if (name == "addr") {
       address_ = value;
     } else if (name == "user") {
@@ -94,4 +94,4 @@ std::string client_filter::reply(std::size_t count, const std::string& lines) co
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class client_filter {
 public:
@@ -46,4 +46,4 @@ private:
   std::string refusal_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

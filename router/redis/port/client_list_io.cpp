@@ -7,7 +7,7 @@
 #include <map>
 #include <mutex>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -62,4 +62,4 @@ void client_list_feature::run(port_task task, task_done done) {
     loop->visit([census](resp_clients& x) { census->visit(x); });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

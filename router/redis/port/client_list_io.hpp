@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class client_list_feature final : public port_feature {
 public:
@@ -24,4 +24,4 @@ private:
   std::vector<std::shared_ptr<resp_mailbox>> loops_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -159,4 +159,4 @@ client_line(const client_state& x, const client_activity& activity, time_point n
     static_cast<int>(x.protocol), x.library, x.library_version);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

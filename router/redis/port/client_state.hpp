@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class command_tally;
 class cross_slot_advisor;
@@ -116,7 +116,7 @@ using key_check = std::function<expected<actors::client_identity>(
 /// Valid during the call only. Each pointer may be null.
 struct port_environment {
   const cluster_view& cluster;
-  const port_facts& facts;
+  const port_info& info;
   near_rows* rows = nullptr;
   const key_check* keys = nullptr; ///< Null: clients need no key.
   std::uint64_t key_version = 0;   ///< Changes when keys or rights may have changed.
@@ -155,4 +155,4 @@ refusal_of(const command_spec& spec, client_state& client, const port_environmen
 [[nodiscard]] std::string
 client_line(const client_state& x, const client_activity& activity, time_point now);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

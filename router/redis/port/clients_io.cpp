@@ -14,7 +14,7 @@
 #include <boost/asio/buffer.hpp>
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -30,9 +30,9 @@ constexpr auto client_refusal
   = std::string_view{"-ERR max number of clients reached\r\n"};
 
 std::string peer_of(const tcp::socket& socket) {
-  auto trouble = boost::system::error_code{};
-  const auto peer = socket.remote_endpoint(trouble);
-  return trouble ? ""
+  auto failure = boost::system::error_code{};
+  const auto peer = socket.remote_endpoint(failure);
+  return failure ? ""
                  : to_string(actors::address{peer.address().to_string(), peer.port()});
 }
 
@@ -43,13 +43,13 @@ resp_clients::resp_clients(
     : shared_{shared}, loop_{loop}, poller_{loop_.sockets()}, timer_{loop_.sockets()},
       memory_timer_{loop_.sockets()}, mailbox_{std::make_shared<resp_mailbox>(
                                         [this] { loop_.post([this] { take_mail(); }); })},
-      calls_{shared.settings.calls, random_source{seed}}, facts_{shared},
+      calls_{shared.settings.calls, random_source{seed}}, info_{shared},
       tally_{shared.metrics} {
   poller_.charge_to(shared.environment.account);
 }
 
 void resp_clients::start() {
-  shared_.environment.board->watch(mailbox_);
+  shared_.environment.locator->watch(mailbox_);
   if (auto* hub = shared_.environment.hub)
     hub->ports().watch([weak = std::weak_ptr{mailbox_}] {
       if (const auto mailbox = weak.lock())
@@ -133,7 +133,7 @@ void resp_clients::waits_for_memory(resp_connection& x) {
       return;
     for (const auto& each : std::exchange(paused_, {}))
       if (const auto connection = each.lock())
-        contain(*connection, [&] { connection->memory_may_be_free(); });
+        actors::contain(*connection, [&] { connection->memory_may_be_free(); });
   });
 }
 
@@ -184,9 +184,9 @@ void resp_clients::execute_batch() {
   std::ranges::transform(arrived_, groups.begin(), &resp_connection::ahead);
   auto rows = reader();
   rows.prefetch({groups.data(), arrived_.size()});
-  const auto in = facts(rows);
+  const auto in = info(rows);
   for (auto* x : arrived_)
-    contain(*x, [&] { x->take_ahead(in); });
+    actors::contain(*x, [&] { x->take_ahead(in); });
   arrived_.clear();
   batch_.clear();
 }
@@ -209,7 +209,7 @@ void resp_clients::end_turn() {
   turn_end_due_ = false;
   visiting_.swap(flushing_);
   for (auto* x : visiting_)
-    contain(*x, [&] { x->flush(); });
+    actors::contain(*x, [&] { x->flush(); });
   visiting_.clear();
   tally_.publish();
   arm_timer();
@@ -235,7 +235,7 @@ void resp_clients::perform() {
       performing_.endings.shrink_to_fit();
     visiting_.swap(settled_);
     for (auto* x : visiting_)
-      contain(*x, [&] { x->resume(); });
+      actors::contain(*x, [&] { x->resume(); });
     visiting_.clear();
   }
 }
@@ -274,7 +274,7 @@ void resp_clients::settle(data_calls::ending& x, time_point now) {
   TROUPE_ASSERT(found != nullptr);
   const auto [asker, call] = *found;
   callers_.erase(x.tag);
-  contain(
+  actors::contain(
     *asker, [&, to = asker, of = &call] { to->settled(*of, std::move(x.outcome), now); });
   if (asker->enter_settled())
     settled_.push_back(asker);
@@ -299,8 +299,8 @@ void resp_clients::take_mail() {
 }
 
 void resp_clients::take_snapshot(time_point now) {
-  const auto before = std::exchange(snapshot_, shared_.environment.board->read());
-  facts_.snapshot_is(snapshot_);
+  const auto before = std::exchange(snapshot_, shared_.environment.locator->read());
+  info_.snapshot_is(snapshot_);
   local_ = local_shards{*snapshot_};
   calls_.home_is(snapshot_->self);
   calls_.map_is(snapshot_->map, now, out_);
@@ -331,4 +331,4 @@ void resp_clients::arm_timer() {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,8 +12,8 @@
 #include "router/data/calls.hpp"
 #include "router/data/messages.hpp"
 #include "router/redis/port/direct_reader_io.hpp"
-#include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/mailbox_io.hpp"
+#include "router/redis/port/port_info_io.hpp"
 #include "router/redis/port/sentinel.hpp"
 
 #include <cstddef>
@@ -27,7 +27,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class resp_connection;
 
@@ -70,7 +70,7 @@ public:
 
   [[nodiscard]] actors::event_loop& loop() const { return loop_; }
   [[nodiscard]] boost::asio::io_context& context() { return loop_.sockets(); }
-  [[nodiscard]] socket_poller& poller() { return poller_; }
+  [[nodiscard]] actors::socket_poller& poller() { return poller_; }
 
   [[nodiscard]] resp_shared& shared() const { return shared_; }
   [[nodiscard]] time_point now() const { return shared_.environment.clock->now(); }
@@ -84,8 +84,8 @@ public:
 
   /// Returns what a pipeline needs to execute commands. The result is valid until the next
   /// event.
-  [[nodiscard]] port_environment facts(direct_reader& rows) {
-    auto result = facts_.at(recent());
+  [[nodiscard]] port_environment info(direct_reader& rows) {
+    auto result = info_.at(recent());
     result.rows = &rows;
     result.tally = &tally_.by_command;
     if (shared_.environment.keys) {
@@ -96,7 +96,7 @@ public:
   }
 
   /// For a new connection. Null: no TLS.
-  [[nodiscard]] std::shared_ptr<const tls_certificates> certificates() const {
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificates() const {
     const auto& of_port = shared_.environment.certificates;
     return of_port ? of_port() : nullptr;
   }
@@ -154,7 +154,7 @@ private:
 
   resp_shared& shared_;
   actors::event_loop& loop_;
-  socket_poller poller_;
+  actors::socket_poller poller_;
   boost::asio::steady_timer timer_;
   time_point armed_ = time_point::max();
   boost::asio::steady_timer memory_timer_;
@@ -169,7 +169,7 @@ private:
   data_calls::output performing_;  // A member to reuse its memory.
   numbered_table<caller> callers_; // By the tags of their calls.
 
-  resp_facts facts_;
+  resp_info info_;
   master_watch master_watch_;
   resp_tally tally_;
   command_batch batch_;
@@ -184,4 +184,4 @@ private:
   bool closed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -167,4 +167,4 @@ std::string moved_reply(slot in, const shown_endpoint& to) {
   return error_reply("MOVED " + to_string(in) + ' ' + to.host + ':' + to_string(to.port));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// One entry for each range of slots, with its master and replicas: [first, last, [host,
 /// port, id, []] ...].
@@ -30,4 +30,4 @@ cluster_info_reply(const cluster_view& x, resp_version in = resp_version::two);
 /// `-MOVED slot host:port`
 [[nodiscard]] std::string moved_reply(slot in, const shown_endpoint& to);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

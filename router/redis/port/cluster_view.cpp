@@ -7,7 +7,7 @@
 #include <system_error>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -218,4 +218,4 @@ std::size_t cluster_view::slave_count() const {
   return result.value_or(0);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

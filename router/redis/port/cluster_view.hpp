@@ -26,7 +26,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A node's id for clients: the 32 hex digits of its uuid, followed by eight zeros.
 [[nodiscard]] std::string shown_id(const node_id& x);
@@ -127,4 +127,4 @@ private:
   std::size_t served_count_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -4,7 +4,7 @@
 #include <array>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -48,4 +48,4 @@ bool command_batch::add(
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

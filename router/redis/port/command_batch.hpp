@@ -15,7 +15,7 @@
 
 #include <boost/container/static_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A valid read or write. It points into the buffer of a parser.
 struct parsed_command {
@@ -53,4 +53,4 @@ private:
   boost::container::static_vector<parsed_command, capacity> commands_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

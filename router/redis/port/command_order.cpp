@@ -2,7 +2,7 @@
 
 #include <initializer_list>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -66,4 +66,4 @@ bool command_order::must_wait(order_class what, slot in, overlap_mode mode) cons
   return false;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Which commands may be under way in several slots at once. Reads always may.
 enum class overlap_mode : std::uint8_t { nothing, loads, all };
@@ -61,4 +61,4 @@ private:
   std::array<under_way, 4> all_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -232,4 +232,4 @@ std::string command_getkeys_reply(request_arguments request) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// COMMAND, or COMMAND INFO with names. The entry of an unknown name is nil.
 [[nodiscard]] std::string
@@ -25,4 +25,4 @@ command_docs_reply(request_arguments names, resp_version in = resp_version::two)
 /// @pre `request` is not empty.
 [[nodiscard]] std::string command_getkeys_reply(request_arguments request);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <forward_list>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -141,10 +141,10 @@ void command_runner::look_up_and_execute(
     const auto* named = find_command(request[0]);
     if (named != nullptr && named->id == command_id::exec) {
       transaction_ = {};
-      found.trouble.replace(0, 3, "EXECABORT Transaction discarded because of:");
+      found.failure.replace(0, 3, "EXECABORT Transaction discarded because of:");
     }
     if (!transaction_.is_open() || !lacks_last_value(named, request))
-      return refuse(named, error_reply(found.trouble), in, out);
+      return refuse(named, error_reply(found.failure), in, out);
     found.spec = named;
   }
   const auto& spec = *found.spec;
@@ -226,8 +226,8 @@ bool command_runner::reach_database(const context& c) {
     opening_reply_.emplace();
     const auto open
       = [directory = c.in.databases, set = client_.database_set](task_done done) {
-          directory->open(set, [done = std::move(done)](const std::string& trouble) {
-            done(trouble.empty() ? trouble : error_reply(trouble));
+          directory->open(set, [done = std::move(done)](const std::string& failure) {
+            done(failure.empty() ? failure : error_reply(failure));
           });
         };
     start(open, reply_route::inner, c.out);
@@ -513,4 +513,4 @@ client_activity command_runner::activity() const {
     is_monitor()};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

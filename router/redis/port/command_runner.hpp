@@ -21,7 +21,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class command_runner {
 public:
@@ -198,4 +198,4 @@ private:
   bool may_block_ = true;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

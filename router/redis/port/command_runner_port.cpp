@@ -15,7 +15,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -374,4 +374,4 @@ void command_runner::show_to_monitors(const context& c) const {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

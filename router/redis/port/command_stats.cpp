@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -100,4 +100,4 @@ void command_stats::reset() {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

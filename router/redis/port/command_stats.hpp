@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A number that one thread increases and any thread reads.
 class own_count {
@@ -111,4 +111,4 @@ private:
   std::map<command_id, command_counts> at_reset_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

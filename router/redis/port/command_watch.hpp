@@ -12,18 +12,18 @@
 #include <cstdint>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class command_watch {
 public:
-  explicit command_watch(duration patience) : patience_{patience} {}
+  explicit command_watch(duration timeout) : timeout_{timeout} {}
 
   /// Reports which command is unfinished at `now`, by a number that is unique in the
   /// connection. None: there is no unfinished command, or the port does not read from the
   /// client.
   void sees(std::optional<std::uint64_t> command, time_point now) {
     if (command && command != command_)
-      late_at_ = now + patience_;
+      late_at_ = now + timeout_;
     command_ = command;
   }
 
@@ -34,9 +34,9 @@ public:
   }
 
 private:
-  duration patience_;
+  duration timeout_;
   std::optional<std::uint64_t> command_;
   time_point late_at_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -25,8 +25,8 @@ config_entries(const client_state& client, const port_environment& in) {
     {"appendonly", {"yes"}}, // Acknowledged writes are on disk.
     {"cluster-enabled", {client.is_standalone() ? "no" : "yes"}},
     {"latency-monitor-threshold", {"0"}},
-    {"maxclients", {std::to_string(in.facts.connection_count_max)}},
-    {"port", {std::to_string(in.facts.port)}},
+    {"maxclients", {std::to_string(in.info.connection_count_max)}},
+    {"port", {std::to_string(in.info.port)}},
     {"save", {""}},
     {"slowlog-log-slower-than", {"-1"}},
     {"timeout", {"0"}}};
@@ -129,4 +129,4 @@ std::unique_ptr<port_job> make_config_set_job(request_arguments pairs) {
   return std::make_unique<config_set_job>(pairs);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the settings whose names match one of the patterns.
 [[nodiscard]] std::string config_get_reply(
@@ -15,4 +15,4 @@ namespace troupe::router {
 /// Checks all names, and then sets one after the other until one fails.
 [[nodiscard]] std::unique_ptr<port_job> make_config_set_job(request_arguments pairs);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

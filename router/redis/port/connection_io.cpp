@@ -17,7 +17,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -79,9 +79,9 @@ void resp_connection::readable() {
   if (!wants_input())
     return end_arrived(); // `flush` reads on when the pipeline has room again.
   const auto input = stream_.read();
-  if (input.end == socket_stream::ending::broken)
+  if (input.end == actors::socket_stream::ending::broken)
     close();
-  else if (input.end == socket_stream::ending::orderly)
+  else if (input.end == actors::socket_stream::ending::orderly)
     input_ended();
   else if (phase_ == phase::open && !input.bytes.empty())
     received(input.bytes);
@@ -144,7 +144,7 @@ void resp_connection::take_commands() {
   if (notice_gone_client() || !pipeline_.is_drained()) {
     auto rows = clients_.reader();
     resp_pipeline::output out;
-    pipeline_.resume(clients_.facts(rows), out);
+    pipeline_.resume(clients_.info(rows), out);
     perform(out);
   }
   report_memory();
@@ -229,13 +229,13 @@ void resp_connection::ask(pipeline_request& x, time_point now) {
 void resp_connection::ask(const pipeline_wait& x, time_point now) {
   TROUPE_ASSERT(!x.written.empty());
   const auto deadline = duration{clients_.shared().settings.port.deadline};
-  const auto patience = std::min(x.timeout.value_or(deadline), deadline * 9 / 10);
+  const auto timeout = std::min(x.timeout.value_or(deadline), deadline * 9 / 10);
   waits_[x.ticket] = {x.written.size(), std::numeric_limits<std::uint32_t>::max(), {}};
   for (const auto& [shard, at] : x.written) {
     ++call_count_;
     clients_.call(
       *this, {x.ticket, 0, now},
-      {shard, slot{}, storage::data_wait{at, x.replica_count, patience}, now + deadline});
+      {shard, slot{}, storage::data_wait{at, x.replica_count, timeout}, now + deadline});
   }
 }
 
@@ -255,7 +255,7 @@ task_done resp_connection::reply_to(std::uint64_t ticket) {
     [mailbox = clients_.mailbox(), weak = weak_from_this(), ticket](std::string reply) {
       mailbox->visit([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
         if (const auto self = weak.lock())
-          contain(*self, [&] { self->called(ticket, std::move(reply)); });
+          actors::contain(*self, [&] { self->called(ticket, std::move(reply)); });
       });
     },
     [](const auto& reply) {
@@ -268,7 +268,7 @@ connection_terms resp_connection::with_wake(connection_terms x) {
   x.wake = [this, mailbox = clients_.mailbox()] {
     mailbox->visit([weak = weak_from_this()](resp_clients&) {
       if (const auto self = weak.lock())
-        contain(*self, [&] { self->woken(); });
+        actors::contain(*self, [&] { self->woken(); });
     });
   };
   return x;
@@ -504,4 +504,4 @@ void resp_connection::leave_if_idle() {
   clients_.forget(*this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -27,12 +27,12 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class resp_clients;
 struct resp_call;
 
-class resp_connection final : public socket_stream_owner,
+class resp_connection final : public actors::socket_stream_owner,
                               public std::enable_shared_from_this<resp_connection> {
 public:
   resp_connection(
@@ -135,7 +135,7 @@ private:
   void leave_if_idle();
 
   resp_clients& clients_;
-  socket_stream stream_;
+  actors::socket_stream stream_;
   resp_pipeline pipeline_;
   std::optional<write_session> writes_;             // None before the first write.
   std::map<std::uint64_t, replication_wait> waits_; // By ticket.
@@ -158,4 +158,4 @@ private:
   bool in_settled_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

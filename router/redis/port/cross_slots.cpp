@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -68,4 +68,4 @@ void advise_on_script_error(std::string& reply, const client_state& client) {
     reply.replace(from, to - from, "; " + cross_slot_remedy(client));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -18,7 +18,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Tells the operator which clients get such errors. All loops of a port share one.
 class cross_slot_advisor {
@@ -56,4 +56,4 @@ private:
 /// not know the ports of this node. Leaves other replies as they are.
 void advise_on_script_error(std::string& reply, const client_state& client);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -4,7 +4,7 @@
 
 #include <boost/container/static_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 direct_reader::~direct_reader() {
   if (read_count_ > 0)
@@ -100,4 +100,4 @@ std::optional<storage::position> direct_reader::read_at_slave(
   return found->at;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

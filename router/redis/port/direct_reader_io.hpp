@@ -6,14 +6,14 @@
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
-#include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/local_shards.hpp"
 #include "router/redis/port/near_rows.hpp"
+#include "router/redis/port/port_info_io.hpp"
 
 #include <cstdint>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class direct_reader final : public near_rows {
 public:
@@ -52,4 +52,4 @@ private:
   std::uint64_t read_count_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

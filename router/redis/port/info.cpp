@@ -10,12 +10,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
 struct info_source {
-  const port_facts& facts;
+  const port_info& info;
   const port_client& client;
   const info_statistics& statistics;
 
@@ -47,23 +47,23 @@ void put_info_bytes(std::string& out, std::string_view name, std::uint64_t bytes
 
 void put_server_info(std::string& out, const info_source& in) {
   const auto seconds
-    = std::chrono::duration_cast<std::chrono::seconds>(in.facts.uptime).count();
+    = std::chrono::duration_cast<std::chrono::seconds>(in.info.uptime).count();
   put_info(out, "redis_version", redis_version);
-  put_info(out, "troupe_version", in.facts.version);
+  put_info(out, "troupe_version", in.info.version);
   put_info(out, "redis_mode", in.client.home ? "standalone" : "cluster");
   put_info(out, "os", "Linux");
   put_info(out, "arch_bits", 8 * sizeof(void*));
-  put_info(out, "process_id", in.facts.process_id);
+  put_info(out, "process_id", in.info.process_id);
   put_info(out, "run_id", in.statistics.run_id);
-  put_info(out, "tcp_port", in.facts.port);
+  put_info(out, "tcp_port", in.info.port);
   put_info(out, "server_time_usec", in.statistics.wall_ms * 1000);
   put_info(out, "uptime_in_seconds", seconds);
   put_info(out, "uptime_in_days", seconds / 86'400);
 }
 
 void put_clients_info(std::string& out, const info_source& in) {
-  put_info(out, "connected_clients", in.facts.connection_count);
-  put_info(out, "maxclients", in.facts.connection_count_max);
+  put_info(out, "connected_clients", in.info.connection_count);
+  put_info(out, "maxclients", in.info.connection_count_max);
   put_info(out, "blocked_clients", in.statistics.blocked_count);
 }
 
@@ -71,9 +71,9 @@ void put_memory_info(std::string& out, const info_source& in) {
   // Dashboards divide used_memory by maxmemory, so both must be about the same thing.
   const auto& terms = in.client.origin.database;
   const auto data_bytes = in.selected().size.bytes;
-  const auto used = terms.bytes_max > 0 ? data_bytes : in.facts.memory_bytes;
+  const auto used = terms.bytes_max > 0 ? data_bytes : in.info.memory_bytes;
   put_info_bytes(out, "used_memory", used);
-  put_info_bytes(out, "used_memory_rss", in.facts.memory_bytes);
+  put_info_bytes(out, "used_memory_rss", in.info.memory_bytes);
   put_info_bytes(
     out, "used_memory_peak", std::max(used, in.statistics.memory_peak_bytes));
   put_info(out, "used_memory_dataset", data_bytes);
@@ -99,8 +99,8 @@ void put_stats_info(std::string& out, const info_source& in) {
   auto error_count = std::uint64_t{0};
   for (const auto& [code, count] : in.statistics.commands.errors)
     error_count += count;
-  put_info(out, "total_connections_received", in.facts.connections_total);
-  put_info(out, "total_commands_processed", in.facts.commands_total);
+  put_info(out, "total_connections_received", in.info.connections_total);
+  put_info(out, "total_commands_processed", in.info.commands_total);
   put_info(out, "instantaneous_ops_per_sec", in.statistics.commands_per_second);
   put_info(out, "total_net_input_bytes", in.statistics.received_bytes);
   put_info(out, "total_net_output_bytes", in.statistics.sent_bytes);
@@ -204,14 +204,14 @@ bool info_needs_databases(request_arguments sections) {
 }
 
 std::string info_reply(
-  request_arguments sections, const port_facts& facts, const port_client& client,
+  request_arguments sections, const port_info& info, const port_client& client,
   const info_statistics& statistics) {
   auto text = std::string{};
   for (const auto& x : info_sections) {
     if (!x.is_among(sections))
       continue;
     text += fmt::format("{}# {}\r\n", text.empty() ? "" : "\r\n", x.heading);
-    x.put(text, {facts, client, statistics});
+    x.put(text, {info, client, statistics});
   }
   auto result = std::string{};
   put_verbatim(result, client.origin.protocol, text);
@@ -219,7 +219,7 @@ std::string info_reply(
 }
 
 std::string memory_stats_reply(
-  const port_facts& facts, const port_client& client, const info_statistics& statistics) {
+  const port_info& info, const port_client& client, const info_statistics& statistics) {
   auto key_count = std::uint64_t{0};
   for (const auto& x : statistics.databases)
     key_count += x.size.keys;
@@ -230,12 +230,12 @@ std::string memory_stats_reply(
   };
   // Nobody counts the bytes of the spread database.
   put_map(result, client.origin.protocol, client.home ? 4 : 3);
-  put("peak.allocated", std::max(facts.memory_bytes, statistics.memory_peak_bytes));
-  put("total.allocated", facts.memory_bytes);
+  put("peak.allocated", std::max(info.memory_bytes, statistics.memory_peak_bytes));
+  put("total.allocated", info.memory_bytes);
   put("keys.count", key_count);
   if (client.home)
-    put("dataset.bytes", info_source{facts, client, statistics}.selected().size.bytes);
+    put("dataset.bytes", info_source{info, client, statistics}.selected().size.bytes);
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

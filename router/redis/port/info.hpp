@@ -13,15 +13,15 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The version of Redis that the port claims to be. Its commands behave as in this
 /// version.
 inline constexpr auto redis_version = "7.0.15";
 
-struct sentinel_facts;
+struct sentinel_info;
 
-struct port_facts {
+struct port_info {
   std::string version; ///< Of troupe.
   std::uint64_t process_id = 0;
   std::uint16_t port = 0;
@@ -31,7 +31,7 @@ struct port_facts {
   std::uint64_t connections_total = 0;
   std::uint64_t commands_total = 0;
   std::uint64_t memory_bytes = 0;
-  const sentinel_facts* sentinel = nullptr; ///< Null: the port does not serve SENTINEL.
+  const sentinel_info* sentinel = nullptr; ///< Null: the port does not serve SENTINEL.
 };
 
 /// What only INFO needs.
@@ -58,11 +58,11 @@ struct info_statistics {
 /// Returns the named sections, or the default ones if `sections` is empty. Like Redis, ignores
 /// unknown names.
 [[nodiscard]] std::string info_reply(
-  request_arguments sections, const port_facts& facts, const port_client& client,
+  request_arguments sections, const port_info& info, const port_client& client,
   const info_statistics& statistics = {});
 
 /// Has only those fields of Redis that a node measures.
 [[nodiscard]] std::string memory_stats_reply(
-  const port_facts& facts, const port_client& client, const info_statistics& statistics);
+  const port_info& info, const port_client& client, const info_statistics& statistics);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -32,7 +32,7 @@ duration processor_time(const ::timeval& x) {
 }
 
 std::optional<shown_endpoint> shown_master_of(const resp_shared& port) {
-  const auto node = port.environment.board->read();
+  const auto node = port.environment.locator->read();
   const auto cluster
     = cluster_view{node->map, node->self, port.settings.port.slave_port_offset};
   const auto* self = cluster.find(node->self);
@@ -60,15 +60,15 @@ info_feature::port_totals info_feature::totals() const {
     x.sent_bytes.value()};
 }
 
-void info_feature::collect(port_facts& facts, info_statistics& statistics) {
+void info_feature::collect(port_info& info, info_statistics& statistics) {
   const auto& clock = *shared_.environment.clock;
   const auto now = clock.now();
-  facts.version = shared_.environment.version;
-  facts.process_id = static_cast<std::uint64_t>(::getpid());
-  facts.port = shared_.port;
-  facts.uptime = now - shared_.started;
-  facts.connection_count = shared_.client_count;
-  facts.connection_count_max = shared_.settings.port.clients_max;
+  info.version = shared_.environment.version;
+  info.process_id = static_cast<std::uint64_t>(::getpid());
+  info.port = shared_.port;
+  info.uptime = now - shared_.started;
+  info.connection_count = shared_.client_count;
+  info.connection_count_max = shared_.settings.port.clients_max;
   statistics.run_id = run_id_;
   statistics.master = shown_master_of(shared_);
   statistics.wall_ms
@@ -85,8 +85,8 @@ void info_feature::collect(port_facts& facts, info_statistics& statistics) {
   }
   const auto lock = std::scoped_lock{mutex_};
   const auto all = totals();
-  facts.connections_total = all.accepted - at_reset_.accepted;
-  facts.commands_total = all.commands - at_reset_.commands;
+  info.connections_total = all.accepted - at_reset_.accepted;
+  info.commands_total = all.commands - at_reset_.commands;
   statistics.refused_total = all.refused - at_reset_.refused;
   statistics.received_bytes = all.received_bytes - at_reset_.received_bytes;
   statistics.sent_bytes = all.sent_bytes - at_reset_.sent_bytes;
@@ -102,7 +102,7 @@ void info_feature::collect(port_facts& facts, info_statistics& statistics) {
     memory_bytes_ = resident_memory_bytes();
   }
   statistics.commands_per_second = commands_per_second_;
-  facts.memory_bytes = memory_bytes_;
+  info.memory_bytes = memory_bytes_;
 }
 
 void info_feature::reset() {
@@ -121,9 +121,9 @@ void info_feature::run(port_task task, task_done done) {
     return databases_ != nullptr ? databases_->reset_counts(task.client, confirm)
                                  : confirm();
   }
-  auto facts = port_facts{};
+  auto info = port_info{};
   auto statistics = info_statistics{};
-  collect(facts, statistics);
+  collect(info, statistics);
   const auto sections_of = [](const port_task& x) {
     return std::vector<std::string_view>{x.words.begin() + 1, x.words.end()};
   };
@@ -132,14 +132,14 @@ void info_feature::run(port_task task, task_done done) {
       && (task.spec->id != command_id::info || info_needs_databases(sections_of(task)));
   const auto client = task.client;
   // The port may have closed when the report arrives, so this function uses nothing of it.
-  auto answer = [sections_of, task = std::move(task), facts = std::move(facts),
+  auto answer = [sections_of, task = std::move(task), info = std::move(info),
                  statistics = std::move(statistics),
                  done = std::move(done)](keyspace_report databases) mutable {
     statistics.databases = std::move(databases);
     done(
       task.spec->id == command_id::info
-        ? info_reply(sections_of(task), facts, task.client, statistics)
-        : memory_stats_reply(facts, task.client, statistics));
+        ? info_reply(sections_of(task), info, task.client, statistics)
+        : memory_stats_reply(info, task.client, statistics));
   };
   if (needs_databases)
     databases_->report(client, std::move(answer));
@@ -147,4 +147,4 @@ void info_feature::run(port_task task, task_done done) {
     answer({});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

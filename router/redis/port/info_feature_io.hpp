@@ -2,14 +2,14 @@
 #pragma once
 
 #include "router/redis/commands/keyspace_source.hpp"
-#include "router/redis/port/facts_io.hpp"
+#include "router/redis/port/port_info_io.hpp"
 
 #include <cstdint>
 #include <mutex>
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class info_feature final : public port_feature {
 public:
@@ -32,7 +32,7 @@ private:
   };
 
   [[nodiscard]] port_totals totals() const;
-  void collect(port_facts& facts, info_statistics& statistics);
+  void collect(port_info& info, info_statistics& statistics);
   void reset();
 
   const resp_shared& shared_;
@@ -49,4 +49,4 @@ private:
   std::uint64_t memory_bytes_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 local_shards::local_shards(const data_snapshot& of) {
   for (const auto& x : of.map->ranges()) {
@@ -22,4 +22,4 @@ local_shards::local_shards(const data_snapshot& of) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class local_shards {
 public:
@@ -44,4 +44,4 @@ private:
   std::array<std::uint16_t, storage::slot_count / stride> first_of_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

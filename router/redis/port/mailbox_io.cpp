@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 void resp_mailbox::content::clear() {
   answers.clear();
@@ -53,4 +53,4 @@ void resp_mailbox::close() {
   content_.clear();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,14 +8,14 @@
 /// port.
 #pragma once
 
-#include "router/data/board.hpp"
 #include "router/data/messages.hpp"
+#include "router/data/snapshot_cell.hpp"
 
 #include <functional>
 #include <mutex>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class resp_clients;
 
@@ -25,7 +25,7 @@ public:
     std::vector<std::vector<storage::data_answer>> answers; ///< Each of one shard.
     std::vector<node_id> lost;
     std::vector<std::function<void(resp_clients&)>> visits;
-    bool changed = false; ///< The board has a new snapshot.
+    bool changed = false; ///< The locator has a new snapshot.
 
     [[nodiscard]] bool empty() const {
       return answers.empty() && lost.empty() && visits.empty() && !changed;
@@ -60,4 +60,4 @@ private:
   std::function<void()> wake_; // Null once closed.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

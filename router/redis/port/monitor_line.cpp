@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -59,4 +59,4 @@ std::string monitor_line(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

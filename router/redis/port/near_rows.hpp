@@ -8,7 +8,7 @@
 #include <span>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class near_rows {
 public:
@@ -31,4 +31,4 @@ protected:
   ~near_rows() = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::string reply_of(data_outcome&& x) {
   switch (x.status) {
@@ -39,4 +39,4 @@ data_outcome outcome_after_inquiry(data_outcome&& x, slot in) {
   return outcome_of(data_refusal::unknown, x.shard, in);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the shard's reply, or an error that names the shard. CLUSTERDOWN and TRYAGAIN
 /// mean that nothing was done; clients retry these by themselves. UNKNOWN means that the
@@ -25,4 +25,4 @@ inquiry_about(const storage::request_id& write, std::uint64_t answered_below);
 /// Returns what the outcome of an inquiry means for its command.
 [[nodiscard]] data_outcome outcome_after_inquiry(data_outcome&& x, slot in);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

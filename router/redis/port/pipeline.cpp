@@ -4,7 +4,7 @@
 
 #include <limits>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -165,4 +165,4 @@ bool resp_pipeline::may_take() const {
   return !is_closing() && !runner_.is_busy() && runner_.has_room();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -27,7 +27,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// How much of the node's memory for clients is in use (`actors::memory_budget`).
 enum class memory_pressure : std::uint8_t {
@@ -186,4 +186,4 @@ private:
   bool closing_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include "router/data/sessions.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::string_view to_string(redirect_mode x) {
   switch (x) {
@@ -59,4 +59,4 @@ error resp_pipeline_config::validate() const {
   return first_error({limits.validate(), check_ranges(keys(), *this)});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

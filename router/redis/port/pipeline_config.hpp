@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Which clients are redirected to the master of a slot, instead of being served through
 /// this node.
@@ -50,4 +50,4 @@ struct resp_pipeline_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

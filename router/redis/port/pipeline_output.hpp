@@ -14,7 +14,7 @@
 
 #include <boost/container/small_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A read or write for the shard of a slot.
 struct pipeline_request {
@@ -70,4 +70,4 @@ struct pipeline_output {
   std::size_t redirect_count = 0; ///< Commands answered with MOVED.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -14,7 +14,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -169,9 +169,9 @@ auth(request_arguments request, client_state& client, const port_environment& in
     return error_reply(
       "ERR AUTH <password> called without any password configured for the default user. Are "
       "you sure your configuration is correct?");
-  const auto trouble = request.size() == 2 ? log_in("default", request[1], client, in)
+  const auto failure = request.size() == 2 ? log_in("default", request[1], client, in)
                                            : log_in(request[1], request[2], client, in);
-  return trouble.empty() ? simple_reply(ok) : trouble;
+  return failure.empty() ? simple_reply(ok) : failure;
 }
 
 /// HELLO [version [AUTH user password] [SETNAME name]]
@@ -191,9 +191,9 @@ hello(request_arguments request, client_state& client, const port_environment& i
   for (std::size_t i = 2; i < request.size(); ++i) {
     auto left = request.size() - i - 1;
     if (equals_ignoring_case(request[i], "auth") && left >= 2) {
-      if (auto trouble = log_in(request[i + 1], request[i + 2], client, in);
-          !trouble.empty())
-        return trouble;
+      if (auto failure = log_in(request[i + 1], request[i + 2], client, in);
+          !failure.empty())
+        return failure;
       i += 2;
     } else if (equals_ignoring_case(request[i], "setname") && left >= 1) {
       name = request[++i];
@@ -227,7 +227,7 @@ std::string answer_for_cluster(
       client.asked_for_map = true;
       return cluster_nodes_reply(cluster, client.protocol);
     case id::cluster_keyslot:
-      return integer_reply(key_slot(request[2]).value());
+      return integer_reply(storage::key_slot(request[2]).value());
     case id::cluster_myid:
       return bulk_reply(shown_id(cluster.self()));
     case id::cluster_info:
@@ -256,7 +256,7 @@ std::string answer_for_server(
     case id::config_get:
       return config_get_reply(request.subspan(2), client, in);
     case id::info:
-      return info_reply(request.subspan(1), in.facts, port_client_of(client));
+      return info_reply(request.subspan(1), in.info, port_client_of(client));
     case id::role:
       return "*3\r\n" + bulk_reply("master") + ":0\r\n*0\r\n"; // It has no single offset.
     case id::lastsave:
@@ -276,10 +276,10 @@ std::string answer_at_port(
   const client_activity& activity, const port_environment& in) {
   if (spec.kind == command_kind::cluster)
     return answer_for_cluster(spec, request, client, in.cluster);
-  if (spec.group == "sentinel" && in.facts.sentinel != nullptr)
+  if (spec.group == "sentinel" && in.info.sentinel != nullptr)
     return sentinel_reply(
       spec, request, client.protocol, in.cluster, client.terms.database_set,
-      *in.facts.sentinel);
+      *in.info.sentinel);
   if (spec.kind == command_kind::server)
     return answer_for_server(spec, request, client, in);
   switch (spec.id) {
@@ -325,4 +325,4 @@ std::string answer_at_port(
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

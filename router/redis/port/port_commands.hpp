@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the reply in the client's protocol.
 /// @pre `spec` is the command of `request`, and no feature serves it.
@@ -13,4 +13,4 @@ namespace troupe::router {
   const command_spec& spec, request_arguments request, client_state& client,
   const client_activity& activity, const port_environment& in);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

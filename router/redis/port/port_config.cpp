@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 using namespace std::chrono_literals;
 
@@ -104,4 +104,4 @@ error resp_port_config::validate() const {
        "resp.slave_port_offset", slave_port_offset, std::uint32_t{0}, port_max - port)});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

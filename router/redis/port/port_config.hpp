@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// `up`, `init` and `join` put the standalone port this far above that of `resp.listen`. It is no
 /// round number, because users put further nodes and clusters at round distances.
@@ -52,4 +52,4 @@ struct resp_port_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

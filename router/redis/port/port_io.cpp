@@ -6,8 +6,8 @@
 #include "router/redis/port/client_list_io.hpp"
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/cross_slots.hpp"
-#include "router/redis/port/facts_io.hpp"
 #include "router/redis/port/info_feature_io.hpp"
+#include "router/redis/port/port_info_io.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -16,7 +16,7 @@
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -147,4 +147,4 @@ expected<std::unique_ptr<resp_port>> resp_port::open(
   return std::unique_ptr<resp_port>{std::move(result)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -19,9 +19,9 @@
 #include "actors/base/metrics.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_budget.hpp"
-#include "router/data/board.hpp"
 #include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/redis/commands/keyspace_source.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/databases/database_ports.hpp"
@@ -35,12 +35,11 @@
 #include <vector>
 
 namespace troupe::actors {
+class tls_certificates;
 class event_loop;
 } // namespace troupe::actors
 
-namespace troupe::router {
-
-class tls_certificates;
+namespace troupe::router::redis {
 
 struct resp_port_settings {
   resp_port_config port;
@@ -57,8 +56,8 @@ struct resp_environment {
   actors::event_loop* loop = nullptr; ///< Accepts connections, and serves its share.
   std::vector<actors::event_loop*> more_loops{}; ///< Serve the other connections.
   const actors::node_clock* clock = nullptr;
-  data_board* board = nullptr;
-  session_book* sessions = nullptr;
+  snapshot_cell* locator = nullptr;
+  session_table* sessions = nullptr;
   const string_evaluator* evaluator = nullptr; ///< For rows that are read directly.
   metrics_registry* metrics = nullptr;
   /// Sends requests to replicas of other nodes.
@@ -70,7 +69,7 @@ struct resp_environment {
   key_check keys{};
   std::function<std::uint64_t()> key_version{}; ///< See `port_environment`.
   /// Returns the certificates for a new connection. Null: no TLS.
-  std::function<std::shared_ptr<const tls_certificates>()> certificates{};
+  std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
   logger log;
   std::string version; ///< Of the program.
   std::uint64_t seed = 0;
@@ -116,4 +115,4 @@ public:
   [[nodiscard]] virtual expected<std::uint16_t> standalone_port() const = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

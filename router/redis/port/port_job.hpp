@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class queued_transaction;
 
@@ -73,4 +73,4 @@ views_of_words(const std::vector<std::string>& words) {
   return {words.begin(), words.end()};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

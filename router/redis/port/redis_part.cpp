@@ -14,7 +14,7 @@
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/port/call_options.hpp"
-#include "router/redis/port/data_questions.hpp"
+#include "router/redis/port/data_rpcs.hpp"
 #include "router/redis/port/parts.hpp"
 #include "router/redis/port/port_io.hpp"
 #include "router/redis/port/sentinel.hpp"
@@ -27,7 +27,7 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -42,11 +42,11 @@ void prepare_redis(parts::environment& in) {
       .hash_fields_max = limits.hash_fields_max,
       .limits_script_work = in.loops == nullptr,
       .hash_seed = in.random(),
-      .listener = in.board->get<note_reader*>(),
-      .script_lines = in.board->get<script_log*>()},
+      .listener = in.locator->get<note_reader*>(),
+      .script_lines = in.locator->get<script_log*>()},
     [clock = in.context.clock] { return clock->wall_time(); });
-  in.board->put(evaluator);
-  in.board->put(static_cast<const storage::evaluator*>(evaluator));
+  in.locator->put(evaluator);
+  in.locator->put(static_cast<const storage::evaluator*>(evaluator));
 }
 
 class resp_port_of_node final : public parts::port {
@@ -76,7 +76,7 @@ std::string service_reply(const external_answer& x) {
 void call_service(
   const parts::environment& in, pipeline_call x,
   const std::function<void(std::string)>& done) {
-  const auto calls = in.board->get<external_calls_actor>();
+  const auto calls = in.locator->get<external_calls_actor>();
   if (!calls) {
     done(error_reply("TRYAGAIN this node is not ready"));
     return;
@@ -87,7 +87,7 @@ void call_service(
     return;
   }
   caf::anon_send(
-    calls, external_order{
+    calls, external_request{
              {.service = std::move(x.service),
               .method = std::move(x.method),
               .content = std::move(x.json),
@@ -99,28 +99,28 @@ void call_service(
 }
 
 key_check check_for(const parts::environment& in) {
-  auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
   if (!gate)
     return {};
   const auto is_private
     = cluster::is_loopback(in.config_of<resp_port_config>().listen.host)
       || in.config_of<client_tls_config>().is_on();
   return
-    [gate = std::move(gate), is_private, board = in.board](
+    [gate = std::move(gate), is_private, locator = in.locator](
       std::string_view text, std::string_view peer) -> expected<actors::client_identity> {
       auto proof = gate->admit(text, is_private, peer);
       if (!proof)
         return std::move(proof.error());
-      auto rights = parts::rights_of(*proof, board);
+      auto rights = parts::rights_of(*proof, locator);
       return actors::client_identity{
         proof->role, std::move(proof->name), std::move(rights)};
     };
 }
 
 /// The number changes when a key may have become invalid, or rights have changed.
-std::function<std::uint64_t()> version_of_keys(const parts::board& board) {
-  return [gate = board.get<std::shared_ptr<cluster::client_gate>>(),
-          rights = board.get<std::shared_ptr<actors::rights_book>>()] {
+std::function<std::uint64_t()> version_of_keys(const parts::locator& locator) {
+  return [gate = locator.get<std::shared_ptr<cluster::client_gate>>(),
+          rights = locator.get<std::shared_ptr<actors::rights_store>>()] {
     return gate->version() + rights->version();
   };
 }
@@ -146,12 +146,12 @@ resp_port_settings settings_of_port(const parts::environment& in) {
 }
 
 /// Ports open before the node tells others about itself.
-void announce_cluster_port(parts::board& board, std::uint16_t port) {
-  auto self = board.get<cluster::member>();
+void announce_cluster_port(parts::locator& locator, std::uint16_t port) {
+  auto self = locator.get<cluster::member>();
   auto meta = cluster::decode_member_meta(self.meta);
   meta.resp_cluster_port = port;
   self.meta = encode(meta);
-  board.put(std::move(self));
+  locator.put(std::move(self));
 }
 
 void announce_ports_of_sets(const parts::environment& in, const resp_port& opened) {
@@ -161,12 +161,12 @@ void announce_ports_of_sets(const parts::environment& in, const resp_port& opene
     ports.insert(
       ports.begin(), {std::string{standalone_set}, {config.listen.host, *port}});
   ports.insert(ports.begin(), {"", {config.listen.host, config.advertise.port}});
-  auto self = in.board->get<cluster::member>();
+  auto self = in.locator->get<cluster::member>();
   for (const auto& x : ports)
     if (!announce_port(self, x, config.listen.host))
       in.context.log.warn(
         "too many Redis ports: SENTINEL will not name this one", "set", x.set);
-  in.board->put(std::move(self));
+  in.locator->put(std::move(self));
 }
 
 v1::RedisUrlQuery::Reply
@@ -183,8 +183,8 @@ standalone_url(const parts::environment& in, const expected<std::uint16_t>& port
 }
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
-  announce_cluster_port(*in.board, 0);
-  if (in.board->get<cluster::member>().endpoints.resp.empty())
+  announce_cluster_port(*in.locator, 0);
+  if (in.locator->get<cluster::member>().endpoints.resp.empty())
     return {nullptr}; // The node does not have the role `access`.
   auto certificates = client_certificates(in);
   if (!certificates)
@@ -194,15 +194,15 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
     {.loop = &in.loops->of_node(),
      .more_loops = further_data_loops(*in.loops),
      .clock = in.context.clock,
-     .board = in.board->get<data_board*>(),
-     .sessions = in.board->get<session_book*>(),
-     .evaluator = in.board->get<const string_evaluator*>(),
+     .locator = in.locator->get<snapshot_cell*>(),
+     .sessions = in.locator->get<session_table*>(),
+     .evaluator = in.locator->get<const string_evaluator*>(),
      .metrics = in.context.metrics,
      // Without a data router the node forwards nothing, because its map has no other
      // nodes.
      .forward_to =
        [&in](forward x) {
-         if (const auto router = in.board->get<data_router_actor>())
+         if (const auto router = in.locator->get<data_router_actor>())
            caf::anon_send(router, std::move(x));
        },
      .call =
@@ -210,32 +210,32 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
          call_service(in, std::move(x), done);
        },
      .keys = check_for(in),
-     .key_version = version_of_keys(*in.board),
+     .key_version = version_of_keys(*in.locator),
      .certificates = std::move(*certificates),
      .log = in.context.log,
-     .version = in.board->get<parts::program>().version,
+     .version = in.locator->get<parts::program>().version,
      .seed = in.random(),
      .account = actors::open_account(
-       in.board->get<actors::port_budget*>(), actors::port_kind::resp),
-     .features = {in.board->get<script_feature*>(), in.board->get<pubsub_feature*>()},
-     .databases = in.board->get<database_directory*>(),
-     .keyspace = in.board->get<keyspace_source*>(),
-     .hub = in.board->get<pubsub_hub*>(),
-     .is_held = in.board->get<parts::awaited_rules>()});
+       in.locator->get<actors::port_budget*>(), actors::port_kind::resp),
+     .features = {in.locator->get<script_feature*>(), in.locator->get<pubsub_feature*>()},
+     .databases = in.locator->get<database_directory*>(),
+     .keyspace = in.locator->get<keyspace_source*>(),
+     .hub = in.locator->get<pubsub_hub*>(),
+     .is_held = in.locator->get<parts::awaited_rules>()});
   if (!opened)
     return opened.error();
-  announce_cluster_port(*in.board, (*opened)->cluster_port());
+  announce_cluster_port(*in.locator, (*opened)->cluster_port());
   announce_ports_of_sets(in, **opened);
-  in.board->put(standalone_url(in, (*opened)->standalone_port()));
+  in.locator->put(standalone_url(in, (*opened)->standalone_port()));
   return {std::make_unique<resp_port_of_node>(std::move(*opened))};
 }
 
 // -- questions
 
 void tell_url(
-  const parts::asked& in, const v1::RedisUrlQuery&,
+  const parts::rpc_context& in, const v1::RedisUrlQuery&,
   const parts::answer<v1::RedisUrlQuery>& to) {
-  auto reply = in.node->board->get<v1::RedisUrlQuery::Reply>();
+  auto reply = in.node->locator->get<v1::RedisUrlQuery::Reply>();
   if (reply.url().empty() && reply.problem().empty())
     reply.set_problem("this node has no Redis port");
   to(std::move(reply));
@@ -252,9 +252,9 @@ parts::part redis_part() {
     = {schema_of<resp_port_config>(), schema_of<resp_pipeline_config>(), schema_of<resp_limits>()},
     .prepare = prepare_redis,
     .open_port = open_port,
-    .questions = {data_question(), parts::seeing(parts::answering(tell_url))},
+    .rpcs = {data_query(), parts::for_viewers(parts::answering(tell_url))},
     .commands = data_shell_commands(),
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

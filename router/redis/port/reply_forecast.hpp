@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class reply_forecast {
 public:
@@ -36,4 +36,4 @@ private:
   std::size_t missing_count_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -205,4 +205,4 @@ void reply_queue::abandon() {
   inner_.clear();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

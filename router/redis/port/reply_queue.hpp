@@ -29,7 +29,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 enum class reply_route : std::uint8_t { client, inner, nobody };
 
@@ -152,4 +152,4 @@ private:
   std::vector<inner_reply> inner_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 resp_metrics::resp_metrics(metrics_registry& registry)
     : connections{registry.make_gauge(
@@ -62,4 +62,4 @@ void resp_tally::publish() {
   write_latency.publish();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <memory>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct resp_metrics {
   explicit resp_metrics(metrics_registry& registry);
@@ -82,4 +82,4 @@ struct resp_tally {
   command_tally& by_command; ///< Needs no `publish`.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,11 +11,11 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
-std::vector<std::string> master_names(const sentinel_facts& x) {
+std::vector<std::string> master_names(const sentinel_info& x) {
   return x.names.empty() ? std::vector<std::string>{"mymaster"} : x.names;
 }
 
@@ -146,10 +146,10 @@ bool announce_port(
 
 std::string sentinel_reply(
   const command_spec& spec, request_arguments request, resp_version protocol,
-  const cluster_view& cluster, const std::string& set, const sentinel_facts& facts) {
-  const auto all = sentinels_of(cluster.map(), facts.peers, set);
+  const cluster_view& cluster, const std::string& set, const sentinel_info& info) {
+  const auto all = sentinels_of(cluster.map(), info.peers, set);
   const auto master = named_master(cluster.map(), all);
-  const auto names = master_names(facts);
+  const auto names = master_names(info);
   if (spec.name == "sentinel|masters") {
     if (!master) // After an error, redis-py would not ask the next sentinel.
       return "*0\r\n";
@@ -177,11 +177,11 @@ std::string sentinel_reply(
 }
 
 master_watch::output master_watch::map_is(
-  const data_map& map, const node_id& self, const sentinel_facts& facts) {
+  const data_map& map, const node_id& self, const sentinel_info& info) {
   auto result = output{};
-  const auto own = facts.peers.of(self);
+  const auto own = info.peers.of(self);
   for (const auto& [set, port] : own.ports) {
-    const auto master = named_master(map, sentinels_of(map, facts.peers, set));
+    const auto master = named_master(map, sentinels_of(map, info.peers, set));
     if (!master)
       continue;
     const auto& to = master->where;
@@ -189,9 +189,9 @@ master_watch::output master_watch::map_is(
     if (from.empty() || from == to)
       continue;
     // The patterns of node-redis match only the first channel.
-    auto down = sentinel_event{"+sdown", {}, !facts.names.empty()};
-    auto moved = sentinel_event{"+switch-master", {}, !facts.names.empty()};
-    for (const auto& name : master_names(facts)) {
+    auto down = sentinel_event{"+sdown", {}, !info.names.empty()};
+    auto moved = sentinel_event{"+switch-master", {}, !info.names.empty()};
+    for (const auto& name : master_names(info)) {
       down.texts.push_back(fmt::format("master {} {} {}", name, from.host, from.port));
       moved.texts.push_back(
         fmt::format("{} {} {} {} {}", name, from.host, from.port, to.host, to.port));
@@ -202,4 +202,4 @@ master_watch::output master_watch::map_is(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

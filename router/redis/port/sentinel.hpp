@@ -19,7 +19,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Adds the port to what the node tells others about itself. Returns false if there is no room.
 /// @param listen_host that of `resp.listen`, for which the advertised host stands
@@ -27,7 +27,7 @@ namespace troupe::router {
   cluster::member& self, const database_port& x, const std::string& listen_host);
 
 /// What the loops of a port share.
-struct sentinel_facts {
+struct sentinel_info {
   const peer_ports& peers;
   std::vector<std::string> names; ///< `resp.sentinel_names`
 };
@@ -36,7 +36,7 @@ struct sentinel_facts {
 /// @pre `spec` is a subcommand of SENTINEL, and accepts `request`.
 [[nodiscard]] std::string sentinel_reply(
   const command_spec& spec, request_arguments request, resp_version protocol,
-  const cluster_view& cluster, const std::string& set, const sentinel_facts& facts);
+  const cluster_view& cluster, const std::string& set, const sentinel_info& info);
 
 /// Notices when another node becomes the master. Not thread-safe.
 class master_watch {
@@ -45,10 +45,10 @@ public:
   using output = std::multimap<std::string, sentinel_event>;
 
   [[nodiscard]] output
-  map_is(const data_map& map, const node_id& self, const sentinel_facts& facts);
+  map_is(const data_map& map, const node_id& self, const sentinel_info& info);
 
 private:
   std::map<std::string, shown_endpoint> last_named_; // By set.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 #include <map>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -20,7 +20,7 @@ public:
         step_{static_cast<std::size_t>(x.spec->keys.step)},
         argument_bytes_{bytes_of_words(x.from(0))}, reply_bytes_max_{reply_bytes_max} {
     for (std::size_t i = 0; i < arguments_.size(); i += step_)
-      parts_[key_slot(arguments_[i])].push_back(i);
+      parts_[storage::key_slot(arguments_[i])].push_back(i);
     unsent_ = unanswered_ = parts_.begin();
     if (spec_->name == "mget")
       values_.resize(arguments_.size());
@@ -128,4 +128,4 @@ make_split_job(const data_command& x, std::size_t reply_bytes_max) {
   return std::make_unique<split_job>(x, reply_bytes_max);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 
 #include <memory>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 [[nodiscard]] bool can_split(const command_spec& x);
 
@@ -15,4 +15,4 @@ namespace troupe::router {
 [[nodiscard]] std::unique_ptr<port_job>
 make_split_job(const data_command& x, std::size_t reply_bytes_max);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <forward_list>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -39,7 +39,7 @@ bool is_allowed_in_transaction(
 std::string
 parse_queued(const command_spec& spec, request_arguments request, data_command& out) {
   return spec.accepts(request.size()) ? parse_data_command(spec, request, out)
-                                      : look_up_command(request).trouble;
+                                      : look_up_command(request).failure;
 }
 
 std::string refusal_of_queued(const data_command& x, const client_state& client) {
@@ -82,7 +82,7 @@ std::string queued_transaction::check_keys(
     return {};
   auto crosses = false;
   command.for_each_key([&](std::string_view key) {
-    const auto of_key = key_slot(key);
+    const auto of_key = storage::key_slot(key);
     queued_slot_ = queued_slot_.value_or(watched_slot_.value_or(of_key));
     crosses = crosses || of_key != *queued_slot_;
   });
@@ -115,9 +115,10 @@ std::string queued_transaction::begin_watch(
   const auto& database = client.database;
   if (watched_slot_ && watched_database_ != database.terms.id)
     return error_reply("ERR all watched keys must be in one database");
-  const auto in = watched_slot_.value_or(database.home.value_or(key_slot(keys.front())));
+  const auto in
+    = watched_slot_.value_or(database.home.value_or(storage::key_slot(keys.front())));
   if (!database.home && !std::ranges::all_of(keys, [in](auto x) {
-        return key_slot(x) == in;
+        return storage::key_slot(x) == in;
       }))
     return refuse_cross_slots(client);
   auto added = std::vector<std::string_view>{};
@@ -180,22 +181,22 @@ transaction_plan queued_transaction::plan(
     const auto& spec = *commands_[i].spec;
     auto x = data_command{};
     x.origin = by.origin;
-    auto trouble = parse_queued(spec, views_of_words(commands_[i].words), x);
-    trouble = trouble.empty() ? refusal_of_queued(x, client) : error_reply(trouble);
+    auto failure = parse_queued(spec, views_of_words(commands_[i].words), x);
+    failure = failure.empty() ? refusal_of_queued(x, client) : error_reply(failure);
     x.drop(data_flag::blocks);
     if (spec.is_random)
       x.number = static_cast<std::int64_t>(seed + (std::uint64_t{i} << 44));
-    if (auto* feature = in.feature_of(spec); feature != nullptr && trouble.empty()) {
+    if (auto* feature = in.feature_of(spec); feature != nullptr && failure.empty()) {
       auto prepared = feature->prepare(x, by, texts);
       if (prepared.needs_task)
         result.need_tasks.push_back(i);
-      trouble = std::move(prepared.refusal);
+      failure = std::move(prepared.refusal);
     }
-    if (trouble.empty()) {
+    if (failure.empty()) {
       result.in_record.push_back(i);
       parsed.push_back(std::move(x));
     } else {
-      result.errors.emplace(i, std::move(trouble));
+      result.errors.emplace(i, std::move(failure));
     }
   }
   if (result.refusal.empty() && (!parsed.empty() || !watched_.empty()))
@@ -203,4 +204,4 @@ transaction_plan queued_transaction::plan(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

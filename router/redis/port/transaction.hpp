@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct queued_command {
   const command_spec* spec = nullptr;
@@ -102,4 +102,4 @@ private:
 /// Whether a feature answers the command outside transactions, although it has a row for masters.
 [[nodiscard]] bool is_keyspace_task(const command_spec& x, const port_environment& in);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -155,4 +155,4 @@ std::unique_ptr<port_job> make_exec_job(
   return std::make_unique<exec_job>(std::move(x), plan, seed, reply_bytes_max);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <memory>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// @pre `queued_transaction::begin_watch` has succeeded.
 [[nodiscard]] std::unique_ptr<port_job> make_watch_job(request_arguments keys);
@@ -23,4 +23,4 @@ slot_for(const client_state& client, std::optional<slot> of_keys) {
   return client.database.home.value_or(of_keys.value_or(slot{0}));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

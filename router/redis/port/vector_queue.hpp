@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// @param KeptCountMax An empty queue keeps memory for at most so many elements.
 template <class T, std::size_t KeptCountMax>
@@ -50,4 +50,4 @@ private:
   std::size_t first_ = 0; // Those before it have left the queue.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -126,4 +126,4 @@ bool split_inline(std::span<char> line, std::vector<std::string_view>& arguments
   return splitter{line}.run(arguments);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

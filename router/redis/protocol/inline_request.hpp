@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Splits a line at white space. Within single quotes only \' is an escape. Within double
 /// quotes \n, \r, \t, \b, \a and \xHH are, and a backslash before any other character
@@ -17,4 +17,4 @@ namespace troupe::router {
 [[nodiscard]] bool
 split_inline(std::span<char> line, std::vector<std::string_view>& arguments);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

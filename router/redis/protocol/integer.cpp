@@ -3,7 +3,7 @@
 #include <charconv>
 #include <system_error>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::optional<std::int64_t> parse_integer(std::string_view text) {
   auto digits = text.starts_with('-') ? text.substr(1) : text;
@@ -17,4 +17,4 @@ std::optional<std::int64_t> parse_integer(std::string_view text) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

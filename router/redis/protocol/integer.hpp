@@ -5,10 +5,10 @@
 #include <optional>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Parses a 64-bit integer in its canonical form: no plus sign, no leading zeros, no
 /// "-0", no spaces. Returns none for any other text.
 [[nodiscard]] std::optional<std::int64_t> parse_integer(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -227,7 +227,7 @@ std::optional<resp_parser::outcome> resp_parser::read_length() {
 
 void resp_parser::refuse_request(std::string why) {
   if (std::exchange(mode_, mode::skipping) == mode::reading)
-    trouble_ = "ERR " + std::move(why);
+    failure_ = "ERR " + std::move(why);
 }
 
 // The last byte stays pending, so that the request counts as unfinished, and has its deadline.
@@ -304,8 +304,8 @@ void resp_parser::finish_request() {
 
 resp_parser::outcome resp_parser::fail_with(std::string_view what) {
   mode_ = mode::broken;
-  trouble_ = "ERR Protocol error: " + std::string{what};
+  failure_ = "ERR Protocol error: " + std::string{what};
   return outcome::broken;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

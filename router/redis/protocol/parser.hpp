@@ -28,7 +28,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct resp_limits {
   /// Arguments of a request, including the command's name. Larger
@@ -63,8 +63,8 @@ public:
   enum class outcome : std::uint8_t {
     request, ///< `arguments` holds the next request.
     more,    ///< The input ends before the next request does.
-    skipped, ///< A request was beyond a limit: send `trouble()`, and go on.
-    broken,  ///< Protocol error: send `trouble()`, then close the connection.
+    skipped, ///< A request was beyond a limit: send `failure()`, and go on.
+    broken,  ///< Protocol error: send `failure()`, then close the connection.
   };
 
   explicit resp_parser(resp_limits limits = {}) : limits_{limits} {}
@@ -110,7 +110,7 @@ public:
 
   /// The text of an error.
   /// @pre the last outcome was `skipped` or `broken`.
-  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+  [[nodiscard]] const std::string& trouble() const { return failure_; }
 
   /// Bytes received after the end of the last request.
   [[nodiscard]] std::size_t pending_bytes() const { return end_ - begin_; }
@@ -171,7 +171,7 @@ private:
 
   enum class mode : std::uint8_t { reading, skipping, broken };
   mode mode_ = mode::reading;
-  std::string trouble_;
+  std::string failure_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

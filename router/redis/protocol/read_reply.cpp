@@ -4,7 +4,7 @@
 #include <system_error>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -20,8 +20,8 @@ std::optional<std::string_view> take_line(std::string_view& rest) {
 
 std::optional<std::int64_t> number_in(std::string_view text) {
   auto result = std::int64_t{};
-  auto [end, trouble] = std::from_chars(text.data(), text.data() + text.size(), result);
-  if (trouble != std::errc{} || end != text.data() + text.size())
+  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), result);
+  if (failure != std::errc{} || end != text.data() + text.size())
     return std::nullopt;
   return result;
 }
@@ -85,4 +85,4 @@ std::optional<resp_value> read_reply(std::string_view bytes) {
   return rest.empty() ? result : std::nullopt;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

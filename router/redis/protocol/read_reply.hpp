@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// An error reply. The first word is its code.
 struct resp_error {
@@ -28,4 +28,4 @@ using resp_value = std::variant<resp_scalar, resp_array>;
 /// Parses `bytes` as exactly one reply. Returns none if they are anything else.
 [[nodiscard]] std::optional<resp_value> read_reply(std::string_view bytes);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 #include <array>
 #include <charconv>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -141,4 +141,4 @@ std::string bulk_reply(std::string_view bytes) {
 
 std::string nil_reply() { return "$-1\r\n"; }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

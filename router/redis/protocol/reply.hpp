@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 enum class resp_version : std::uint8_t { two = 2, three = 3 };
 
@@ -58,4 +58,4 @@ void put_verbatim(std::string& out, resp_version in, std::string_view text);
 [[nodiscard]] std::string bulk_reply(std::string_view bytes);
 [[nodiscard]] std::string nil_reply();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

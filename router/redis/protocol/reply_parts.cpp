@@ -2,7 +2,7 @@
 
 #include "router/redis/protocol/integer.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::size_t size_of_first_reply(std::string_view bytes) {
   auto at = std::size_t{0};
@@ -42,4 +42,4 @@ std::optional<std::vector<std::string_view>> elements_of_reply(std::string_view 
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The size of the reply at the beginning of `bytes`; 0 if there is no whole one.
 [[nodiscard]] std::size_t size_of_first_reply(std::string_view bytes);
@@ -15,4 +15,4 @@ namespace troupe::router {
 [[nodiscard]] std::optional<std::vector<std::string_view>>
 elements_of_reply(std::string_view reply);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

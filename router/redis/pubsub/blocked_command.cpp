@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -140,4 +140,4 @@ time_point blocked_command::wake_at() const {
   return under_way_ == request::none ? std::min(poll_at_, timeout_at_) : poll_at_;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class blocked_command {
 public:
@@ -85,4 +85,4 @@ private:
     ending_; // The reply, unless the request under way has a better one.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

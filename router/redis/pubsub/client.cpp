@@ -15,7 +15,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -32,7 +32,7 @@ topic_kind kind_of_subscription(std::string_view command) {
 }
 
 /// A notification shows a key, so it needs the right to that.
-bool may_receive(const pubsub_letter& x, const actors::rights_ptr& rights) {
+bool may_receive(const pubsub_message& x, const actors::rights_ptr& rights) {
   return !rights
          || rights->cover(
            actors::right::read, notified_key(x.to.name, x.text).value_or(x.to.name));
@@ -133,7 +133,7 @@ private:
 
   pending pending_ = pending::none;
   std::string held_reply_;
-  letter_ptr held_letter_;
+  message_ptr held_letter_;
 
   std::optional<blocked_command> blocked_;
   std::uint64_t blocked_since_us_ = 0;
@@ -232,8 +232,8 @@ void pubsub_client::state::publish(
     out.replies += refusal;
     return;
   }
-  auto letter = std::make_shared<const pubsub_letter>(
-    pubsub_letter{topic_of(kind, words[0]), std::string{words[1]}});
+  auto letter = std::make_shared<const pubsub_message>(
+    pubsub_message{topic_of(kind, words[0]), std::string{words[1]}});
   if (letter->bytes() > hub_.config().letter_bytes_max)
     return put_error(
       out.replies, "ERR a message may have at most half of link.frame_bytes_max");
@@ -406,7 +406,7 @@ std::string pubsub_client::announce(const sentinel_event& x, resp_version in) {
     for (const auto& text : x.texts)
       put_message(
         out,
-        {state_->id_, std::make_shared<pubsub_letter>(pubsub_letter{channel, text}),
+        {state_->id_, std::make_shared<pubsub_message>(pubsub_message{channel, text}),
          pattern},
         in);
   };
@@ -464,4 +464,4 @@ std::string answer_subscriber(const command_spec& spec, request_arguments reques
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -22,7 +22,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class pubsub_hub;
 
@@ -122,4 +122,4 @@ private:
 [[nodiscard]] std::string
 answer_subscriber(const command_spec& spec, request_arguments request);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

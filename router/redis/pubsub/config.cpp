@@ -1,6 +1,6 @@
 #include "router/redis/pubsub/config.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 const std::vector<config_key>& pubsub_config::keys() {
   using namespace std::chrono_literals;
@@ -55,4 +55,4 @@ const std::vector<config_key>& pubsub_config::keys() {
 
 error pubsub_config::validate() const { return check_ranges(keys(), *this); }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

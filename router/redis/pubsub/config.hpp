@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Of a channel or pattern that a client subscribes to. A client that waits for a longer key polls.
 inline constexpr auto topic_name_bytes_max = std::size_t{16} << 10U;
@@ -35,4 +35,4 @@ struct pubsub_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,13 +7,13 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
-letter_ptr make_letter(pubsub_topic to, std::string_view text) {
-  return std::make_shared<const pubsub_letter>(
-    pubsub_letter{std::move(to), std::string{text}});
+message_ptr make_publication(pubsub_topic to, std::string_view text) {
+  return std::make_shared<const pubsub_message>(
+    pubsub_message{std::move(to), std::string{text}});
 }
 
 } // namespace
@@ -26,8 +26,8 @@ pubsub_topic channel_of(const note& message) {
 }
 
 pubsub_core::pubsub_core(const pubsub_config& config, node_id self, incarnation life)
-    : config_{config}, facts_{self}, waiting_{config.turn_deadline}, last_mark_{
-                                                                       life.value(), 0} {}
+    : config_{config}, info_{self}, waiting_{config.turn_deadline}, last_mark_{
+                                                                      life.value(), 0} {}
 
 // -- interests
 
@@ -62,9 +62,9 @@ void pubsub_core::leave(const pubsub_topic& x, place at) {
 void pubsub_core::tell_interest(const pubsub_topic& x, const std::set<place>& by) {
   const auto interest = topic_interest{
     static_cast<std::uint32_t>(by.size()), by.empty() ? 0 : by.begin()->first};
-  facts_.interests.set(facts_.self, x, interest);
-  waiting_.set(facts_.self, x, interest);
-  ++facts_.change;
+  info_.interests.set(info_.self, x, interest);
+  waiting_.set(info_.self, x, interest);
+  ++info_.change;
   for (auto& [node, peer] : peers_)
     peer.exchange.changed(x);
 }
@@ -119,19 +119,19 @@ void pubsub_core::close(listener_id who, output& out) {
 
 // -- messages
 
-std::int64_t pubsub_core::publish(const letter_ptr& x, time_point now, output& out) {
+std::int64_t pubsub_core::publish(const message_ptr& x, time_point now, output& out) {
   if (x->to == monitor_topic(x->to.scope))
     return 0; // A client must not forge lines.
   greet_all(now);
   has_published_ = true;
   ++out.published_count;
   auto result = std::int64_t{0};
-  const auto matches = facts_.interests.matches(x->to, out.steps_left);
+  const auto matches = info_.interests.matches(x->to, out.steps_left);
   for (const auto& match : matches)
     for (const auto& by : *match.by) {
       if (match.is_sure)
         result += by.interest.count;
-      if (by.node == facts_.self)
+      if (by.node == info_.self)
         deliver(x, match, out);
       else if (!match.is_sure)
         lose(by.node, *match.of, out);
@@ -141,9 +141,9 @@ std::int64_t pubsub_core::publish(const letter_ptr& x, time_point now, output& o
 }
 
 void pubsub_core::show(std::uint32_t set, std::string line, output& out) {
-  const auto x = std::make_shared<const pubsub_letter>(
-    pubsub_letter{monitor_topic(set), std::move(line)});
-  const auto* monitors = facts_.interests.find(x->to);
+  const auto x = std::make_shared<const pubsub_message>(
+    pubsub_message{monitor_topic(set), std::move(line)});
+  const auto* monitors = info_.interests.find(x->to);
   if (monitors == nullptr)
     return;
   for (const auto& by : *monitors)
@@ -154,7 +154,7 @@ void pubsub_core::show(std::uint32_t set, std::string line, output& out) {
 }
 
 void pubsub_core::deliver(
-  const letter_ptr& x, const interest_table::match& to, output& out) {
+  const message_ptr& x, const interest_table::match& to, output& out) {
   const auto found = local_.find(*to.of);
   if (found == local_.end())
     return;
@@ -170,7 +170,7 @@ void pubsub_core::deliver(
 std::int64_t pubsub_core::receiver_count(const pubsub_topic& channel) const {
   auto result = std::int64_t{0};
   auto steps_left = pattern_steps_max / 100; // A script may ask many times.
-  for (const auto& match : facts_.interests.matches(channel, steps_left))
+  for (const auto& match : info_.interests.matches(channel, steps_left))
     for (const auto& by : *match.by)
       result += match.is_sure ? by.interest.count : 0;
   return result;
@@ -198,30 +198,30 @@ void pubsub_core::lose_all(output& out) {
 // -- notes
 
 std::uint16_t pubsub_core::event_flags(std::uint32_t set) const {
-  const auto found = facts_.settings.find(set);
-  return found == facts_.settings.end() ? std::uint16_t{0} : found->second.flags;
+  const auto found = info_.settings.find(set);
+  return found == info_.settings.end() ? std::uint16_t{0} : found->second.flags;
 }
 
 void pubsub_core::set_events(const event_setting& x) {
-  auto& known = facts_.settings[x.set];
+  auto& known = info_.settings[x.set];
   known.set = x.set;
   if (x.version <= known.version)
     return;
   known = x;
   wanted_events_ = 0;
-  for (const auto& [set, setting] : facts_.settings)
+  for (const auto& [set, setting] : info_.settings)
     wanted_events_ |= published_events(setting.flags);
-  ++facts_.change;
+  ++info_.change;
   for (auto& [node, peer] : peers_)
     peer.exchange.settings_changed();
 }
 
-std::vector<letter_ptr> pubsub_core::letters_of(const note& x) const {
+std::vector<message_ptr> pubsub_core::letters_of(const note& x) const {
   if (x.kind == note_kind::message || x.kind == note_kind::shard_message)
-    return {make_letter(channel_of(x), x.text)};
+    return {make_publication(channel_of(x), x.text)};
   const auto set = x.database / databases_per_set;
   const auto flags = event_flags(set);
-  auto result = std::vector<letter_ptr>{};
+  auto result = std::vector<message_ptr>{};
   if (x.kind != note_kind::event || (flags & static_cast<std::uint16_t>(x.of)) == 0)
     return result;
   const auto channel = [&](std::string_view side, std::string_view name) {
@@ -230,9 +230,9 @@ std::vector<letter_ptr> pubsub_core::letters_of(const note& x) const {
       fmt::format("__{}@{}__:{}", side, x.database % databases_per_set, name)};
   };
   if ((flags & keyspace_flag) != 0)
-    result.push_back(make_letter(channel("keyspace", x.name), x.text));
+    result.push_back(make_publication(channel("keyspace", x.name), x.text));
   if ((flags & keyevent_flag) != 0)
-    result.push_back(make_letter(channel("keyevent", x.text), x.name));
+    result.push_back(make_publication(channel("keyevent", x.text), x.name));
   return result;
 }
 
@@ -246,7 +246,7 @@ void pubsub_core::take(const note& x, time_point now, output& out) {
 void pubsub_core::drop(const note& x, time_point now, output& out) {
   for (const auto& letter : letters_of(x)) {
     greet_all(now);
-    for (const auto& match : facts_.interests.matches(letter->to, out.steps_left))
+    for (const auto& match : info_.interests.matches(letter->to, out.steps_left))
       for (const auto& by : *match.by)
         lose(by.node, *match.of, out);
     for (auto& [node, peer] : peers_)
@@ -255,4 +255,4 @@ void pubsub_core::drop(const note& x, time_point now, output& out) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -24,7 +24,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 using listener_id = strong<struct pubsub_listener_tag, std::uint64_t>;
 
@@ -43,7 +43,7 @@ class pubsub_core {
 public:
   struct delivery {
     listener_id to;
-    letter_ptr what;
+    message_ptr what;
     std::optional<std::string> pattern{};
   };
 
@@ -85,7 +85,7 @@ public:
   [[nodiscard]] bool await_room(listener_id who, time_point now);
 
   /// Returns the number of receivers.
-  std::int64_t publish(const letter_ptr& x, time_point now, output& out);
+  std::int64_t publish(const message_ptr& x, time_point now, output& out);
 
   /// Publishes a line of MONITOR. If the queue to a node is half full, the monitors lose the line,
   /// so that they displace no messages.
@@ -143,7 +143,7 @@ public:
   /// When to call `tick`; may be `time_point::min()` or `max()`.
   [[nodiscard]] time_point wake_at() const;
 
-  [[nodiscard]] const interest_table& interests() const { return facts_.interests; }
+  [[nodiscard]] const interest_table& interests() const { return info_.interests; }
   [[nodiscard]] const waiting_lines& waiting() const { return waiting_; }
   [[nodiscard]] std::int64_t receiver_count(const pubsub_topic& channel) const;
   [[nodiscard]] std::uint16_t event_flags(std::uint32_t set) const;
@@ -170,10 +170,10 @@ private:
     time_point deadline;
   };
 
-  using peer_question = std::pair<node_id, std::uint64_t>;
+  using peer_query = std::pair<node_id, std::uint64_t>;
 
   struct delivery_wait {
-    std::variant<listener_id, peer_question> who{};
+    std::variant<listener_id, peer_query> who{};
     std::vector<std::pair<node_id, pubsub_peer::progress>> due{};
     time_point deadline;
   };
@@ -197,10 +197,10 @@ private:
   void enter(const pubsub_topic& x, place at);
   void leave(const pubsub_topic& x, place at);
   void tell_interest(const pubsub_topic& x, const std::set<place>& by);
-  [[nodiscard]] std::vector<letter_ptr> letters_of(const note& x) const;
-  void deliver(const letter_ptr& x, const interest_table::match& to, output& out);
+  [[nodiscard]] std::vector<message_ptr> letters_of(const note& x) const;
+  void deliver(const message_ptr& x, const interest_table::match& to, output& out);
   void wake(const note& x, output& out);
-  void wake_here(const pubsub_letter& x, output& out);
+  void wake_here(const pubsub_message& x, output& out);
   void lose(const node_id& node, const pubsub_topic& x, output& out);
   void lose(listener_id who, output& out);
   void lose_all(output& out);
@@ -208,7 +208,7 @@ private:
   peer_record& peer_of(const node_id& node);
   void greet_all(time_point now);
   void forward(
-    const letter_ptr& x, std::span<const interest_table::match> matches, output& out);
+    const message_ptr& x, std::span<const interest_table::match> matches, output& out);
   void apply(const node_id& from, const pubsub_batch& x, output& out);
   void session_ended(const node_id& node, peer_record& x, bool was_orderly, output& out);
   void give_up(const node_id& node, peer_record& x, time_point now, output& out);
@@ -224,7 +224,7 @@ private:
   void forget_questions_of(const node_id& node);
 
   pubsub_config config_;
-  pubsub_facts facts_;
+  pubsub_info info_;
   waiting_lines waiting_;
   std::uint16_t wanted_events_ = 0;
 
@@ -248,4 +248,4 @@ private:
 /// Returns the channel of a note of PUBLISH or SPUBLISH.
 [[nodiscard]] pubsub_topic channel_of(const note& message);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

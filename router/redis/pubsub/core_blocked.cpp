@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 void pubsub_core::wait(
   listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us) {
@@ -43,7 +43,7 @@ void pubsub_core::look_again(output& out) {
 }
 
 void pubsub_core::give_turns(time_point now, output& out) {
-  waiting_.heard_from(facts_.self);
+  waiting_.heard_from(info_.self);
   const auto due = waiting_.advance(now);
   out.missed_turn_count += due.missed_count;
   for (const auto& x : due.turns)
@@ -52,25 +52,25 @@ void pubsub_core::give_turns(time_point now, output& out) {
 
 void pubsub_core::wake(const note& x, output& out) {
   const auto key = pubsub_topic{topic_kind::key, x.database, std::string{x.name}};
-  for (const auto& match : facts_.interests.matches(key, out.steps_left))
+  for (const auto& match : info_.interests.matches(key, out.steps_left))
     for (const auto& by : *match.by)
       tell_blocked({by.node, *match.of}, {}, out);
 }
 
 void pubsub_core::tell_blocked(
   const waiting_lines::address& to, std::string_view text, output& out) {
-  auto letter = pubsub_letter{to.topic, std::string{text}, true};
+  auto letter = pubsub_message{to.topic, std::string{text}, true};
   if (const auto peer = peers_.find(to.node); peer == peers_.end())
     wake_here(letter, out);
   else // If the queue is full, the client finds the element when it polls.
     std::ignore = peer->second.exchange.add(
-      std::make_shared<const pubsub_letter>(std::move(letter)));
+      std::make_shared<const pubsub_message>(std::move(letter)));
 }
 
-void pubsub_core::wake_here(const pubsub_letter& x, output& out) {
+void pubsub_core::wake_here(const pubsub_message& x, output& out) {
   // A master of release 0.3 wakes every place. Only the first of them needs to look.
   const auto first
-    = x.text.empty() ? waiting_.first_competitor({facts_.self, x.to}) : std::nullopt;
+    = x.text.empty() ? waiting_.first_competitor({info_.self, x.to}) : std::nullopt;
   const auto found = local_.find(first.value_or(x.to));
   if (found == local_.end())
     return;
@@ -87,4 +87,4 @@ void pubsub_core::wake_here(const pubsub_letter& x, output& out) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 pubsub_core::delivery_wait
 pubsub_core::begin_delivery_wait(bool needs_answers, time_point now) const {
@@ -34,7 +34,7 @@ void pubsub_core::answer_after_delivery(
   const node_id& node, std::uint64_t question, time_point now) {
   // Two nodes that ask each other must not wait for each other's answers.
   auto added = begin_delivery_wait(false, now);
-  added.who = peer_question{node, question};
+  added.who = peer_query{node, question};
   delivery_waits_.push_back(std::move(added));
 }
 
@@ -50,7 +50,7 @@ bool pubsub_core::try_to_end(const delivery_wait& x, time_point now, output& out
     out.signals.emplace_back(*client, pubsub_signal::confirmed);
     return true;
   }
-  const auto& [node, question] = std::get<peer_question>(x.who);
+  const auto& [node, question] = std::get<peer_query>(x.who);
   if (const auto peer = peers_.find(node); peer != peers_.end())
     peer->second.exchange.answer_delivered(question);
   return true;
@@ -62,9 +62,9 @@ void pubsub_core::end_delivery_waits(time_point now, output& out) {
 
 void pubsub_core::forget_questions_of(const node_id& node) {
   std::erase_if(delivery_waits_, [&](const delivery_wait& x) {
-    const auto* question = std::get_if<peer_question>(&x.who);
+    const auto* question = std::get_if<peer_query>(&x.who);
     return question != nullptr && question->first == node;
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

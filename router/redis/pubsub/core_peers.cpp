@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 // -- sessions
 
@@ -25,7 +25,7 @@ void pubsub_core::greet_all(time_point now) {
 
 void pubsub_core::session_ended(
   const node_id& node, peer_record& x, bool was_orderly, output& out) {
-  facts_.interests.drop(node);
+  info_.interests.drop(node);
   waiting_.drop(node);
   forget_questions_of(node);
   x.passed_over.clear();
@@ -47,7 +47,7 @@ void pubsub_core::give_up(
 
 void pubsub_core::member_is_present(
   const node_id& node, incarnation life, time_point now, output& out) {
-  if (node == facts_.self)
+  if (node == info_.self)
     return;
   auto& peer = peer_of(node);
   peer.is_member = true;
@@ -96,11 +96,11 @@ void pubsub_core::leaves(const node_id& node) {
 // -- packets
 
 void pubsub_core::forward(
-  const letter_ptr& x, std::span<const interest_table::match> matches, output& out) {
+  const message_ptr& x, std::span<const interest_table::match> matches, output& out) {
   auto wanting = std::set<node_id>{};
   for (const auto& match : matches)
     for (const auto& by : *match.by)
-      if (match.is_sure && by.node != facts_.self)
+      if (match.is_sure && by.node != info_.self)
         wanting.insert(by.node);
   auto missed = std::set<node_id>{};
   for (auto& [node, peer] : peers_) {
@@ -124,7 +124,7 @@ void pubsub_core::forward(
 
 void pubsub_core::received(
   const node_id& from, const pubsub_packet& x, time_point now, output& out) {
-  if (from == facts_.self)
+  if (from == info_.self)
     return;
   auto& peer = peer_of(from);
   waiting_.heard_from(from);
@@ -153,17 +153,17 @@ void pubsub_core::apply(const node_id& from, const pubsub_batch& x, output& out)
   for (const auto& setting : x.settings)
     set_events(setting);
   for (const auto& change : x.interests) {
-    facts_.interests.set(from, change.of, change.now);
+    info_.interests.set(from, change.of, change.now);
     waiting_.set(from, change.of, change.now);
   }
   for (const auto& letter : x.letters)
     if (letter->to.kind == topic_kind::key)
       wake_here(*letter, out);
     else
-      for (const auto& match : facts_.interests.matches(letter->to, out.steps_left))
+      for (const auto& match : info_.interests.matches(letter->to, out.steps_left))
         deliver(letter, match, out);
   for (const auto& topic : x.lost)
-    lose(facts_.self, topic, out);
+    lose(info_.self, topic, out);
   if (x.has_lost_any)
     lose_all(out);
 }
@@ -171,7 +171,7 @@ void pubsub_core::apply(const node_id& from, const pubsub_batch& x, output& out)
 // -- commands that wait for other nodes
 
 pubsub_core::readiness pubsub_core::readiness_of_peers() const {
-  auto result = readiness{.confirmed_change = facts_.change};
+  auto result = readiness{.confirmed_change = info_.change};
   for (const auto& [node, peer] : peers_) {
     const auto& x = peer.exchange;
     if (!x.is_awaited())
@@ -187,7 +187,7 @@ void pubsub_core::confirm(listener_id who, time_point now, output& out) {
   greet_all(now);
   listeners_[who].barrier = ++last_barrier_;
   confirmations_.push_back(
-    {who, last_barrier_, facts_.change, now + config_.confirm_deadline});
+    {who, last_barrier_, info_.change, now + config_.confirm_deadline});
   open_barriers(now, out);
 }
 
@@ -237,7 +237,7 @@ pubsub_core::tick(time_point now, output& out) {
   give_turns(now, out);
   auto result = std::vector<addressed_packet>{};
   for (auto& [node, peer] : peers_)
-    if (auto packet = peer.exchange.next_packet(facts_, now))
+    if (auto packet = peer.exchange.next_packet(info_, now))
       result.push_back({node, std::move(*packet)});
   open_barriers(now, out);
   while (!alarms_.empty() && alarms_.begin()->first <= now) {
@@ -261,4 +261,4 @@ time_point pubsub_core::wake_at() const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -87,4 +87,4 @@ notified_key(std::string_view channel, std::string_view text) {
   return is_keyspace ? channel.substr(end + separator.size()) : text;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto keyspace_flag = std::uint16_t{1U << 12U}; ///< K
 inline constexpr auto keyevent_flag = std::uint16_t{1U << 13U}; ///< E
@@ -29,4 +29,4 @@ inline constexpr auto keyevent_flag = std::uint16_t{1U << 13U}; ///< E
 [[nodiscard]] std::optional<std::string_view>
 notified_key(std::string_view channel, std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -152,4 +152,4 @@ void pubsub_feature::set_config(
      }});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 
 #include "router/redis/commands/port_feature.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class pubsub_hub;
 
@@ -22,4 +22,4 @@ private:
   pubsub_hub* hub_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -2,7 +2,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -141,7 +141,7 @@ void pubsub_hub::when_delivered(bool of_all_nodes, std::function<void()> done) {
   });
 }
 
-void pubsub_hub::order(event_order x) {
+void pubsub_hub::order(event_request x) {
   auto lock = std::unique_lock{mutex_};
   if (!call_actor_) {
     lock.unlock();
@@ -212,4 +212,4 @@ pubsub_hub::turn_output pubsub_hub::turn(const std::function<void(access)>& even
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -20,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct pubsub_metrics {
   explicit pubsub_metrics(metrics_registry& registry);
@@ -37,7 +37,7 @@ struct pubsub_metrics {
 };
 
 /// Asks to store `notify-keyspace-events` in the catalog.
-struct event_order {
+struct event_request {
   std::uint32_t set = 0;
   std::uint16_t flags = 0;
   std::function<void(const error&)> done;
@@ -55,7 +55,7 @@ public:
   /// What the actor must do.
   struct turn_output {
     std::vector<pubsub_core::addressed_packet> packets;
-    std::vector<event_order> orders;
+    std::vector<event_request> orders;
     time_point wake_at = time_point::max();
   };
 
@@ -112,7 +112,7 @@ public:
   /// The same after `pubsub_core::await_delivery`.
   void when_delivered(bool of_all_nodes, std::function<void()> done);
 
-  void order(event_order x);
+  void order(event_request x);
 
   /// @param call must cause a `turn` soon. It is called with the lock held.
   void attach(std::function<void()> call);
@@ -148,9 +148,9 @@ private:
   pubsub_inboxes inboxes_;
   listener_id last_listener_;
   std::map<listener_id, std::function<void()>> tasks_; // Of `when_...`.
-  std::vector<event_order> orders_;                    // At most one for each connection.
+  std::vector<event_request> orders_;                  // At most one for each connection.
   std::function<void()> call_actor_;
   time_point next_turn_ = time_point::max();
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

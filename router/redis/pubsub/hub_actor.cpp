@@ -15,7 +15,7 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -126,7 +126,7 @@ void pubsub_state::turn(const std::function<void(pubsub_hub::access)>& event) {
   alarm_.plan(self_, clock, std::max(out.wake_at, clock.now()));
 }
 
-void pubsub_state::store(event_order x) {
+void pubsub_state::store(event_request x) {
   auto put = storage::catalog_put{
     std::string{event_entry_prefix} + std::to_string(x.set), event_letters(x.flags), {}};
   ask_data(
@@ -159,4 +159,4 @@ pubsub_actor::behavior_type make_pubsub(
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -15,7 +15,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// `context` and `hub` must outlive the actor.
 struct pubsub_environment {
@@ -43,7 +43,7 @@ public:
   void turn(const std::function<void(pubsub_hub::access)>& event = {});
 
 private:
-  void store(event_order x);
+  void store(event_request x);
 
   pointer self_;
   pubsub_environment in_;
@@ -56,4 +56,4 @@ private:
 pubsub_actor::behavior_type make_pubsub(
   pubsub_actor::stateful_pointer<pubsub_state> self, pubsub_environment environment);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

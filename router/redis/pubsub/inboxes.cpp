@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -63,7 +63,7 @@ bool pubsub_inboxes::signal(listener_id who, pubsub_signal x) {
 
 std::size_t pubsub_inboxes::add(std::span<pubsub_core::delivery> all) {
   auto overflow_count = std::size_t{0};
-  auto letter = letter_ptr{};
+  auto letter = message_ptr{};
   auto paid = std::shared_ptr<charge>{};
   for (auto& x : all) {
     const auto found = inboxes_.find(x.to);
@@ -115,4 +115,4 @@ pubsub_mail pubsub_inboxes::take(listener_id who, std::size_t room_bytes) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

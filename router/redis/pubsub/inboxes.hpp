@@ -14,7 +14,7 @@
 #include <span>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct pubsub_mail {
   unsigned signals = 0;
@@ -75,4 +75,4 @@ private:
   std::map<listener_id, inbox> inboxes_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <iterator>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -126,4 +126,4 @@ interest_table::list(topic_kind kind, std::optional<std::uint32_t> scope) const 
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// For all messages of one event; some 100 ms. The thread also sends heartbeats.
 inline constexpr auto pattern_steps_max = std::size_t{50'000'000};
@@ -73,4 +73,4 @@ private:
   std::uint64_t monitored_sets_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

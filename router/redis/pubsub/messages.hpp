@@ -11,7 +11,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The name under which other nodes address the actor.
 inline constexpr auto pubsub_name = "pubsub";
@@ -30,6 +30,6 @@ using pubsub_actor = caf::typed_actor<
 
 void register_pubsub_codecs(actors::message_codecs& codecs);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::pubsub_packet)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::pubsub_packet)

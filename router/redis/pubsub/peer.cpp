@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -107,7 +107,7 @@ void pubsub_peer::changed(const pubsub_topic& x) {
     changed_.insert(x);
 }
 
-bool pubsub_peer::add(letter_ptr x) {
+bool pubsub_peer::add(message_ptr x) {
   if (
     (!is_open() && !is_awaited()) || queue_bytes_ >= config_.queue_max.bytes
     || x->bytes() > config_.letter_bytes_max)
@@ -129,12 +129,12 @@ bool pubsub_peer::has_news() const {
              || !lost_.empty() || question_ > 0 || answer_ > 0);
 }
 
-void pubsub_peer::make_batch(const pubsub_facts& facts) {
+void pubsub_peer::make_batch(const pubsub_info& info) {
   auto made = pubsub_batch{.number = ++sent_count_};
   const auto goal = std::min(batch_bytes_goal, config_.letter_bytes_max / 2);
   auto bytes = std::size_t{0};
   if (std::exchange(has_new_settings_, false))
-    for (const auto& [set, setting] : facts.settings)
+    for (const auto& [set, setting] : info.settings)
       made.settings.push_back(setting);
   while (!lost_.empty() && bytes < goal) {
     made.lost.push_back(std::move(lost_.extract(lost_.begin()).value()));
@@ -143,7 +143,7 @@ void pubsub_peer::make_batch(const pubsub_facts& facts) {
   while (!changed_.empty() && bytes < goal) {
     auto topic = std::move(changed_.extract(changed_.begin()).value());
     bytes += topic.bytes();
-    const auto interest = facts.interests.of(facts.self, topic);
+    const auto interest = info.interests.of(info.self, topic);
     made.interests.push_back({std::move(topic), interest});
   }
   while (!queue_.empty() && (bytes < goal || made.letters.empty())) {
@@ -157,16 +157,16 @@ void pubsub_peer::make_batch(const pubsub_facts& facts) {
   made.has_more = !queue_.empty();
   made.question = std::exchange(question_, 0);
   made.answer = std::exchange(answer_, 0);
-  change_under_way_ = made.is_complete ? facts.change : 0;
+  change_under_way_ = made.is_complete ? info.change : 0;
   under_way_ = std::make_shared<const pubsub_batch>(std::move(made));
 }
 
 std::optional<pubsub_packet>
-pubsub_peer::next_packet(const pubsub_facts& facts, time_point now) {
+pubsub_peer::next_packet(const pubsub_info& info, time_point now) {
   if (phase_ == phase::greeting && now >= silent_at_)
     give_up(own_, now); // It has accepted no batch under this mark.
   if (has_news()) {
-    make_batch(facts);
+    make_batch(info);
     ask(now);
   }
   is_silent_ = is_silent_ || (under_way_ && now >= silent_at_);
@@ -188,4 +188,4 @@ time_point pubsub_peer::wake_at() const {
   return is_open() && is_silent_ ? repeat_at_ : std::min(repeat_at_, silent_at_);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -20,10 +20,10 @@
 #include <optional>
 #include <set>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// What a node tells all others.
-struct pubsub_facts {
+struct pubsub_info {
   node_id self;
   interest_table interests{};
   std::map<std::uint32_t, event_setting> settings{}; ///< By set.
@@ -67,7 +67,7 @@ public:
   void settings_changed() { has_new_settings_ = true; }
 
   /// Returns false if there is no room, or no hope that the peer will get it.
-  [[nodiscard]] bool add(letter_ptr x);
+  [[nodiscard]] bool add(message_ptr x);
 
   /// Tells the peer that the subscribers of a topic may have missed a message.
   void lose(const pubsub_topic& x) { lost_.insert(x); }
@@ -87,7 +87,7 @@ public:
 
   /// Advances time, and returns what to send.
   [[nodiscard]] std::optional<pubsub_packet>
-  next_packet(const pubsub_facts& facts, time_point now);
+  next_packet(const pubsub_info& info, time_point now);
 
   /// When to call `next_packet`; may be `time_point::min()` or `max()`.
   [[nodiscard]] time_point wake_at() const;
@@ -105,7 +105,7 @@ public:
     return queue_bytes_ < config_.queue_max.bytes / 2;
   }
 
-  /// The last `pubsub_facts::change` that the peer has applied.
+  /// The last `pubsub_info::change` that the peer has applied.
   [[nodiscard]] std::uint64_t confirmed_change() const { return confirmed_change_; }
 
 private:
@@ -116,7 +116,7 @@ private:
   void ask(time_point now);
   [[nodiscard]] bool is_asking() const { return phase_ == phase::greeting || under_way_; }
   [[nodiscard]] bool has_news() const;
-  void make_batch(const pubsub_facts& facts);
+  void make_batch(const pubsub_info& info);
 
   pubsub_config config_;
   phase phase_ = phase::idle;
@@ -127,7 +127,7 @@ private:
   // For the next batch:
   bool has_new_settings_ = false;
   std::set<pubsub_topic> changed_;
-  std::deque<letter_ptr> queue_;
+  std::deque<message_ptr> queue_;
   std::size_t queue_bytes_ = 0;
   std::set<pubsub_topic> lost_; // At most the peer's interests.
   bool has_lost_any_ = false;
@@ -152,4 +152,4 @@ private:
   bool had_more_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 void peer_ports::member_is(const cluster::member& x) {
   const auto lock = std::scoped_lock{mutex_};
@@ -45,4 +45,4 @@ void peer_ports::tell_watchers() const {
     changed();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class peer_ports {
 public:
@@ -40,4 +40,4 @@ private:
   std::vector<std::function<void()>> watchers_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

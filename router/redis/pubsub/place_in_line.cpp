@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::string to_string(const place_in_line& x) {
   const auto mark = x.line == line_without_turns ? '*' : mark_of_turns;
@@ -31,4 +31,4 @@ std::optional<place_in_line> parse_place_in_line(std::string_view text) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

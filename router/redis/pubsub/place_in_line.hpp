@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Begins the lines whose clients get turns. They sort behind all others.
 inline constexpr auto mark_of_turns = '~';
@@ -25,4 +25,4 @@ struct place_in_line {
 /// Returns none for a line of release 0.3.
 [[nodiscard]] std::optional<place_in_line> parse_place_in_line(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

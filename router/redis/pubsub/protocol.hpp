@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The numbers are sent between nodes.
 enum class topic_kind : std::uint8_t { channel = 1, pattern, shard_channel, key };
@@ -54,7 +54,7 @@ struct interest_change {
 };
 
 /// A message for a channel, or a wake-up for a line.
-struct pubsub_letter {
+struct pubsub_message {
   pubsub_topic to;
   std::string text{};
   bool is_sure = false; ///< For release 0.3: its client tries without a probe.
@@ -62,7 +62,7 @@ struct pubsub_letter {
   [[nodiscard]] std::size_t bytes() const { return to.bytes() + text.size(); }
 };
 
-using letter_ptr = std::shared_ptr<const pubsub_letter>;
+using message_ptr = std::shared_ptr<const pubsub_message>;
 
 /// `notify-keyspace-events` of a set of databases.
 struct event_setting {
@@ -77,7 +77,7 @@ struct pubsub_batch {
   std::vector<event_setting> settings{};
   std::vector<interest_change> interests{};
   bool is_complete = false; ///< The receiver now knows all interests of the sender.
-  std::vector<letter_ptr> letters{};
+  std::vector<message_ptr> letters{};
   std::vector<pubsub_topic> lost{}; ///< Their subscribers may have missed a message.
   bool has_lost_any = false;        ///< All subscribers may have.
   bool has_more = false;            ///< Further letters are queued.
@@ -101,4 +101,4 @@ struct pubsub_packet {
   std::shared_ptr<const pubsub_batch> batch{}; ///< May be null.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

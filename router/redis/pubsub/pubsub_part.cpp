@@ -1,7 +1,7 @@
 #include "actors/parts/rights_of.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
-#include "router/data/board.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/redis/databases/databases_actor.hpp"
 #include "router/redis/pubsub/admin.pb.h"
 #include "router/redis/pubsub/event_flags.hpp"
@@ -17,7 +17,7 @@
 #include <caf/actor_cast.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -37,15 +37,15 @@ private:
 void prepare_pubsub(parts::environment& in) {
   auto config = in.config_of<pubsub_config>();
   config.letter_bytes_max = in.config_of<cluster::link_config>().frame_bytes_max / 2;
-  const auto self = in.board->get<cluster::stored_identity>();
+  const auto self = in.locator->get<cluster::stored_identity>();
   auto* hub = in.make<pubsub_hub>(
     config, self.id, self.incarnation, *in.context.clock, *in.context.metrics);
-  in.board->put(hub);
-  in.board->put(static_cast<note_reader*>(hub));
-  in.board->put(in.make<pubsub_feature>(*hub));
+  in.locator->put(hub);
+  in.locator->put(static_cast<note_reader*>(hub));
+  in.locator->put(in.make<pubsub_feature>(*hub));
   const auto waker = std::make_shared<new_map_waker>(*hub);
   in.keep(waker, [] {});
-  in.board->get<data_board*>()->watch(waker);
+  in.locator->get<snapshot_cell*>()->watch(waker);
 }
 
 std::vector<actors::child_spec> pubsub_children(parts::environment& in) {
@@ -53,11 +53,11 @@ std::vector<actors::child_spec> pubsub_children(parts::environment& in) {
     const auto actor = engine.spawn(
       make_pubsub, pubsub_environment{
                      .context = &in.context,
-                     .hub = in.board->get<pubsub_hub*>(),
-                     .links = in.board->get<cluster::links_actor>(),
-                     .membership = in.board->get<cluster::membership_actor>(),
-                     .registry = in.board->get<registry::registry_actor>(),
-                     .data = in.board->get<data_client_actor>()});
+                     .hub = in.locator->get<pubsub_hub*>(),
+                     .links = in.locator->get<cluster::links_actor>(),
+                     .membership = in.locator->get<cluster::membership_actor>(),
+                     .registry = in.locator->get<registry::registry_actor>(),
+                     .data = in.locator->get<data_client_actor>()});
     in.names->put(pubsub_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
     return actors::child_handle{actor};
   };
@@ -81,8 +81,8 @@ std::string printable_channel(std::string_view name) {
 }
 
 /// Returns the index of the set that the asker's key is bound to; none if it may use all.
-expected<std::optional<std::uint32_t>> set_of_asker(const parts::asked& in) {
-  const auto* directory = in.node->board->get<database_directory*>();
+expected<std::optional<std::uint32_t>> set_of_asker(const parts::rpc_context& in) {
+  const auto* directory = in.node->locator->get<database_directory*>();
   const auto set = directory != nullptr ? directory->set_of(in.who) : std::string{};
   if (set && set->empty())
     return std::optional<std::uint32_t>{};
@@ -93,15 +93,15 @@ expected<std::optional<std::uint32_t>> set_of_asker(const parts::asked& in) {
 }
 
 void list_channels_for(
-  const parts::asked& in, const pubsub::v1::ChannelsQuery& x,
+  const parts::rpc_context& in, const pubsub::v1::ChannelsQuery& x,
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
-  const auto* hub = in.node->board->get<pubsub_hub*>();
+  const auto* hub = in.node->locator->get<pubsub_hub*>();
   if (hub == nullptr)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto set = set_of_asker(in);
   if (!set)
     return to.fail(set.error());
-  const auto rights = parts::rights_of(in.who, in.node->board);
+  const auto rights = parts::rights_of(in.who, in.node->locator);
   constexpr auto kinds = std::to_array<std::pair<topic_kind, const char*>>(
     {{topic_kind::channel, "channel"},
      {topic_kind::pattern, "pattern"},
@@ -136,9 +136,9 @@ void list_channels_for(
 }
 
 void answer_channels(
-  const parts::asked& in, const pubsub::v1::ChannelsQuery& x,
+  const parts::rpc_context& in, const pubsub::v1::ChannelsQuery& x,
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
-  const auto databases = in.node->board->get<databases_actor>();
+  const auto databases = in.node->locator->get<databases_actor>();
   if (!databases || set_of_asker(in))
     return list_channels_for(in, x, to);
   // An edit without a change makes the node read the list of databases.
@@ -182,7 +182,7 @@ parts::part pubsub_part() {
     .register_codecs = register_pubsub_codecs,
     .prepare = prepare_pubsub,
     .children = pubsub_children,
-    .questions = {parts::using_services(parts::answering(answer_channels))},
+    .rpcs = {parts::using_services(parts::answering(answer_channels))},
     .commands = {{
       .name = "channels",
       .parameters = {{"PATTERN"}},
@@ -196,4 +196,4 @@ parts::part pubsub_part() {
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

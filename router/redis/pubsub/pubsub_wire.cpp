@@ -8,7 +8,7 @@
 #include <memory>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -73,10 +73,10 @@ bool batch_from_wire(const pubsub::v1::Batch& in, pubsub_batch& out) {
       return false;
   }
   for (const auto& each : in.letters()) {
-    auto letter = pubsub_letter{{}, each.text(), each.is_sure()};
+    auto letter = pubsub_message{{}, each.text(), each.is_sure()};
     if (!topic_from_wire(each.to(), letter.to) || letter.to.kind == topic_kind::pattern)
       return false;
-    out.letters.push_back(std::make_shared<const pubsub_letter>(std::move(letter)));
+    out.letters.push_back(std::make_shared<const pubsub_message>(std::move(letter)));
   }
   for (const auto& each : in.lost())
     if (!topic_from_wire(each, out.lost.emplace_back()) || !out.lost.back().line.empty())
@@ -120,4 +120,4 @@ void register_pubsub_codecs(actors::message_codecs& codecs) {
     codecs, actors::lane::bulk, packet_to_wire, packet_from_wire);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct sentinel_event {
   std::string channel;
@@ -29,4 +29,4 @@ struct sentinel_event {
   return std::ranges::count(names, name) > 0 || (is_pattern && name == "switch-master");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -66,4 +66,4 @@ void unblock_client(pubsub_hub& hub, const port_task& task, task_done done) {
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

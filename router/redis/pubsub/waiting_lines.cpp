@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -244,4 +244,4 @@ time_point waiting_lines::wake_at() const {
   return due_.empty() ? time_point::max() : due_.begin()->first;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

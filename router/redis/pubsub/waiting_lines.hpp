@@ -29,7 +29,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A command waits for this many deadlines at most, and so does a round.
 inline constexpr auto turn_deadlines_max = 4;
@@ -119,4 +119,4 @@ private:
   std::unique_ptr<awaited_keys> awaited_ = std::make_unique<awaited_keys>();
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

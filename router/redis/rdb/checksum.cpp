@@ -2,7 +2,7 @@
 
 #include <isa-l/crc64.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::uint64_t rdb_checksum(std::string_view bytes, std::uint64_t seed) {
   if (bytes.empty())
@@ -12,4 +12,4 @@ std::uint64_t rdb_checksum(std::string_view bytes, std::uint64_t seed) {
     ~seed, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

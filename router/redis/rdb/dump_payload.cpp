@@ -10,7 +10,7 @@
 #include <bit>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -188,4 +188,4 @@ std::string dump_writer::finish() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto dump_footer_bytes = std::size_t{10};
 
@@ -77,4 +77,4 @@ private:
   std::string owned_ids_; // Of the last consumer.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -223,4 +223,4 @@ void rdb_file_reader::read_value(const item_sink& each) {
     read_rdb_value(in_, dialect_, *type, each);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

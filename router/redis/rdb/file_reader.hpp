@@ -19,7 +19,7 @@
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Ends each message that refuses an append-only file, or a part of one.
 inline constexpr auto aof_remedy
@@ -83,4 +83,4 @@ private:
   std::uint32_t stream_database_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The codes from 22 to 243 have other meanings in Valkey than in Redis.
 enum class rdb_dialect : std::uint8_t { redis, valkey };
@@ -66,4 +66,4 @@ enum class rdb_code : std::uint8_t {
 inline constexpr auto entry_is_deleted = std::int64_t{1};
 inline constexpr auto entry_has_same_fields = std::int64_t{2};
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -40,12 +40,12 @@ std::uint64_t rdb_input::checksum() const {
 
 void rdb_input::damaged(std::string_view what) {
   if (is_good())
-    trouble_ = fail(ec::malformed, fmt::format("{} at offset {}", what, offset()));
+    failure_ = fail(ec::malformed, fmt::format("{} at offset {}", what, offset()));
 }
 
 void rdb_input::stop(error why) {
   if (is_good())
-    trouble_ = std::move(why);
+    failure_ = std::move(why);
 }
 
 void rdb_input::refuse(std::string why) {
@@ -173,4 +173,4 @@ void rdb_input::read_compressed(std::string& out, std::size_t bytes_max) {
     damaged("a compressed string has a wrong size");
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

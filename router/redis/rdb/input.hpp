@@ -16,7 +16,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the next bytes, which stay valid until the next call. Empty at the end.
 using byte_source = std::function<std::string_view()>;
@@ -47,9 +47,9 @@ public:
   /// Of the bytes before `offset`.
   [[nodiscard]] std::uint64_t checksum() const;
 
-  [[nodiscard]] bool is_good() const { return !trouble_; }
+  [[nodiscard]] bool is_good() const { return !failure_; }
   /// ec::malformed with the offset, or the reason of `stop`.
-  [[nodiscard]] const error& trouble() const { return trouble_; }
+  [[nodiscard]] const error& trouble() const { return failure_; }
 
   /// Reports damage at the present offset. Only the first error counts.
   void damaged(std::string_view what);
@@ -91,8 +91,8 @@ private:
   std::size_t used_ = 0; // Of `chunk_`.
   std::uint64_t before_chunk_ = 0;
   std::uint64_t checksum_ = 0; // Of the bytes before `chunk_`.
-  error trouble_;
+  error failure_;
   std::string refusal_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -1,6 +1,6 @@
 #include "router/redis/rdb/output.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 void put_rdb_big_endian(std::string& out, std::uint64_t x, unsigned size) {
   for (auto i = size; i-- > 0;)
@@ -34,4 +34,4 @@ void put_raw_id(std::string& out, stream_id x) {
   put_rdb_big_endian(out, x.sequence, 8);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 void put_rdb_big_endian(std::string& out, std::uint64_t x, unsigned size);
 void put_rdb_length(std::string& out, std::uint64_t x);
@@ -18,4 +18,4 @@ void put_rdb_id(std::string& out, stream_id x);
 /// As 16 bytes.
 void put_raw_id(std::string& out, stream_id x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

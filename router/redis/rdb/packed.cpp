@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -217,4 +217,4 @@ std::string listpack_writer::finish() const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

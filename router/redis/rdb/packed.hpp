@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 enum class packing : std::uint8_t { ziplist, listpack, intset, zipmap };
 
@@ -79,4 +79,4 @@ private:
 /// Appends the lower `size` bytes of `x`.
 void put_little_endian(std::string& out, std::uint64_t x, unsigned size);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -243,4 +243,4 @@ void read_rdb_stream(rdb_input& in, int version, const item_sink& each) {
   rdb_stream_reader{in, version, each}.read();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

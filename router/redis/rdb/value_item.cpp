@@ -6,7 +6,7 @@
 #include <cmath>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -153,4 +153,4 @@ void value_digest::add(const value_item& x) {
   ++count;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

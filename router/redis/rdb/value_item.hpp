@@ -17,7 +17,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The numbers are sent between nodes. The comments name the members that an item uses.
 enum class item_kind : std::uint8_t {
@@ -78,4 +78,4 @@ struct value_digest {
   friend bool operator==(const value_digest&, const value_digest&) = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -257,4 +257,4 @@ void read_rdb_value(
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

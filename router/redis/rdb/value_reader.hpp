@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Passes the items of the value to `each`. Afterwards `in` has the trouble or the refusal, if
 /// there is one: the items so far are then only a part. If `each` returns false, the trouble is
@@ -30,4 +30,4 @@ void pass_item(rdb_input& in, const value_item& x, const item_sink& each);
 /// @param version 1 to 5
 void read_rdb_stream(rdb_input& in, int version, const item_sink& each);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

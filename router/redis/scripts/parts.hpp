@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
-/// Puts a `script_feature*` and a `script_log*` on the board.
+/// Puts a `script_feature*` and a `script_log*` in the locator.
 [[nodiscard]] parts::part redis_scripts_part();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

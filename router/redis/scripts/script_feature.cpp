@@ -7,7 +7,7 @@
 #include "router/redis/databases/database_list.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/script_text.hpp"
-#include "router/redis/scripts/script_book.hpp"
+#include "router/redis/scripts/script_cache.hpp"
 
 #include <array>
 #include <chrono>
@@ -17,7 +17,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -130,7 +130,7 @@ preparation script_feature::prepare(
   const auto text = x.arguments.front();
   if (is_digest && text.size() != script_digest_size)
     return {error_reply(no_such_script)};
-  if (const auto wrong = key_count_trouble(x); !wrong.empty())
+  if (const auto wrong = key_count_failure(x); !wrong.empty())
     return {error_reply(wrong)};
   auto digest = is_digest ? lower_case(text) : script_digest(text);
   // `texts` has digest, text and caller of each script. Those of a transaction share them.
@@ -153,4 +153,4 @@ preparation script_feature::prepare(
   return {.needs_task = !known && !is_digest};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

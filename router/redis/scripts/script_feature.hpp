@@ -1,5 +1,5 @@
 /// Scripts at the RESP port: finds the text for EVAL and EVALSHA, and passes SCRIPT on to the
-/// `script_keeper`. The part `redis-scripts` puts a `script_feature*` on the board.
+/// `script_manager`. The part `redis-scripts` puts a `script_feature*` in the locator.
 #pragma once
 
 #include "router/redis/commands/port_feature.hpp"
@@ -11,19 +11,19 @@ namespace troupe::actors {
 struct actor_context;
 } // namespace troupe::actors
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
-class script_book;
+class script_cache;
 
 class script_feature final : public port_feature {
 public:
-  /// Hands a task to the `script_keeper`. Must be thread-safe.
+  /// Hands a task to the `script_manager`. Must be thread-safe.
   using keeper_function = std::function<void(port_task, task_done)>;
 
   /// The workers of `node`, which may be null, compile large scripts.
   /// @pre `book` and `node` outlive it.
   script_feature(
-    script_book* book, keeper_function keeper,
+    script_cache* book, keeper_function keeper,
     const actors::actor_context* node = nullptr)
       : book_{book}, keeper_{std::move(keeper)}, node_{node} {}
 
@@ -38,9 +38,9 @@ public:
     std::forward_list<std::string>& texts) override;
 
 private:
-  script_book* book_;
+  script_cache* book_;
   keeper_function keeper_;
   const actors::actor_context* node_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

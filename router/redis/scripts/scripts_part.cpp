@@ -1,6 +1,6 @@
 #include "actors/base/line_limit.hpp"
 #include "router/redis/commands/script_log.hpp"
-#include "router/redis/scripts/keeper_actor.hpp"
+#include "router/redis/scripts/manager_actor.hpp"
 #include "router/redis/scripts/parts.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
@@ -10,7 +10,7 @@
 
 #include <caf/send.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -53,32 +53,32 @@ private:
 };
 
 void prepare_scripts(parts::environment& in) {
-  auto* book = in.make<script_book>();
+  auto* book = in.make<script_cache>();
   script_log* lines = in.make<script_log_of_node>(&in.context);
-  const auto to_keeper = [board = in.board](port_task task, task_done done) {
-    if (const auto keeper = board->get<script_keeper_actor>())
+  const auto to_keeper = [locator = in.locator](port_task task, task_done done) {
+    if (const auto keeper = locator->get<script_manager_actor>())
       caf::anon_send(keeper, script_task{std::move(task), std::move(done)});
     else
       done(error_reply("TRYAGAIN this node is not ready"));
   };
-  in.board->put(book);
-  in.board->put(lines);
-  in.board->put(in.make<script_feature>(book, to_keeper, &in.context));
+  in.locator->put(book);
+  in.locator->put(lines);
+  in.locator->put(in.make<script_feature>(book, to_keeper, &in.context));
 }
 
 std::vector<actors::child_spec> scripts_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto keeper = engine.spawn(
-      make_script_keeper, &in.context, in.board->get<data_client_actor>(),
-      in.board->get<script_book*>());
-    in.board->put(keeper);
+      make_script_manager, &in.context, in.locator->get<data_client_actor>(),
+      in.locator->get<script_cache*>());
+    in.locator->put(keeper);
     return actors::child_handle{keeper};
   };
   return {{"redis-scripts", start}};
 }
 
-parts::document_apply follow_script_flushes(const parts::board& board) {
-  return [book = board.get<script_book*>()](const parts::document_text& x) {
+parts::document_apply follow_script_flushes(const parts::locator& locator) {
+  return [book = locator.get<script_cache*>()](const parts::document_text& x) {
     book->flushed_at(x.version);
     x.done({});
   };
@@ -98,4 +98,4 @@ parts::part redis_scripts_part() {
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 
 #include <zlib.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -78,4 +78,4 @@ std::optional<std::vector<std::string>> scripts_to_delete(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The digest of a script follows.
 inline constexpr auto script_entry_prefix = std::string_view{"redis-scripts/"};
@@ -42,4 +42,4 @@ enum class script_source : char { eval = 'e', load = 'l' };
 [[nodiscard]] std::optional<std::vector<std::string>> scripts_to_delete(
   std::vector<storage::catalog_entry> stored, const storage::catalog_entry& added);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -1,10 +1,10 @@
 troupe_library(NAME router_redis_statistics
   LEVEL 1
   SOURCES
-    count_book.cpp
+    keyspace_totals.cpp
     database_metrics.cpp
   COLD
-    key_questions.cpp
+    key_rpcs.cpp
     keyspace_actor.cpp
     statistics.proto
     statistics_part.cpp

@@ -1,6 +1,6 @@
 #include "router/redis/statistics/database_metrics.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -77,4 +77,4 @@ void database_metrics::show_sizes(
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

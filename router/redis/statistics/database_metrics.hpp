@@ -4,14 +4,14 @@
 
 #include "actors/base/metrics.hpp"
 #include "router/redis/databases/directory.hpp"
-#include "router/redis/statistics/count_book.hpp"
+#include "router/redis/statistics/keyspace_totals.hpp"
 
 #include <cstdint>
 #include <mutex>
 #include <set>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class database_metrics {
 public:
@@ -31,4 +31,4 @@ private:
   std::set<std::uint32_t> sized_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -27,7 +27,7 @@ constexpr auto ticks_between_sizes = std::uint64_t{3};
 struct report_under_way {
   std::shared_ptr<const database_list> list;
   std::string set;
-  std::shared_ptr<count_book> book;
+  std::shared_ptr<keyspace_totals> book;
   std::optional<counts_by_database> own; ///< Instead of those in the book.
   database_sizes sizes;
   std::function<void(keyspace_report)> done;
@@ -55,8 +55,8 @@ public:
 
   void start(const parts::environment* node) {
     node_ = node;
-    keyspace_ = node->board->get<cluster_keyspace*>();
-    metrics_ = node->board->get<std::shared_ptr<database_metrics>>();
+    keyspace_ = node->locator->get<cluster_keyspace*>();
+    metrics_ = node->locator->get<std::shared_ptr<database_metrics>>();
     node->context.clock->after(self_, metrics_interval, caf::tick_atom_v);
   }
 
@@ -145,17 +145,17 @@ keyspace_actor spawn_keyspace(caf::actor_system& engine, const parts::environmen
 }
 
 database_directory& cluster_keyspace::directory() const {
-  return *board_.get<database_directory*>();
+  return *locator_.get<database_directory*>();
 }
 
 counts_by_database cluster_keyspace::own_counts() const {
-  return counts_in(board_.get<const string_evaluator*>()->statistics());
+  return counts_in(locator_.get<const string_evaluator*>()->statistics());
 }
 
 void cluster_keyspace::after_next_round(std::function<void()> next) const {
   auto waiter
     = std::shared_ptr<void>{nullptr, [next = std::move(next)](void*) { next(); }};
-  if (const auto actor = board_.get<keyspace_actor>())
+  if (const auto actor = locator_.get<keyspace_actor>())
     caf::anon_send(actor, counts_wish{std::move(waiter)});
 }
 
@@ -191,4 +191,4 @@ void cluster_keyspace::reset_counts(
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

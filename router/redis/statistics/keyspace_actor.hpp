@@ -3,7 +3,7 @@
 
 #include "actors/parts/part.hpp"
 #include "router/redis/commands/keyspace_source.hpp"
-#include "router/redis/statistics/count_book.hpp"
+#include "router/redis/statistics/keyspace_totals.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -14,14 +14,14 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class database_directory;
 
 /// INFO does not wait longer for the counts of a node.
 inline constexpr auto node_counts_deadline = duration{std::chrono::milliseconds{300}};
 
-/// Asks for the current counts of all nodes in the `count_book`. Wishes that arrive during a round
+/// Asks for the current counts of all nodes in the `keyspace_totals`. Wishes that arrive during a round
 /// share the next one.
 struct counts_wish {
   /// Is dropped after the round, or if the actor ends. Its deleter continues the work.
@@ -47,14 +47,14 @@ using keyspace_actor = caf::typed_actor<
 /// What the port, the actor and the questions of one node share. Thread-safe.
 class cluster_keyspace final : public keyspace_source {
 public:
-  cluster_keyspace(const parts::board& board, std::uint64_t run)
-      : board_{board}, run_{run} {}
+  cluster_keyspace(const parts::locator& locator, std::uint64_t run)
+      : locator_{locator}, run_{run} {}
 
   void
   report(const port_client& client, std::function<void(keyspace_report)> done) override;
   void reset_counts(const port_client& client, std::function<void()> done) override;
 
-  [[nodiscard]] count_book& book() const { return *book_; }
+  [[nodiscard]] keyspace_totals& book() const { return *book_; }
   [[nodiscard]] std::uint64_t run() const { return run_; }
   [[nodiscard]] database_directory& directory() const;
   [[nodiscard]] counts_by_database own_counts() const;
@@ -63,17 +63,17 @@ private:
   /// Calls `next` on any thread.
   void after_next_round(std::function<void()> next) const;
 
-  const parts::board& board_;
+  const parts::locator& locator_;
   std::uint64_t run_;
-  std::shared_ptr<count_book> book_ = std::make_shared<count_book>();
+  std::shared_ptr<keyspace_totals> book_ = std::make_shared<keyspace_totals>();
 };
 
-/// @pre `in` outlives the actor, and its board has a `cluster_keyspace*`.
+/// @pre `in` outlives the actor, and its locator has a `cluster_keyspace*`.
 [[nodiscard]] keyspace_actor
 spawn_keyspace(caf::actor_system& engine, const parts::environment& in);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::counts_wish)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::outside_work)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::outside_work_finished)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::counts_wish)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::outside_work)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::outside_work_finished)

@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Publishes `keyspace_source*`, and has the shell command `redis`.
 [[nodiscard]] parts::part redis_statistics_part();
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

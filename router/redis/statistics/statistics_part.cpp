@@ -5,7 +5,7 @@
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/statistics/database_metrics.hpp"
-#include "router/redis/statistics/key_questions.hpp"
+#include "router/redis/statistics/key_rpcs.hpp"
 #include "router/redis/statistics/keyspace_actor.hpp"
 #include "router/redis/statistics/parts.hpp"
 #include "router/redis/statistics/statistics.pb.h"
@@ -19,23 +19,23 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
 constexpr auto databases_usage = "databases [--set SET]";
 
 void prepare_statistics(parts::environment& in) {
-  auto* keyspace = in.make<cluster_keyspace>(*in.board, in.random());
-  in.board->put(keyspace);
-  in.board->put(static_cast<keyspace_source*>(keyspace));
-  in.board->put(std::make_shared<database_metrics>(*in.context.metrics));
+  auto* keyspace = in.make<cluster_keyspace>(*in.locator, in.random());
+  in.locator->put(keyspace);
+  in.locator->put(static_cast<keyspace_source*>(keyspace));
+  in.locator->put(std::make_shared<database_metrics>(*in.context.metrics));
 }
 
 std::vector<actors::child_spec> statistics_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = spawn_keyspace(engine, in);
-    in.board->put(actor);
+    in.locator->put(actor);
     return actors::child_handle{actor};
   };
   return {{"keyspace", start}};
@@ -44,9 +44,9 @@ std::vector<actors::child_spec> statistics_children(parts::environment& in) {
 // -- counts
 
 void tell_own_counts(
-  const parts::asked& in, const v1::OwnRedisCountsQuery&,
+  const parts::rpc_context& in, const v1::OwnRedisCountsQuery&,
   const parts::answer<v1::OwnRedisCountsQuery>& to) {
-  const auto* keyspace = in.node->board->get<cluster_keyspace*>();
+  const auto* keyspace = in.node->locator->get<cluster_keyspace*>();
   auto reply = v1::OwnRedisCountsQuery::Reply{};
   reply.set_run(keyspace->run());
   for (const auto& [id, x] : keyspace->own_counts()) {
@@ -61,11 +61,11 @@ void tell_own_counts(
 }
 
 void collect_counts(
-  const parts::asked& in, const v1::RedisCountsQuery&,
+  const parts::rpc_context& in, const v1::RedisCountsQuery&,
   const parts::answer<v1::RedisCountsQuery>& to) {
   const auto reply = std::make_shared<v1::RedisCountsQuery::Reply>();
   const auto take
-    = [reply, keyspace = in.node->board->get<cluster_keyspace*>()](
+    = [reply, keyspace = in.node->locator->get<cluster_keyspace*>()](
         const std::string& node, const expected<v1::OwnRedisCountsQuery::Reply>& x) {
         if (!x)
           return reply->add_silent_nodes(node);
@@ -146,14 +146,14 @@ void find_sizes(
 }
 
 void list_databases(
-  const parts::asked& in, const v1::RedisDatabasesQuery& x,
+  const parts::rpc_context& in, const v1::RedisDatabasesQuery& x,
   const parts::answer<v1::RedisDatabasesQuery>& to) {
-  const auto actor = in.node->board->get<keyspace_actor>();
+  const auto actor = in.node->locator->get<keyspace_actor>();
   if (!actor)
     return to.fail(fail(
       ec::wrong_state,
       "this node has not joined its cluster yet; try again when its status is ready"));
-  const auto* keyspace = in.node->board->get<cluster_keyspace*>();
+  const auto* keyspace = in.node->locator->get<cluster_keyspace*>();
   const auto list = keyspace->directory().list();
   if (x.has_set() && !list->find(x.set(), 0))
     return to.fail(fail(ec::not_found, "no such set; 'redis databases' lists them"));
@@ -286,13 +286,13 @@ std::string_view redis_details() {
 
 /// Without --set, these actions concern other data than those behind the node's URL.
 parts::receiver<parts::shown> with_note_on_set(
-  const parts::board& board, const parts::invocation& call,
+  const parts::locator& locator, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
-  const auto url = board.get<v1::RedisUrlQuery::Reply>().url();
+  const auto url = locator.get<v1::RedisUrlQuery::Reply>().url();
   if (url.empty() || call.arguments.empty() || call.has_flag("--set"))
     return done;
   const auto is_used
-    = board.get<database_directory*>()->find(standalone_set, 0).has_value();
+    = locator.get<database_directory*>()->find(standalone_set, 0).has_value();
   if (call.first_argument() != "limit" && (call.first_argument() != "keys" || !is_used))
     return done;
   return [url, done = std::move(done)](expected<parts::shown> x) {
@@ -305,13 +305,13 @@ parts::receiver<parts::shown> with_note_on_set(
 }
 
 error run_redis_action(
-  const parts::asked& in, const parts::invocation& call,
+  const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto name = call.arguments.empty() ? "databases" : call.first_argument();
   auto names = std::vector<std::string_view>{};
   for (const auto& x : all_redis_actions()) {
     if (x.name == name)
-      return x.run(in, call, with_note_on_set(*in.node->board, call, std::move(done)));
+      return x.run(in, call, with_note_on_set(*in.node->locator, call, std::move(done)));
     names.push_back(x.name);
   }
   return fail(
@@ -328,11 +328,11 @@ parts::part redis_statistics_part() {
     .needs = {"redis_databases"},
     .prepare = prepare_statistics,
     .children = statistics_children,
-    .questions
-    = {parts::among_nodes(parts::answering(tell_own_counts)), parts::seeing(parts::answering(collect_counts)), parts::seeing(parts::answering(list_databases)), keys_question()},
+    .rpcs
+    = {parts::among_nodes(parts::answering(tell_own_counts)), parts::for_viewers(parts::answering(collect_counts)), parts::for_viewers(parts::answering(list_databases)), keys_query()},
     .commands
     = {{.name = "redis", .parameters = {{"ACTION"}, {"ARGUMENT", "", false, true}}, .flags = {{"--set", "SET"}, {"--database", "N"}, {"--type", "TYPE"}, {"--count", "N"}, {"--cursor", "CURSOR"}}, .about = "show and configure the databases of the Redis port", .details = redis_details(), .effect = parts::command_effect::cluster, .run = run_redis_action}},
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <functional>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Thread-safe.
 class awaited_keys {
@@ -47,4 +47,4 @@ private:
   std::atomic<bool> has_turns_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

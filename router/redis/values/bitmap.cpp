@@ -6,7 +6,7 @@
 #include <cstring>
 #include <functional>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -101,4 +101,4 @@ void invert_bits(std::string& target) {
     x = static_cast<char>(~x);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The bits from `begin` up to, but without, `end`.
 struct bit_range {
@@ -40,4 +40,4 @@ void combine_bits(std::string& target, std::string_view other, bit_operation how
 
 void invert_bits(std::string& target);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 using storage::last_family_key;
 
@@ -349,4 +349,4 @@ storage::evaluation changed_rows::take_changes() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

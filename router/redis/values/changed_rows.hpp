@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Leaves an evaluation when `storage::row_view::has_time` has said no. Each use of a row may
 /// throw it.
@@ -183,4 +183,4 @@ private:
   std::optional<storage::row_ref> last_found_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 #include <array>
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -63,4 +63,4 @@ longest_common_subsequence(std::string_view first, std::string_view second) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Bytes of the subsequence that follow each other in both strings.
 struct common_run {
@@ -22,4 +22,4 @@ struct common_run {
 [[nodiscard]] std::vector<common_run>
 longest_common_subsequence(std::string_view first, std::string_view second);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

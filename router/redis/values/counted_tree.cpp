@@ -9,7 +9,7 @@
 
 #include <boost/container/small_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -198,4 +198,4 @@ void tree_value::remove() {
   expire_at_ms_ = 0;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -25,7 +25,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The family of one value, which is created when it is first needed. Its trees share this object.
 class tree_family {
@@ -249,4 +249,4 @@ private:
   counted_tree tree_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 #include <array>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -45,4 +45,4 @@ std::uint32_t database_in(slot in) {
   return set * databases_per_set + (turn + database_sets_max - set) % databases_per_set;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The numbers are sent between nodes.
 enum class eviction_policy : std::uint8_t {
@@ -77,4 +77,4 @@ struct database_terms {
   friend bool operator==(const database_terms&, const database_terms&) = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -1,6 +1,6 @@
 #include "router/redis/values/database_statistics.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -62,4 +62,4 @@ void database_statistics::reset() {
       count = 0;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct key_counts {
   std::uint64_t hits = 0;   ///< Keys that reads have found.
@@ -39,4 +39,4 @@ private:
   std::array<counters, database_id_end> others_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

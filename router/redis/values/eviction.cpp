@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -173,4 +173,4 @@ void make_room(live_rows& rows, const database_terms& terms, std::size_t added_b
   rows.end_command();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Evicts keys if the database exceeds its budget, and sets `live_rows::is_full`. What one
 /// evaluation cannot do, the master does later by itself. Call it before the command.
@@ -21,4 +21,4 @@ namespace troupe::router {
 /// @pre the database lives in one slot.
 void make_room(live_rows& rows, const database_terms& terms, std::size_t added_bytes);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

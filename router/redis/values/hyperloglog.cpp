@@ -8,7 +8,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -288,4 +288,4 @@ void drop_hll_count(std::string& bytes) {
   bytes[at] = static_cast<char>(hll_byte(bytes, at) | 0x80U);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr std::size_t hll_register_count = 16'384;
 
@@ -55,4 +55,4 @@ enum class hll_change : std::uint8_t { none, raised, corrupt };
 [[nodiscard]] std::optional<std::int64_t> stored_hll_count(std::string_view bytes);
 void drop_hll_count(std::string& bytes);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

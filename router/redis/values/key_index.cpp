@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -209,4 +209,4 @@ std::string key_index::key_of(const index_entry& x) const {
   return x.is_long ? std::string{rows_->find_part(row_of_name(x)).value_or("")} : x.text;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

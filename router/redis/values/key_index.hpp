@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr auto key_position_end = std::uint64_t{1} << 48;
 
@@ -76,4 +76,4 @@ private:
   index_size* size_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns the key of the lease's row in `space::app`.
 [[nodiscard]] std::string lease_row_key(std::uint32_t database, std::string_view key);
@@ -35,4 +35,4 @@ private:
   std::array<std::atomic<std::uint64_t>, 4'096> until_ms_{}; // By a hash of the key.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -9,7 +9,7 @@
 #include <array>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -181,4 +181,4 @@ storage::evaluation live_rows::take_changes() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

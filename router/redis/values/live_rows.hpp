@@ -25,7 +25,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 class lease_hints;
 class recent_uses;
@@ -225,4 +225,4 @@ private:
   std::uint64_t marked_expired_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstring>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -43,4 +43,4 @@ std::vector<note> read_notes(std::string_view notes) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

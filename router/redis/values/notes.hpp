@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The classes of keyspace notifications, as bits.
 enum class event_class : std::uint16_t {
@@ -109,4 +109,4 @@ private:
   lease_hints leases_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Appends 7 bits in each byte, the lowest first.
 inline void put_packed(std::string& out, std::uint64_t x) {
@@ -65,4 +65,4 @@ private:
   std::string_view rest_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 #include <limits>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -87,4 +87,4 @@ bool matches_pattern(
   return pattern.find_first_not_of('*') == std::string_view::npos;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

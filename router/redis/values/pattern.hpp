@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Whether `text` matches the pattern: `*` stands for any characters, `?` for one, `[a-z]`
 /// for one of these, `[^a-z]` for one that is not, and `\` takes the next character as it
@@ -26,4 +26,4 @@ pattern_steps(std::string_view pattern, std::string_view text, std::size_t steps
   return pattern == "*" ? 0 : std::min(pattern.size() * (text.size() + 1), steps_left);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

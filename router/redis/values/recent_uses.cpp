@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -64,4 +64,4 @@ void recent_uses::age(std::uint32_t database, std::string_view key) {
     at.cell->store(content - (less << use_count_shift), std::memory_order_relaxed);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -18,7 +18,7 @@
 #include <mutex>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct key_use {
   std::uint64_t version = 0; ///< At its last use; 0 if that is not known.
@@ -58,4 +58,4 @@ private:
   std::unique_ptr<table> table_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr std::uint8_t string_row = 1;
 
@@ -86,4 +86,4 @@ template <class Row>
   return x.type == string_row;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

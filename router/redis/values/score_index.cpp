@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -255,4 +255,4 @@ void score_index::merge() {
   family_->rows().remove_part(std::move(last_key));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

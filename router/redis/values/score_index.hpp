@@ -20,7 +20,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct scored_member {
   std::string member;
@@ -87,4 +87,4 @@ private:
   std::uint64_t last_long_member_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

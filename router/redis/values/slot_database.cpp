@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -42,7 +42,8 @@ std::string database_row(char letter, Number number) {
 
 std::string creation_row(std::string_view key) {
   return database_row(
-    creation_letter, static_cast<std::uint16_t>(crc16(key) % creation_rows_count));
+    creation_letter,
+    static_cast<std::uint16_t>(storage::crc16(key) % creation_rows_count));
 }
 
 std::string counts_key(const std::string& family) { return family + 'c'; }
@@ -382,4 +383,4 @@ void slot_database::finish() {
   save();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

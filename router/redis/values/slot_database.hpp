@@ -23,7 +23,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Follows the id of a key's family in the row that has the bytes of its other rows.
 inline constexpr auto family_bytes_suffix = std::string_view{"\xff\xff"};
@@ -149,4 +149,4 @@ private:
     unlisted_; // Changed keys, as the index has them.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -1,6 +1,6 @@
 #include "router/redis/values/small_hash.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -50,4 +50,4 @@ void put_field(std::string& bytes, const field_place& place, const hash_field& x
   copy_with_length(x.value, copy_with_length(x.name, &bytes[place.at]));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

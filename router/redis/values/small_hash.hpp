@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Each command walks through the fields, so their number is limited as well as their size.
 inline constexpr std::size_t small_hash_fields_max = 128;
@@ -77,4 +77,4 @@ struct field_place {
 /// @pre `place` is that of its name, and it is not longer than `small_hash_bytes_limit`.
 void put_field(std::string& bytes, const field_place& place, const hash_field& x);
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

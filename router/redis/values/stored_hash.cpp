@@ -10,7 +10,7 @@
 #include <bit>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -344,4 +344,4 @@ std::uint32_t stored_hash::position_behind(std::uint32_t page) const {
   return bits <= 0 ? 0 : reversed(page) + (std::uint32_t{1} << (32 - bits));
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -28,7 +28,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// A change of one field rewrites a page, so names must be much smaller than a record.
 inline constexpr std::size_t field_name_bytes_max = std::size_t{64} << 10;
@@ -137,4 +137,4 @@ private:
   std::uint64_t seed_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 std::string_view stored_list::at(std::uint64_t index) const {
   const auto found = value_.tree().at(index);
@@ -106,4 +106,4 @@ void stored_list::erase(std::span<const std::uint64_t> indexes) {
   value_.save();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -10,7 +10,7 @@
 #include <span>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 enum class list_end : std::uint8_t { left, right };
 
@@ -69,4 +69,4 @@ private:
   tree_value value_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -165,4 +165,4 @@ void stored_set::remove_ranks(std::span<const std::uint64_t> ranks) {
   value_.save();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Returns whether to continue.
 using set_visitor = std::function<bool(std::string_view member)>;
@@ -81,4 +81,4 @@ private:
   tree_value value_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

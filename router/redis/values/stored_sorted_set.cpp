@@ -8,7 +8,7 @@
 #include <iterator>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -252,4 +252,4 @@ void stored_sorted_set::save() {
   family_.rows().put(key_, {type, 0, expire_at_ms_, std::move(bytes)});
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

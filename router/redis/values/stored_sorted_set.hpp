@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// The ranks from `from` to before `to`.
 struct rank_range {
@@ -110,4 +110,4 @@ private:
   counted_tree order_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

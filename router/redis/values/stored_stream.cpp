@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -231,4 +231,4 @@ void stored_stream::remove_oldest(std::uint64_t count) {
   refill_stream_tree(groups_.tree_, groups);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

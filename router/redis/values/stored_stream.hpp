@@ -20,7 +20,7 @@
 #include <span>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// Names and values in turn.
 using stream_fields = std::span<const std::string_view>;
@@ -119,4 +119,4 @@ private:
   stream_groups groups_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

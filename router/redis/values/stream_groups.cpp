@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -246,4 +246,4 @@ bool stream_groups::remove_pending(const stream_group& of, stream_id id) {
   return true;
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -16,7 +16,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct stream_group {
   std::string name;
@@ -107,4 +107,4 @@ private:
   std::uint64_t last_number_; // Of groups and consumers.
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

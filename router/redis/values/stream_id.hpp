@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 struct stream_id {
   std::uint64_t ms = 0;
@@ -60,4 +60,4 @@ inline constexpr auto stream_id_bytes = std::size_t{16};
   return {ms, in.ordered()};
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 namespace {
 
@@ -452,4 +452,4 @@ std::uint64_t counted_tree::erase_sorted(std::span<const tree_item> items) {
   return tree_editor{*this}.merge(items, true);
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 inline constexpr std::size_t tree_page_bytes_max = 1024;
 
@@ -116,4 +116,4 @@ private:
   std::size_t at_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

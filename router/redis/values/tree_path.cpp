@@ -1,6 +1,6 @@
 #include "router/redis/values/tree_path.hpp"
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// @param is_behind takes the first rank and the bound of a child. Returns whether the target is
 ///   in that child or a later one.
@@ -61,4 +61,4 @@ std::size_t tree_path::offset_of(std::uint64_t rank) const {
   return in.at();
 }
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

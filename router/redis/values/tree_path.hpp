@@ -10,7 +10,7 @@
 
 #include <boost/container/small_vector.hpp>
 
-namespace troupe::router {
+namespace troupe::router::redis {
 
 /// An inner page, and the entry of it that the path follows.
 struct tree_step {
@@ -51,4 +51,4 @@ private:
   static tree_path descend(const counted_tree& tree, IsBehind is_behind);
 };
 
-} // namespace troupe::router
+} // namespace troupe::router::redis

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -13,11 +13,11 @@ using sql::v1::SqlBasisQuery;
 using sql::v1::SqlOverlayQuery;
 
 void answer_basis(
-  const parts::asked& in, const SqlBasisQuery& x,
+  const parts::rpc_context& in, const SqlBasisQuery& x,
   const parts::answer<SqlBasisQuery>& to) {
-  const auto& config = in.node->config_of<sql_config>();
+  const auto& config = in.node->config_of<sql::config>();
   auto reply = SqlBasisQuery::Reply{};
-  reply.set_allows_several(config.transactions == sql_transactions::several);
+  reply.set_allows_several(config.transactions == sql::transactions::several);
   reply.set_merge_bytes_max(config.merge_max.bytes);
   in.ask(x.overlay(), [to, reply](expected<SqlOverlayQuery::Reply> overlay) mutable {
     if (!overlay)
@@ -34,9 +34,9 @@ parts::part sql_advice_part() {
     .name = "sql-advice",
     .stage = parts::part_stage::member,
     .needs = {"sql-keeper"},
-    .questions
-    = {parts::seeing(parts::answering(answer_basis)), parts::seeing(sql_task_question<SqlOverlayQuery>(overlay_sql_map))},
+    .rpcs
+    = {parts::for_viewers(parts::answering(answer_basis)), parts::for_viewers(task_query<SqlOverlayQuery>(overlay_sql_map))},
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,14 +4,14 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-expected<sql_advice_basis>
+expected<advice_basis>
 read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database) {
   auto map = read_sql_map(x.overlay().map());
   if (!map)
     return map.error();
-  auto result = sql_advice_basis{
+  auto result = advice_basis{
     .map = std::move(*map),
     .database = std::move(database),
     .merge_bytes_max = x.merge_bytes_max(),
@@ -22,4 +22,4 @@ read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,10 +9,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Fails with ec::malformed.
-[[nodiscard]] expected<sql_advice_basis>
+[[nodiscard]] expected<advice_basis>
 read_sql_basis(const sql::v1::SqlBasisQuery::Reply& x, std::string database);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -15,7 +15,7 @@
 #include <fmt/format.h>
 #include <zlib.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -64,7 +64,7 @@ error add_checked_table(
   return {};
 }
 
-error read_log_file(const std::string& path, sql_log_reader& reader) {
+error read_log_file(const std::string& path, log_reader& reader) {
   const auto file = std::unique_ptr<gzFile_s, int (*)(gzFile)>{
     ::gzopen(path.c_str(), "rbe"), ::gzclose};
   if (!file) {
@@ -91,8 +91,8 @@ error read_log_file(const std::string& path, sql_log_reader& reader) {
   }
 }
 
-void add_verdicts(const sql_tally& tally, SqlLogReport& to) {
-  for (std::size_t i = 0; i < sql_verdict_names.size(); ++i) {
+void add_verdicts(const sql::tally& tally, SqlLogReport& to) {
+  for (std::size_t i = 0; i < verdict_names.size(); ++i) {
     const auto verdict = static_cast<sql_verdict>(i);
     auto& row = *to.add_verdicts();
     row.set_verdict(std::string{to_string(verdict)});
@@ -107,17 +107,16 @@ void add_verdicts(const sql_tally& tally, SqlLogReport& to) {
     }
     for (const auto& x : forms) {
       auto& form = *row.add_forms();
-      form.set_form(sql_shown_line(x.form));
+      form.set_form(shown_line(x.form));
       form.set_count(x.count);
       form.set_line(x.line);
-      form.set_reason(sql_shown_line(x.reason));
-      form.set_remedy(sql_shown_line(x.remedy));
+      form.set_reason(shown_line(x.reason));
+      form.set_remedy(shown_line(x.remedy));
     }
   }
 }
 
-void add_log_notes(
-  const sql_tally& tally, const sql_advice_basis& basis, SqlLogReport& to) {
+void add_log_notes(const sql::tally& tally, const advice_basis& basis, SqlLogReport& to) {
   if (to.statements() > 0 && tally.count(sql_verdict::unchanged) == to.statements())
     to.add_notes(fmt::format(
       "No statement uses a split or global table of {}. Check the names, and their letter case.",
@@ -152,7 +151,7 @@ void add_form_lines(const SqlLogReport::Verdict& x, parts::text_table& to) {
     const auto& form = x.forms(i);
     to.notes.push_back({fmt::format(
       "  {} x, first in line {}: {}", shown_count(form.count()), form.line(),
-      sql_shown_line(form.form(), shown_form_characters_max))});
+      shown_line(form.form(), shown_form_characters_max))});
     if (!form.reason().empty())
       to.notes.push_back(
         {fmt::format(
@@ -168,11 +167,11 @@ parts::text_table table_of_report(const SqlLogReport& x) {
   auto result
     = parts::text_table{{{"VERDICT"}, {"STATEMENTS", true}, {"SHARE", true}}, {}, {}};
   for (const auto& row : x.verdicts()) {
-    const auto is_trouble = !row.forms().empty() && !row.forms(0).reason().empty();
+    const auto is_failure = !row.forms().empty() && !row.forms(0).reason().empty();
     const auto share
       = 100.0 * static_cast<double>(row.count()) / static_cast<double>(x.statements());
     result.rows.push_back(
-      {{row.verdict(), is_trouble ? parts::tone::bad : parts::tone::plain},
+      {{row.verdict(), is_failure ? parts::tone::bad : parts::tone::plain},
        {shown_count(row.count())},
        {(share > 0 && share < 0.05 ? "<0.1" : fixed(share, 1)) + " %"}});
   }
@@ -192,7 +191,7 @@ bool is_sql_log_check(const parts::invocation& x) {
   return x.first_argument() == "check" && x.arguments.size() > database_at;
 }
 
-expected<sql::v1::SqlBasisQuery> sql_log_question(const parts::invocation& x) {
+expected<sql::v1::SqlBasisQuery> log_query(const parts::invocation& x) {
   auto result = sql::v1::SqlBasisQuery{};
   auto& overlay = *result.mutable_overlay();
   overlay.set_database(x.arguments[database_at]);
@@ -212,10 +211,9 @@ expected<sql::v1::SqlBasisQuery> sql_log_question(const parts::invocation& x) {
   if (x.has_flag("--global") && std::ranges::none_of(overlay.tables(), is_global))
     return wrong_check("--global needs a table");
   if (x.has_flag("--slots")) {
-    const auto slots = read_number(x.value_of("--slots"), sql_slots_max);
+    const auto slots = read_number(x.value_of("--slots"), slots_max);
     if (!slots || *slots == 0)
-      return wrong_check(
-        fmt::format("--slots needs a number from 1 to {}", sql_slots_max));
+      return wrong_check(fmt::format("--slots needs a number from 1 to {}", slots_max));
     overlay.set_slots(static_cast<std::uint32_t>(*slots));
   }
   return result;
@@ -231,9 +229,8 @@ check_sql_log(const parts::invocation& x, const sql::v1::SqlBasisQuery::Reply& a
   if (database == nullptr || database->tables.empty())
     return wrong_check(fmt::format(
       "no table of '{}' is split yet, so name those that would be", basis->database));
-  auto tally = sql_tally{*basis};
-  auto reader
-    = sql_log_reader{[&tally](const sql_log_entry& entry) { tally.take(entry); }};
+  auto tally = sql::tally{*basis};
+  auto reader = log_reader{[&tally](const log_entry& entry) { tally.take(entry); }};
   if (const auto why = read_log_file(path, reader))
     return fail(code_of(why), fmt::format("{}: {}", path, sentence_of(why)));
   auto report = SqlLogReport{};
@@ -246,4 +243,4 @@ check_sql_log(const parts::invocation& x, const sql::v1::SqlBasisQuery::Reply& a
   return parts::shown{parts::to_json(report), table_of_report(report)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

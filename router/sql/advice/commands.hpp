@@ -13,13 +13,13 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-[[nodiscard]] std::vector<sql_action> sql_advice_actions();
+[[nodiscard]] std::vector<action> advice_actions();
 
 /// Explains each statement of `text`, as one client executes them.
 [[nodiscard]] parts::shown explain_sql(
-  std::string_view text, const sql_advice_basis& basis,
+  std::string_view text, const advice_basis& basis,
   const std::vector<std::string>& notes);
 
 /// Whether the arguments of the command `sql` are those of `sql check FILE DATABASE`.
@@ -27,12 +27,11 @@ namespace troupe::router {
 
 /// What the shell has to ask for it. Fails with ec::invalid_argument.
 /// @pre `is_sql_log_check(x)`.
-[[nodiscard]] expected<sql::v1::SqlBasisQuery>
-sql_log_question(const parts::invocation& x);
+[[nodiscard]] expected<sql::v1::SqlBasisQuery> log_query(const parts::invocation& x);
 
 /// Reads the file, which may be compressed with gzip. Blocks.
 /// @pre `is_sql_log_check(x)`.
 [[nodiscard]] expected<parts::shown>
 check_sql_log(const parts::invocation& x, const sql::v1::SqlBasisQuery::Reply& answer);
 
-} // namespace troupe::router
+} // namespace troupe::sql

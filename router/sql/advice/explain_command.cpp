@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -25,18 +25,18 @@ constexpr auto shown_pieces_max = 4;
 constexpr std::size_t shown_characters_max = 400;
 
 void add_explained_places(
-  const sql_plan& plan, const sql_advice_basis& basis, SqlExplanation& to) {
+  const sql::plan& plan, const advice_basis& basis, SqlExplanation& to) {
   auto groups = std::set<std::string_view>{};
   for (const auto& x : plan.pieces) {
     auto& piece = *to.add_pieces();
-    piece.set_schema(sql_shown_line(x.schema));
+    piece.set_schema(shown_line(x.schema));
     piece.set_group(std::string{basis.group_of(x.schema)});
-    piece.set_text(sql_shown_line(x.text));
+    piece.set_text(shown_line(x.text));
     groups.insert(basis.group_of(x.schema));
   }
   for (const auto& x : plan.databases)
     groups.insert(basis.group_of(x));
-  if (plan.what == sql_plan::kind::define)
+  if (plan.what == sql::plan::kind::define)
     for (const auto& x : basis.map.schemas_of(plan.name))
       groups.insert(basis.group_of(x));
   for (const auto x : groups)
@@ -44,24 +44,24 @@ void add_explained_places(
       to.add_groups(std::string{x});
 }
 
-SqlExplanation explanation_of(
-  std::string_view text, const sql_judgement& x, const sql_advice_basis& basis) {
+SqlExplanation
+explanation_of(std::string_view text, const judgement& x, const advice_basis& basis) {
   auto result = SqlExplanation{};
-  result.set_statement(sql_shown_line(text));
+  result.set_statement(shown_line(text));
   result.set_verdict(std::string{to_string(x.verdict)});
   result.set_needs_several(x.verdict == sql_verdict::several);
-  result.set_reason(sql_shown_line(x.reason));
-  result.set_remedy(sql_shown_line(x.remedy));
+  result.set_reason(shown_line(x.reason));
+  result.set_remedy(shown_line(x.remedy));
   if (x.verdict == sql_verdict::refused) {
     result.set_plan(fmt::format(
       "troupe answers with error {}", x.plan.why.code != 0 ? x.plan.why.code : 1235));
     return result;
   }
-  result.set_plan(std::string{sql_plan_in_words(x.plan)});
+  result.set_plan(std::string{plan_in_words(x.plan)});
   add_explained_places(x.plan, basis, result);
   if (x.plan.merge)
     for (const auto& line : x.plan.merge->outline())
-      result.add_merge(sql_shown_line(line));
+      result.add_merge(shown_line(line));
   if (x.fills_ids)
     result.add_notes("troupe fills in the ids. Those above are examples.");
   if (result.needs_several() && basis.allows_several)
@@ -74,7 +74,7 @@ void add_explained_rows(const SqlExplanation& x, parts::text_table& to) {
     = [&to](std::string label, std::string_view text, tone meaning = tone::plain) {
         if (!text.empty())
           to.rows.push_back(
-            {{std::move(label)}, {sql_shown_line(text, shown_characters_max), meaning}});
+            {{std::move(label)}, {shown_line(text, shown_characters_max), meaning}});
       };
   add(
     "verdict", x.verdict(),
@@ -110,11 +110,10 @@ void add_explained_rows(const SqlExplanation& x, parts::text_table& to) {
 }
 
 error run_explain(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& to) {
   if (
-    x.arguments.size() != 3
-    || sql_words{x.arguments[2], {}}.next().what == sql_word::kind::end)
+    x.arguments.size() != 3 || lexer{x.arguments[2], {}}.next().what == lexeme::kind::end)
     return fail(
       ec::invalid_argument, R"(use 'sql explain DATABASE "STATEMENT"', with the quotes)");
   if (x.arguments[2].size() > explained_bytes_max)
@@ -140,7 +139,8 @@ error run_explain(
 
 // An older shell, or the HTTP API, passes the command on.
 error refuse_log_check(
-  const parts::asked&, const parts::invocation&, const parts::receiver<parts::shown>&) {
+  const parts::rpc_context&, const parts::invocation&,
+  const parts::receiver<parts::shown>&) {
   return fail(
     ec::invalid_argument,
     "a node reads no log; run 'sql check FILE DATABASE' in 'troupe shell' of this release");
@@ -149,10 +149,10 @@ error refuse_log_check(
 } // namespace
 
 parts::shown explain_sql(
-  std::string_view text, const sql_advice_basis& basis,
+  std::string_view text, const advice_basis& basis,
   const std::vector<std::string>& notes) {
   auto all = std::vector<SqlExplanation>{};
-  auto client = sql_client_model{basis.database};
+  auto client = client_model{basis.database};
   do {
     const auto judged = client.execute(text, true, basis);
     const auto own
@@ -171,13 +171,13 @@ parts::shown explain_sql(
       table.rows.emplace_back(2);
     if (all.size() > 1)
       table.rows.push_back(
-        {{"statement"}, {sql_shown_line(x.statement(), shown_characters_max)}});
+        {{"statement"}, {shown_line(x.statement(), shown_characters_max)}});
     add_explained_rows(x, table);
   }
   return {parts::to_json_array(all), std::move(table)};
 }
 
-std::vector<sql_action> sql_advice_actions() {
+std::vector<action> advice_actions() {
   return {
     {"explain", R"(DATABASE "STATEMENT")", "shows which slots would execute what",
      run_explain},
@@ -189,4 +189,4 @@ std::vector<sql_action> sql_advice_actions() {
      is_sql_log_check}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -3,7 +3,7 @@
 #include "router/sql/advice/basis_wire.hpp"
 #include "router/sql/keeper/world.hpp"
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -11,17 +11,17 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 using sql::v1::SqlOverlayQuery;
-using column_kind = sql_table_column::kind;
+using column_kind = table_column::kind;
 
 constexpr std::uint32_t usual_slots = 32;
 constexpr std::uint32_t assumed_text_size = 3'072; // The longest that an index takes.
 
-sql_table_column assumed_column(const SqlOverlayQuery::Table& x) {
+table_column assumed_column(const SqlOverlayQuery::Table& x) {
   if (x.has_text_key())
     return {x.key(), column_kind::text, assumed_text_size};
   return {x.key().empty() ? "id" : x.key(), column_kind::integer, 64};
@@ -41,23 +41,22 @@ note_on_missing(const std::string& database, const SqlOverlayQuery::Table& x) {
 
 /// What the keeper would say if the table were created so.
 std::optional<sql_error> judge_definition(
-  const sql_sharded_database& database, const std::string& table,
-  const sql_definition& x) {
+  const sharded_database& database, const std::string& table, const definition& x) {
   return judge_sql_change(
     {database, {table}, "", {}, {{table, x}}, [](const std::string&) { return false; }});
 }
 
 /// Adds the databases of a group to the map. If it has the one in question, reads its tables.
 void survey_group(
-  sql_world& world, const std::string& group, const SqlOverlayQuery& x, sql_map& map,
-  sql_definitions& found, SqlOverlayQuery::Reply& reply) {
+  sql::world& world, const std::string& group, const SqlOverlayQuery& x,
+  sharding_map& map, sql_definitions& found, SqlOverlayQuery::Reply& reply) {
   const auto link = world.connect(group);
-  for (const auto& name : sql_databases_at(*link))
+  for (const auto& name : databases_at(*link))
     map.groups.emplace(name, group);
   const auto is_home = map.group_of(x.database()) == group;
   if (is_home || reply.server_version() == 0) {
     reply.set_is_mysql(link->server().is_mysql);
-    reply.set_server_version(sql_version_number(link->server().version));
+    reply.set_server_version(version_number(link->server().version));
   }
   auto names = std::vector<std::string>{};
   for (const auto& each : x.tables())
@@ -68,8 +67,8 @@ void survey_group(
 
 } // namespace
 
-std::vector<std::string>
-lay_sql_tables(sql_map& map, const SqlOverlayQuery& x, const sql_definitions& found) {
+std::vector<std::string> lay_sql_tables(
+  sharding_map& map, const SqlOverlayQuery& x, const sql_definitions& found) {
   auto notes = std::vector<std::string>{};
   if (x.tables().empty() && map.find(x.database()) == nullptr)
     return notes;
@@ -80,7 +79,7 @@ lay_sql_tables(sql_map& map, const SqlOverlayQuery& x, const sql_definitions& fo
   for (const auto& each : x.tables()) {
     auto& layout = database.tables[each.name()];
     layout = {
-      each.key().empty() ? sql_table_layout::kind::global : sql_table_layout::kind::split,
+      each.key().empty() ? table_layout::kind::global : table_layout::kind::split,
       each.key()};
     const auto definition = found.find(each.name());
     if (definition == found.end()) {
@@ -112,11 +111,11 @@ lay_sql_tables(sql_map& map, const SqlOverlayQuery& x, const sql_definitions& fo
   return notes;
 }
 
-SqlOverlayQuery::Reply overlay_sql_map(sql_world& world, const SqlOverlayQuery& x) {
-  if (x.slots() > sql_slots_max)
-    sql_throw(ec::invalid_argument, fmt::format("there can be {} slots", sql_slots_max));
+SqlOverlayQuery::Reply overlay_sql_map(sql::world& world, const SqlOverlayQuery& x) {
+  if (x.slots() > slots_max)
+    sql_throw(ec::invalid_argument, fmt::format("there can be {} slots", slots_max));
   auto reply = SqlOverlayQuery::Reply{};
-  auto map = sql_current_map(world);
+  auto map = current_map(world);
   auto found = sql_definitions{};
   auto groups = std::vector<std::string>{};
   auto surveys = std::vector<std::function<void()>>{};
@@ -128,13 +127,13 @@ SqlOverlayQuery::Reply overlay_sql_map(sql_world& world, const SqlOverlayQuery& 
   const auto failures = world.side_by_side(std::move(surveys));
   for (std::size_t i = 0; i < failures.size(); ++i)
     if (failures[i])
-      reply.add_notes(sql_shown_line(fmt::format(
+      reply.add_notes(shown_line(fmt::format(
         "The group {} has not told its databases and tables: {}.", groups.at(i),
         sentence_of(failures[i]))));
   for (const auto& note : lay_sql_tables(map, x, found))
-    reply.add_notes(sql_shown_line(note));
+    reply.add_notes(shown_line(note));
   reply.set_map(print_sql_map(map));
   return reply;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

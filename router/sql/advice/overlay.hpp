@@ -8,15 +8,15 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Returns sentences on what it had to assume, and on definitions that would be refused.
 /// @param found the definitions of those tables that a server has.
 [[nodiscard]] std::vector<std::string> lay_sql_tables(
-  sql_map& map, const sql::v1::SqlOverlayQuery& x, const sql_definitions& found);
+  sharding_map& map, const sql::v1::SqlOverlayQuery& x, const sql_definitions& found);
 
 /// A task of the keeper. It only reads.
 [[nodiscard]] sql::v1::SqlOverlayQuery::Reply
-overlay_sql_map(sql_world& world, const sql::v1::SqlOverlayQuery& x);
+overlay_sql_map(sql::world& world, const sql::v1::SqlOverlayQuery& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

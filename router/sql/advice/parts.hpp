@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Answers the questions of `sql explain` and `sql check FILE`.
 [[nodiscard]] parts::part sql_advice_part();
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,12 +11,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 using namespace std::string_view_literals;
-using entry_kind = sql_log_entry::kind;
+using entry_kind = log_entry::kind;
 
 // The format is told from so many bytes. A file may begin within a long statement.
 constexpr std::size_t beginning_bytes = std::size_t{256} << 10;
@@ -90,7 +90,7 @@ std::optional<general_line> read_general_line(std::string_view line) {
 /// A format that consists of lines.
 class line_format : public sql_log_format {
 public:
-  explicit line_format(sql_log_receiver to) : to_{std::move(to)} {}
+  explicit line_format(log_receiver to) : to_{std::move(to)} {}
 
   void read(std::string_view bytes) final {
     for (auto end = bytes.find('\n'); end != bytes.npos; end = bytes.find('\n')) {
@@ -146,10 +146,10 @@ private:
     partial_.is_whole = true;
   }
 
-  sql_log_receiver to_;
-  sql_log_entry partial_; // The line that has not ended.
+  log_receiver to_;
+  log_entry partial_; // The line that has not ended.
   std::uint64_t line_ = 0;
-  std::optional<sql_log_entry> statement_;
+  std::optional<log_entry> statement_;
 };
 
 class general_format final : public line_format {
@@ -275,15 +275,15 @@ error check_log_encoding(std::string_view beginning) {
 
 } // namespace
 
-void sql_log_entry::append(std::string_view bytes) {
-  const auto room = sql_logged_bytes_max - text.size();
+void log_entry::append(std::string_view bytes) {
+  const auto room = logged_bytes_max - text.size();
   is_whole = is_whole && bytes.size() <= room;
   text += bytes.substr(0, room);
 }
 
-sql_log_reader::sql_log_reader(sql_log_receiver to) : to_{std::move(to)} {}
+log_reader::log_reader(log_receiver to) : to_{std::move(to)} {}
 
-error sql_log_reader::read(std::string_view bytes) {
+error log_reader::read(std::string_view bytes) {
   if (format_) {
     format_->read(bytes);
     return {};
@@ -292,7 +292,7 @@ error sql_log_reader::read(std::string_view bytes) {
   return beginning_.size() < beginning_bytes ? error{} : choose_format();
 }
 
-error sql_log_reader::finish() {
+error log_reader::finish() {
   if (!format_)
     if (auto why = choose_format())
       return why;
@@ -300,7 +300,7 @@ error sql_log_reader::finish() {
   return {};
 }
 
-error sql_log_reader::choose_format() {
+error log_reader::choose_format() {
   const auto text = without_byte_order_mark(beginning_);
   if (auto why = check_log_encoding(text))
     return why;
@@ -330,4 +330,4 @@ error sql_log_reader::choose_format() {
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

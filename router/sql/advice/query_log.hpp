@@ -1,6 +1,6 @@
 /// Reads the statements of a general log, a slow log or a script, from parts of any size.
 ///
-/// It keeps one statement and one line at most, each cut at `sql_logged_bytes_max`.
+/// It keeps one statement and one line at most, each cut at `logged_bytes_max`.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -12,11 +12,11 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr std::size_t sql_logged_bytes_max = std::size_t{16} << 20;
+inline constexpr std::size_t logged_bytes_max = std::size_t{16} << 20;
 
-struct sql_log_entry {
+struct log_entry {
   enum class kind : std::uint8_t {
     connect,  ///< A session begins. `text` is its database, or empty.
     database, ///< `text` is the current database from now on.
@@ -34,10 +34,10 @@ struct sql_log_entry {
 
   /// Appends to `text` as much as its limit allows.
   void append(std::string_view bytes);
-  bool operator==(const sql_log_entry&) const = default;
+  bool operator==(const log_entry&) const = default;
 };
 
-using sql_log_receiver = std::function<void(const sql_log_entry&)>;
+using log_receiver = std::function<void(const log_entry&)>;
 
 /// Reads one format.
 class sql_log_format {
@@ -52,9 +52,9 @@ public:
 };
 
 /// Tells the format from the beginning of the file.
-class sql_log_reader {
+class log_reader {
 public:
-  explicit sql_log_reader(sql_log_receiver to);
+  explicit log_reader(log_receiver to);
 
   /// Both fail with ec::invalid_argument if the file has none of the formats.
   [[nodiscard]] error read(std::string_view bytes);
@@ -66,10 +66,10 @@ public:
 private:
   [[nodiscard]] error choose_format();
 
-  sql_log_receiver to_;
+  log_receiver to_;
   std::string beginning_;
   std::string_view name_;
   std::unique_ptr<sql_log_format> format_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

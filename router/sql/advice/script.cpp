@@ -1,13 +1,13 @@
 #include "router/sql/advice/script.hpp"
 
 #include "actors/base/saved_text.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -16,7 +16,7 @@ constexpr std::size_t delimiter_bytes_max = 16;
 
 class script_format final : public sql_log_format {
 public:
-  explicit script_format(sql_log_receiver to) : to_{std::move(to)} {}
+  explicit script_format(log_receiver to) : to_{std::move(to)} {}
 
   void read(std::string_view bytes) override {
     auto done = std::size_t{0}; // The statement has the bytes before.
@@ -106,15 +106,15 @@ private:
         delimiter_ = rest.substr(0, std::min(rest.find(' '), delimiter_bytes_max));
       place_ = place::code;
       begin_statement();
-    } else if (sql_words{entry_.text, {}}.next().is(delimiter_command)) {
+    } else if (lexer{entry_.text, {}}.next().is(delimiter_command)) {
       place_ = place::delimiter;
       begin_statement();
     }
   }
 
   void emit() {
-    const auto first = sql_words{entry_.text, {}}.next();
-    if (first.what != sql_word::kind::end) {
+    const auto first = lexer{entry_.text, {}}.next();
+    if (first.what != lexeme::kind::end) {
       const auto before = first.raw.data() - entry_.text.data();
       entry_.line += static_cast<std::uint64_t>(
         std::count(entry_.text.begin(), entry_.text.begin() + before, '\n'));
@@ -130,8 +130,8 @@ private:
     word_.clear();
   }
 
-  sql_log_receiver to_;
-  sql_log_entry entry_{.line = 1};
+  log_receiver to_;
+  log_entry entry_{.line = 1};
   std::uint64_t line_ = 1;
   std::string delimiter_ = ";";
   std::string word_; // The last bytes of code, since a blank.
@@ -143,21 +143,21 @@ private:
 } // namespace
 
 bool looks_like_sql_script(std::string_view beginning) {
-  auto verbs = sql_words{
+  auto verbs = lexer{
     "( ; alter analyze begin call check checksum commit create deallocate declare delete "
     "delimiter desc describe do drop execute explain flush grant handler insert kill load "
     "lock optimize prepare release rename repair replace reset revoke rollback savepoint "
     "select set show start table truncate unlock update use values with xa",
     {}};
-  const auto first = sql_words{beginning, {}}.next();
-  for (auto x = verbs.next(); x.what != sql_word::kind::end; x = verbs.next())
+  const auto first = lexer{beginning, {}}.next();
+  for (auto x = verbs.next(); x.what != lexeme::kind::end; x = verbs.next())
     if (x.id == first.id)
       return true;
-  return first.what == sql_word::kind::end;
+  return first.what == lexeme::kind::end;
 }
 
-std::unique_ptr<sql_log_format> make_sql_script_format(sql_log_receiver to) {
+std::unique_ptr<sql_log_format> make_sql_script_format(log_receiver to) {
   return std::make_unique<script_format>(std::move(to));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

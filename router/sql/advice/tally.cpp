@@ -4,14 +4,14 @@
 #include <tuple>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 constexpr std::size_t form_bytes_max = 600;
 
-bool is_value_word(const sql_word& x) {
-  return x.what == sql_word::kind::number || x.what == sql_word::kind::text || x.is("?");
+bool is_value_word(const lexeme& x) {
+  return x.what == lexeme::kind::number || x.what == lexeme::kind::text || x.is("?");
 }
 
 /// Replaces the last item of a list by `...` if it repeats the one before.
@@ -30,18 +30,18 @@ void shorten_list(std::string& form, std::size_t item_at) {
   form += more;
 }
 
-bool is_more_frequent(const sql_form_count& x, const sql_form_count& y) {
+bool is_more_frequent(const form_count& x, const form_count& y) {
   return std::tie(y.count, x.line, x.form) < std::tie(x.count, y.line, y.form);
 }
 
 } // namespace
 
-std::string sql_form_of(std::string_view text, const sql_syntax& syntax) {
+std::string form_of(std::string_view text, const sql::syntax& syntax) {
   auto result = std::string{};
   auto brackets = std::vector<std::size_t>{};
-  auto words = sql_words{text, syntax};
-  auto before = sql_word{};
-  for (auto x = words.next(); x.what != sql_word::kind::end;
+  auto words = lexer{text, syntax};
+  auto before = lexeme{};
+  for (auto x = words.next(); x.what != lexeme::kind::end;
        before = std::exchange(x, words.next())) {
     if (result.size() > form_bytes_max)
       return result + " ...";
@@ -68,41 +68,41 @@ std::string sql_form_of(std::string_view text, const sql_syntax& syntax) {
   return result;
 }
 
-void sql_tally::take(const sql_log_entry& x) {
+void tally::take(const log_entry& x) {
   switch (x.what) {
-    case sql_log_entry::kind::connect:
-      client_of(x) = {sql_client_model{x.text}};
+    case log_entry::kind::connect:
+      client_of(x) = {client_model{x.text}};
       break;
-    case sql_log_entry::kind::database:
+    case log_entry::kind::database:
       client_of(x).model.use(x.text);
       break;
-    case sql_log_entry::kind::quit:
+    case log_entry::kind::quit:
       clients_.erase(x.connection);
       break;
-    case sql_log_entry::kind::prepare:
+    case log_entry::kind::prepare:
       prepare(client_of(x), x);
       break;
-    case sql_log_entry::kind::query:
-    case sql_log_entry::kind::execute:
+    case log_entry::kind::query:
+    case log_entry::kind::execute:
       execute(client_of(x), x);
       break;
   }
 }
 
-sql_tally::client& sql_tally::client_of(const sql_log_entry& x) {
+tally::client& tally::client_of(const log_entry& x) {
   if (const auto found = clients_.find(x.connection); found != clients_.end())
     return found->second;
   if (
     clients_.size() >= clients_max) // A connection that breaks has no entry for its end.
     clients_.erase(clients_.begin());
-  guessed_clients_ += x.what >= sql_log_entry::kind::query ? 1 : 0;
-  return clients_.emplace(x.connection, client{sql_client_model{basis_->database}})
+  guessed_clients_ += x.what >= log_entry::kind::query ? 1 : 0;
+  return clients_.emplace(x.connection, client{client_model{basis_->database}})
     .first->second;
 }
 
-void sql_tally::execute(client& by, const sql_log_entry& x) {
+void tally::execute(client& by, const log_entry& x) {
   const auto last = std::exchange(by.last, last_query::other);
-  if (x.what == sql_log_entry::kind::execute && last == last_query::execute)
+  if (x.what == log_entry::kind::execute && last == last_query::execute)
     return;
   if (
     x.text.starts_with("PREPARE ")
@@ -112,8 +112,8 @@ void sql_tally::execute(client& by, const sql_log_entry& x) {
   }
   auto line = x.line;
   for (auto rest = std::string_view{x.text}; !rest.empty();) {
-    const auto first = sql_words{rest, basis_->syntax}.next();
-    if (first.what == sql_word::kind::end)
+    const auto first = lexer{rest, basis_->syntax}.next();
+    if (first.what == lexeme::kind::end)
       return;
     by.last = first.is("execute") ? last_query::execute : last_query::other;
     const auto judged = by.model.execute(rest, x.is_whole, *basis_);
@@ -131,9 +131,9 @@ void sql_tally::execute(client& by, const sql_log_entry& x) {
   }
 }
 
-void sql_tally::prepare(client& by, const sql_log_entry& x) {
+void tally::prepare(client& by, const log_entry& x) {
   if (by.last == last_query::hidden_prepare) {
-    auto query = sql_log_entry{.line = x.line, .text = "PREPARE s FROM '"};
+    auto query = log_entry{.line = x.line, .text = "PREPARE s FROM '"};
     for (const auto each : x.text)
       query.text.append(each == '\'' || each == '\\' ? 2 : 1, each);
     query.text += '\'';
@@ -144,12 +144,12 @@ void sql_tally::prepare(client& by, const sql_log_entry& x) {
     add(judged, x.text, x.line);
 }
 
-void sql_tally::add(const sql_judgement& x, std::string_view text, std::uint64_t line) {
+void tally::add(const judgement& x, std::string_view text, std::uint64_t line) {
   auto& all = verdicts_.at(static_cast<std::size_t>(x.verdict));
   ++all.count;
   if (x.verdict == sql_verdict::unchanged)
     return;
-  auto form = sql_form_of(text, basis_->syntax);
+  auto form = form_of(text, basis_->syntax);
   if (const auto found = all.forms.find(form); found != all.forms.end()) {
     ++found->second.count;
     return;
@@ -165,16 +165,16 @@ void sql_tally::add(const sql_judgement& x, std::string_view text, std::uint64_t
     x.remedy.substr(0, form_bytes_max)};
 }
 
-std::uint64_t sql_tally::count(sql_verdict x) const {
+std::uint64_t tally::count(sql_verdict x) const {
   return verdicts_.at(static_cast<std::size_t>(x)).count;
 }
 
-std::vector<sql_form_count> sql_tally::forms(sql_verdict x) const {
-  auto result = std::vector<sql_form_count>{};
+std::vector<form_count> tally::forms(sql_verdict x) const {
+  auto result = std::vector<form_count>{};
   for (const auto& each : verdicts_.at(static_cast<std::size_t>(x)).forms)
     result.push_back(each.second);
   std::ranges::sort(result, is_more_frequent);
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A statement with `?` for each value and `...` for further values of a list, without
 /// comments. A long one is cut.
-[[nodiscard]] std::string sql_form_of(std::string_view text, const sql_syntax& syntax);
+[[nodiscard]] std::string form_of(std::string_view text, const sql::syntax& syntax);
 
-struct sql_form_count {
+struct form_count {
   std::string form{};
   std::uint64_t count = 0;
   std::uint64_t line = 0; ///< Of the first example, as `reason` and `remedy`.
@@ -26,20 +26,20 @@ struct sql_form_count {
   std::string remedy{};
 };
 
-class sql_tally {
+class tally {
 public:
   static constexpr std::size_t forms_max = 10'000; ///< Of each verdict.
   static constexpr std::size_t clients_max = 100'000;
 
   /// @pre `basis` outlives it.
-  explicit sql_tally(const sql_advice_basis& basis) : basis_{&basis} {}
+  explicit tally(const advice_basis& basis) : basis_{&basis} {}
 
-  void take(const sql_log_entry& x);
+  void take(const log_entry& x);
 
   [[nodiscard]] std::uint64_t count(sql_verdict x) const;
 
   /// The most frequent first. None for `unchanged`.
-  [[nodiscard]] std::vector<sql_form_count> forms(sql_verdict x) const;
+  [[nodiscard]] std::vector<form_count> forms(sql_verdict x) const;
 
   /// Rare forms have made room, so the count of a form may be too low.
   [[nodiscard]] bool has_dropped_forms() const { return has_dropped_forms_; }
@@ -52,25 +52,25 @@ private:
   enum class last_query : std::uint8_t { other, hidden_prepare, execute };
 
   struct client {
-    sql_client_model model;
+    client_model model;
     last_query last = last_query::other;
   };
 
   struct verdict_count {
     std::uint64_t count = 0;
-    std::map<std::string, sql_form_count, std::less<>> forms;
+    std::map<std::string, form_count, std::less<>> forms;
   };
 
-  client& client_of(const sql_log_entry& x);
-  void execute(client& by, const sql_log_entry& x);
-  void prepare(client& by, const sql_log_entry& x);
-  void add(const sql_judgement& x, std::string_view text, std::uint64_t line);
+  client& client_of(const log_entry& x);
+  void execute(client& by, const log_entry& x);
+  void prepare(client& by, const log_entry& x);
+  void add(const judgement& x, std::string_view text, std::uint64_t line);
 
-  const sql_advice_basis* basis_;
+  const advice_basis* basis_;
   std::map<std::uint64_t, client> clients_;
-  std::array<verdict_count, sql_verdict_names.size()> verdicts_{};
+  std::array<verdict_count, verdict_names.size()> verdicts_{};
   std::uint64_t guessed_clients_ = 0;
   bool has_dropped_forms_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

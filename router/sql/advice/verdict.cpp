@@ -9,13 +9,13 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
-using plan_kind = sql_plan::kind;
+using plan_kind = plan::kind;
 
-sql_verdict verdict_of(const sql_plan& x) {
+sql_verdict verdict_of(const plan& x) {
   switch (x.what) {
     case plan_kind::one:
     case plan_kind::append:
@@ -34,15 +34,14 @@ sql_verdict verdict_of(const sql_plan& x) {
 }
 
 /// The last sentence of a refusal is its remedy.
-void blame(sql_judgement& x, sql_verdict verdict, const sql_error& why) {
+void blame(judgement& x, sql_verdict verdict, const sql_error& why) {
   const auto end = why.text.rfind(". ");
   x.verdict = verdict;
   x.reason = why.text.substr(0, end);
   x.remedy = end == std::string::npos ? "" : why.text.substr(end + 2);
 }
 
-std::optional<sql_error>
-check_one_group(const sql_plan& x, const sql_advice_basis& basis) {
+std::optional<sql_error> check_one_group(const plan& x, const advice_basis& basis) {
   for (const auto& other : x.databases)
     if (basis.group_of(other) != basis.group_of(x.databases.front()))
       return sql_refusal(
@@ -53,25 +52,25 @@ check_one_group(const sql_plan& x, const sql_advice_basis& basis) {
   return std::nullopt;
 }
 
-bool has_id_as_key(const sql_plan& x, const sql_advice_basis& basis) {
+bool has_id_as_key(const plan& x, const advice_basis& basis) {
   const auto* table = basis.map.find(x.name, x.tables.front());
-  return table != nullptr && table->what == sql_table_layout::kind::split
+  return table != nullptr && table->what == table_layout::kind::split
          && table->column(table->key) == table->id_column();
 }
 
 /// The value that a SET gives to the session's `autocommit`.
-std::optional<bool> autocommit_in(std::string_view text, const sql_syntax& syntax) {
-  auto words = sql_words{text, syntax};
+std::optional<bool> autocommit_in(std::string_view text, const sql::syntax& syntax) {
+  auto words = lexer{text, syntax};
   auto before = words.next();
   auto result = std::optional<bool>{};
   if (!before.is("set"))
     return result;
-  for (auto x = words.next(); x.what != sql_word::kind::end;
+  for (auto x = words.next(); x.what != lexeme::kind::end;
        before = std::exchange(x, words.next())) {
     const auto is_global
       = before.is("global") || sql_id(x.raw.substr(0, 8)) == sql_id("@@global");
     if (
-      sql_id(x.inner) != sql_id("autocommit") || x.what == sql_word::kind::variable
+      sql_id(x.inner) != sql_id("autocommit") || x.what == lexeme::kind::variable
       || is_global)
       continue;
     auto rest = words;
@@ -88,14 +87,14 @@ std::optional<bool> autocommit_in(std::string_view text, const sql_syntax& synta
 
 } // namespace
 
-std::string_view sql_advice_basis::group_of(std::string_view schema) const {
+std::string_view advice_basis::group_of(std::string_view schema) const {
   const auto group = map.group_of(schema);
   return group.empty() ? map.group_of(database) : group;
 }
 
-sql_judgement sql_client_model::judge(
-  std::string_view text, bool is_whole, const sql_advice_basis& basis) const {
-  auto context = sql_plan_context{
+judgement client_model::judge(
+  std::string_view text, bool is_whole, const advice_basis& basis) const {
+  auto context = plan_context{
     .map = &basis.map,
     .database = database_,
     .syntax = basis.syntax,
@@ -104,7 +103,7 @@ sql_judgement sql_client_model::judge(
     .is_whole = is_whole,
     .has_parameters = true,
     .insert_id = 1};
-  auto result = sql_judgement{plan_sql(text, context)};
+  auto result = judgement{plan_sql(text, context)};
   if (result.plan.what == plan_kind::needs_ids) {
     context.first_id = result.plan.highest_id + 1;
     result = {.plan = plan_sql(text, context), .fills_ids = true};
@@ -118,8 +117,8 @@ sql_judgement sql_client_model::judge(
   return result;
 }
 
-sql_judgement sql_client_model::execute(
-  std::string_view text, bool is_whole, const sql_advice_basis& basis) {
+judgement
+client_model::execute(std::string_view text, bool is_whole, const advice_basis& basis) {
   auto result = judge(text, is_whole, basis);
   follow(result.plan, text.substr(0, result.plan.length), basis.syntax);
   if (result.plan.writes && result.verdict < sql_verdict::job)
@@ -129,17 +128,16 @@ sql_judgement sql_client_model::execute(
   return result;
 }
 
-sql_judgement
-sql_client_model::prepare(std::string_view text, const sql_advice_basis& basis) const {
-  auto result = sql_judgement{};
+judgement client_model::prepare(std::string_view text, const advice_basis& basis) const {
+  auto result = judgement{};
   if (const auto why = check_sql_parameters(text, basis.syntax))
     if (judge(text, true, basis).plan.what != plan_kind::plain)
       blame(result, sql_verdict::refused, *why);
   return result;
 }
 
-void sql_client_model::follow(
-  const sql_plan& x, std::string_view text, const sql_syntax& syntax) {
+void client_model::follow(
+  const plan& x, std::string_view text, const sql::syntax& syntax) {
   if (x.what == plan_kind::use) {
     database_ = x.name;
   } else if (x.what == plan_kind::begin) {
@@ -157,7 +155,7 @@ void sql_client_model::follow(
   }
 }
 
-void sql_client_model::note_writes(sql_judgement& x, const sql_advice_basis& basis) {
+void client_model::note_writes(judgement& x, const advice_basis& basis) {
   auto targets = std::vector<sql_access>{};
   // A slot counts as a group of its own: the verdict must hold for other keys, and after moves.
   const auto is_slot = [&basis](std::string_view schema) {
@@ -199,7 +197,7 @@ void sql_client_model::note_writes(sql_judgement& x, const sql_advice_basis& bas
                        : "Commit before it");
 }
 
-std::string_view sql_plan_in_words(const sql_plan& x) {
+std::string_view plan_in_words(const plan& x) {
   switch (x.what) {
     case plan_kind::refused:
       return "troupe refuses the statement";
@@ -236,4 +234,4 @@ std::string_view sql_plan_in_words(const sql_plan& x) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

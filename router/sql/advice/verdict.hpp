@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// From the best to the worst.
 enum class sql_verdict : std::uint8_t {
@@ -25,18 +25,18 @@ enum class sql_verdict : std::uint8_t {
   refused,
 };
 
-inline constexpr auto sql_verdict_names = std::to_array<std::string_view>(
+inline constexpr auto verdict_names = std::to_array<std::string_view>(
   {"unchanged", "one slot", "all slots", "merged", "job", "needs several", "refused"});
 
 [[nodiscard]] constexpr std::string_view to_string(sql_verdict x) {
-  return sql_verdict_names.at(static_cast<std::size_t>(x));
+  return verdict_names.at(static_cast<std::size_t>(x));
 }
 
 /// What plans depend on, besides the client.
-struct sql_advice_basis {
-  sql_map map{};
+struct advice_basis {
+  sharding_map map{};
   std::string database{}; ///< The user asks about it.
-  sql_syntax syntax{};
+  sql::syntax syntax{};
   std::size_t merge_bytes_max = std::size_t{8} << 20;
   bool allows_several = false;
 
@@ -44,33 +44,32 @@ struct sql_advice_basis {
   [[nodiscard]] std::string_view group_of(std::string_view schema) const;
 };
 
-struct sql_judgement {
-  sql_plan plan{};
+struct judgement {
+  sql::plan plan{};
   sql_verdict verdict = sql_verdict::unchanged;
   std::string reason{}; ///< For `several` and `refused`, as `remedy`.
   std::string remedy{};
   bool fills_ids = false; ///< The plan has examples in place of the real ones.
 };
 
-class sql_client_model {
+class client_model {
 public:
-  explicit sql_client_model(std::string database) : database_{std::move(database)} {}
+  explicit client_model(std::string database) : database_{std::move(database)} {}
 
   void use(std::string database) { database_ = std::move(database); }
 
   /// Judges the first statement of `text`, and follows its effect on the session.
-  [[nodiscard]] sql_judgement
-  execute(std::string_view text, bool is_whole, const sql_advice_basis& basis);
+  [[nodiscard]] judgement
+  execute(std::string_view text, bool is_whole, const advice_basis& basis);
 
   /// Finds what is wrong with a prepared statement, but not visible in its executions.
-  [[nodiscard]] sql_judgement
-  prepare(std::string_view text, const sql_advice_basis& basis) const;
+  [[nodiscard]] judgement prepare(std::string_view text, const advice_basis& basis) const;
 
 private:
-  [[nodiscard]] sql_judgement
-  judge(std::string_view text, bool is_whole, const sql_advice_basis& basis) const;
-  void follow(const sql_plan& x, std::string_view text, const sql_syntax& syntax);
-  void note_writes(sql_judgement& x, const sql_advice_basis& basis);
+  [[nodiscard]] judgement
+  judge(std::string_view text, bool is_whole, const advice_basis& basis) const;
+  void follow(const plan& x, std::string_view text, const sql::syntax& syntax);
+  void note_writes(judgement& x, const advice_basis& basis);
 
   std::string database_;
   sql_transaction transaction_;
@@ -81,6 +80,6 @@ private:
 };
 
 /// What the plan does, as a sentence without a full stop.
-[[nodiscard]] std::string_view sql_plan_in_words(const sql_plan& x);
+[[nodiscard]] std::string_view plan_in_words(const plan& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

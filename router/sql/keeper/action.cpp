@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-parts::shown sql_shown_text(const std::string& text) {
+parts::shown shown_text(const std::string& text) {
   return {R"({"text":)" + parts::json_text(text) + "}", {{{}}, {{{text}}}, {}}};
 }
 
-std::vector<std::string> sql_names_in(std::string_view list) {
+std::vector<std::string> names_in(std::string_view list) {
   auto result = std::vector<std::string>{};
   while (!list.empty()) {
     const auto name = list.substr(0, list.find(','));
@@ -19,4 +19,4 @@ std::vector<std::string> sql_names_in(std::string_view list) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

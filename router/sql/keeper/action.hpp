@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_action {
+struct action {
   std::string_view name;      ///< The first argument: "move".
   std::string_view arguments; ///< For the help: "DATABASE GROUP".
   std::string_view about;     ///< For the help: "moves a database to another group".
@@ -24,9 +24,9 @@ struct sql_action {
 };
 
 /// The result of an action that only has a sentence: `{"text": ...}`.
-[[nodiscard]] parts::shown sql_shown_text(const std::string& text);
+[[nodiscard]] parts::shown shown_text(const std::string& text);
 
 /// The names in "g1,g2".
-[[nodiscard]] std::vector<std::string> sql_names_in(std::string_view list);
+[[nodiscard]] std::vector<std::string> names_in(std::string_view list);
 
-} // namespace troupe::router
+} // namespace troupe::sql

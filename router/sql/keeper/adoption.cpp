@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 bool looks_sharded(const sql_survey& all, const std::string& name) {
   const auto is_slot = [&name](const auto& x) { return is_named_as_sql_slot(x, name); };
-  return !sql_groups_with(all, sql_trial_schema(name)).empty()
+  return !groups_with(all, trial_schema(name)).empty()
          && std::ranges::any_of(all, [&](const auto& x) {
               return std::ranges::any_of(x.second.databases, is_slot);
             });
@@ -27,19 +27,20 @@ bool looks_sharded(const sql_survey& all, const std::string& name) {
 
 /// The databases that the map lacks or has in an older form, each with its newest mark. Servers
 /// that only release 0.3 has used have no marks; then the map of a backup stands in.
-std::map<std::string, sql_mark> find_unadopted(sql_world& world, const sql_survey& all) {
-  auto result = std::map<std::string, sql_mark>{};
+std::map<std::string, sql::mark>
+find_unadopted(sql::world& world, const sql_survey& all) {
+  auto result = std::map<std::string, sql::mark>{};
   const auto backup
-    = sql_value_of(read_sql_map(world.read(sql_restored_entry_key).value));
-  const auto map = sql_current_map(world);
+    = sql_value_of(read_sql_map(world.read(router::sql_restored_entry_key).value));
+  const auto map = current_map(world);
   for (const auto& name : backup.databases())
     if (!map.groups.contains(name))
       result[name].part = backup.part_of(name);
-  for (const auto& [group, facts] : all) {
-    for (const auto& name : facts.databases)
+  for (const auto& [group, info] : all) {
+    for (const auto& name : info.databases)
       if (looks_sharded(all, name) && !map.groups.contains(name))
         result[name];
-    for (const auto& [name, mark] : facts.marks)
+    for (const auto& [name, mark] : info.marks)
       if (map.lags(name, mark.version, group) && mark.version > result[name].version)
         result[name] = mark;
   }
@@ -47,8 +48,8 @@ std::map<std::string, sql_mark> find_unadopted(sql_world& world, const sql_surve
 }
 
 /// Removes them from the map, before its version can pass that of their marks.
-void forget_outdated(sql_world& world, const std::map<std::string, sql_mark>& all) {
-  sql_change_map(world, [&all](sql_map& map) {
+void forget_outdated(sql::world& world, const std::map<std::string, sql::mark>& all) {
+  sql_change_map(world, [&all](sharding_map& map) {
     for (const auto& [name, mark] : all) {
       if (!map.lags(name, mark.version))
         continue;
@@ -62,9 +63,9 @@ void forget_outdated(sql_world& world, const std::map<std::string, sql_mark>& al
 }
 
 /// A server's own counter also covers deleted rows. Returns the slots with other definitions.
-std::vector<sql_fault> raise_counters_to_slots(sql_world& world, const sql_spread& x) {
+std::vector<sql_fault> raise_counters_to_slots(sql::world& world, const spread& x) {
   auto result = std::vector<sql_fault>{};
-  auto links = sql_links{world};
+  auto links = sql::links{world};
   for (const auto& [table, layout] : x.sharded().tables) {
     const auto model = sql_creation_of(links.to(x.home), x.name, table);
     auto next_id = model.next_id;
@@ -85,8 +86,8 @@ std::vector<sql_fault> raise_counters_to_slots(sql_world& world, const sql_sprea
 class adoption {
 public:
   adoption(
-    sql_world& world, const sql_survey& all, std::string name, const sql_mark& newest,
-    sql_adoption_hints hints)
+    sql::world& world, const sql_survey& all, std::string name, const sql::mark& newest,
+    adoption_hints hints)
       : world_{world}, all_{all}, name_{std::move(name)}, part_{newest.part},
         hints_{std::move(hints)}, links_{world} {}
 
@@ -123,11 +124,10 @@ private:
   /// `sql init` may have given the groups other names.
   void rename_groups() {
     auto names = std::map<std::string, std::string>{};
-    for (const auto& [group, facts] : all_) {
-      const auto found = facts.marks.find(name_);
+    for (const auto& [group, info] : all_) {
+      const auto found = info.marks.find(name_);
       if (
-        found == facts.marks.end()
-        || !found->second.part.uses(name_, found->second.group))
+        found == info.marks.end() || !found->second.part.uses(name_, found->second.group))
         continue;
       if (
         !part_.uses(name_, found->second.group)
@@ -152,32 +152,32 @@ private:
   }
 
   void add_schemas_apart() {
-    for (const auto& [group, facts] : all_)
-      for (const auto& x : facts.databases) {
+    for (const auto& [group, info] : all_)
+      for (const auto& x : info.databases) {
         if (
           part_.database_of(x).empty() || part_.groups.contains(x)
-          || x == sql_trial_schema(name_))
+          || x == trial_schema(name_))
           continue;
         for (const auto& table : sql_tables_in(links_.to(group), x)) {
           if (!x.starts_with(name_ + "__t"))
             refuse(fmt::format("{} has {}, which is none of its slots", group, x));
-          part_.sharded[name_].tables[table] = {sql_table_layout::kind::apart, {}, x};
+          part_.sharded[name_].tables[table] = {table_layout::kind::apart, {}, x};
           part_.groups[x];
         }
       }
   }
 
   std::string locate(const std::string& schema, std::string group) {
-    const auto owners = sql_groups_with(all_, schema);
+    const auto owners = groups_with(all_, schema);
     const auto is_named = hints_.values.contains(schema);
     if (is_named)
       group = hints_.values.at(schema);
     if (!group.empty())
-      sql_require_group(world_.groups(), group);
+      require_group(world_.groups(), group);
     if (std::ranges::count(owners, group) == 0) {
       for (const auto& x : all_)
-        if (!x.second.trouble.empty())
-          refuse(x.second.trouble);
+        if (!x.second.failure.empty())
+          refuse(x.second.failure);
       // After DROP DATABASE, or an interrupted `sql shard`, nothing is lost with a schema.
       if (owners.empty() && !group.empty() && !has_tables())
         return group;
@@ -192,7 +192,7 @@ private:
       group = owners.front();
     }
     for (const auto& table : sql_tables_in(links_.to(group), schema))
-      if (table.starts_with(sql_fence_prefix))
+      if (table.starts_with(fence_prefix))
         refuse(fmt::format(
           "a move of {0} was interrupted in its pause. If programs have written to its target, use 'sql adopt {0}=GROUP'. Otherwise give the tables in {1} their names from mysql.troupe_fences",
           schema, group));
@@ -206,19 +206,19 @@ private:
            });
   }
 
-  void read_tables(sql_sharded_database& to) {
-    using enum sql_table_layout::kind;
+  void read_tables(sharded_database& to) {
+    using enum table_layout::kind;
     const auto models = read_sql_definitions(links_.to(part_.group_of(name_)), name_);
     for (const auto& [table, model] : models) {
       const auto& key = hints_.values[name_ + "." + table];
       if (key == "*")
-        to.tables.try_emplace(table, sql_table_layout{global});
+        to.tables.try_emplace(table, table_layout{global});
       else if (model.column(key) != nullptr)
-        to.tables.try_emplace(table, sql_table_layout{split, key});
+        to.tables.try_emplace(table, table_layout{split, key});
     }
     for (auto& [table, layout] : to.tables)
       layout.columns = models.contains(table) ? models.at(table).routed_columns()
-                                              : std::vector<sql_table_column>{};
+                                              : std::vector<table_column>{};
     for (const auto& schema : part_.schemas_of(name_)) {
       auto& link = links_.to(part_.group_of(schema));
       for (const auto& table : sql_tables_in(link, schema)) {
@@ -245,14 +245,14 @@ private:
     for (const auto& x : all_)
       for (const auto& mark : x.second.marks)
         highest = std::max(highest, mark.second.version);
-    sql_change_map(world_, [&](sql_map& map) {
+    sql_change_map(world_, [&](sharding_map& map) {
       if (map.groups.contains(name_))
         return;
       // That job may have ended long ago, and a TRUNCATE must not run again.
-      sql_set_entry(world_, std::string{sql_job_prefix} + name_, std::nullopt);
+      set_entry(world_, std::string{job_prefix} + name_, std::nullopt);
       map.groups.insert(part_.groups.begin(), part_.groups.end());
       map.sharded.insert(part_.sharded.begin(), part_.sharded.end());
-      map.version = std::max(map.version, highest) + sql_version_leap;
+      map.version = std::max(map.version, highest) + version_leap;
     });
     world_.tell(name_, "it is adopted from its servers");
     // From now on, the former cluster of these servers finds its map outdated.
@@ -261,32 +261,32 @@ private:
         write_sql_marks(world_, links_.to(x.first), name_);
   }
 
-  sql_world& world_;
+  sql::world& world_;
   const sql_survey& all_;
   std::string name_;
-  sql_map part_;
-  sql_adoption_hints hints_;
-  sql_links links_;
+  sharding_map part_;
+  adoption_hints hints_;
+  links links_;
 };
 
 } // namespace
 
-std::string adopt_sql_databases(sql_world& world, const sql_adoption_hints& hints) {
-  if (hints.slots > sql_slots_max)
+std::string adopt_sql_databases(sql::world& world, const adoption_hints& hints) {
+  if (hints.slots > slots_max)
     sql_throw(ec::invalid_argument, "a database has 1 to 256 slots");
-  sql_require_new_nodes(world);
+  require_new_nodes(world);
   const auto all = survey_sql_groups(world);
   forget_outdated(world, find_unadopted(world, all));
-  const auto map = sql_current_map(world);
+  const auto map = current_map(world);
   auto troubles = std::vector<std::string>{};
-  for (const auto& [group, facts] : all) {
-    if (facts.trouble.empty())
+  for (const auto& [group, info] : all) {
+    if (info.failure.empty())
       continue;
-    troubles.push_back(facts.trouble);
+    troubles.push_back(info.failure);
     // The next version of the map would hide newer marks in that group.
     for (const auto& x : map.groups)
       if (x.second == group)
-        sql_throw(ec::unreachable, facts.trouble);
+        sql_throw(ec::unreachable, info.failure);
   }
   if (all.empty())
     troubles.emplace_back("there is no group of database servers; see 'sql init'");
@@ -300,35 +300,34 @@ std::string adopt_sql_databases(sql_world& world, const sql_adoption_hints& hint
       adopted.push_back(x.first);
   if (!troubles.empty())
     sql_throw(ec::wrong_state, fmt::format("{}", fmt::join(troubles, "; ")));
-  sql_await_nodes(world, sql_current_map(world).version, 8s);
+  await_nodes(world, current_map(world).version, 8s);
   return adopted.empty() ? "the map has all databases of the servers"
                          : fmt::format("adopted: {}", fmt::join(adopted, ", "));
 }
 
-void sql_require_adopted(
-  sql_world& world, const sql_survey& all, const std::string& schema) {
+void require_adopted(
+  sql::world& world, const sql_survey& all, const std::string& schema) {
   for (const auto& x : find_unadopted(world, all))
     if (schema == x.first || schema.starts_with(x.first + "__"))
-      sql_throw(ec::wrong_state, sql_text_for_outdated(x.first));
+      sql_throw(ec::wrong_state, text_for_outdated(x.first));
 }
 
-void sql_mark_watch::tick(sql_world& world) {
-  constexpr auto alert
-    = sql_alert_kind{.condition = "sql_map_outdated", .is_critical = true};
-  const auto restored = world.read(sql_restored_entry_key).version;
-  auto present = std::vector{restored, world.read(std::string{sql_map_key}).version};
+void mark_watch::tick(sql::world& world) {
+  constexpr auto alert = alert_kind{.condition = "sql_map_outdated", .is_critical = true};
+  const auto restored = world.read(router::sql_restored_entry_key).version;
+  auto present = std::vector{restored, world.read(std::string{map_key}).version};
   for (const auto& x : world.groups())
     present.push_back(x.second.master ? x.second.epoch + 1 : 0);
   if (std::exchange(seen_, present) == present && world.now() < due_)
     return;
   due_ = {};
   if (!uncounted_)
-    uncounted_ = sql_current_map(world).databases();
+    uncounted_ = current_map(world).databases();
   const auto all = survey_sql_groups(world);
   forget_outdated(world, find_unadopted(world, all));
   auto ended = alerted_;
   for (const auto& x : find_unadopted(world, all)) {
-    const auto why = restored == 0 ? fail(ec::wrong_state, sql_text_for_outdated(x.first))
+    const auto why = restored == 0 ? fail(ec::wrong_state, text_for_outdated(x.first))
                                    : sql_attempt([&] {
                                        adoption{world, all, x.first, x.second, {}}.run();
                                      });
@@ -345,17 +344,17 @@ void sql_mark_watch::tick(sql_world& world) {
   auto is_done = alerted_.empty();
   for (const auto& x : all) {
     auto why = error{};
-    if (x.second.trouble.empty())
+    if (x.second.failure.empty())
       why = sql_attempt([&] { write_sql_marks(world, *world.connect(x.first)); });
     world.alert(
       {"sql_marks_missing"}, x.first,
       why == ec::wrong_state ? "mysql.troupe_map cannot be written: " + sentence_of(why)
                              : "");
-    is_done = is_done && x.second.trouble.empty() && !why;
+    is_done = is_done && x.second.failure.empty() && !why;
   }
   if (is_done && restored != 0)
-    is_done = world.write(sql_restored_entry_key, std::nullopt, restored);
-  const auto map = sql_current_map(world);
+    is_done = world.write(router::sql_restored_entry_key, std::nullopt, restored);
+  const auto map = current_map(world);
   std::erase_if(*uncounted_, [&](const std::string& x) {
     return map.find(x) == nullptr || !sql_attempt([&] {
              raise_counters_to_slots(world, {map, x});
@@ -364,4 +363,4 @@ void sql_mark_watch::tick(sql_world& world) {
   due_ = world.now() + (is_done && uncounted_->empty() ? 20s : 1s);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

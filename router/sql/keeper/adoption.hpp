@@ -14,27 +14,26 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What a person has to say where the marks do not.
-struct sql_adoption_hints {
+struct adoption_hints {
   /// The group of a schema, or for "database.table" its key, or `*` if it is global.
   std::map<std::string, std::string> values{};
   std::uint32_t slots = 0;
 };
 
 /// Adopts all databases that it can. Returns a sentence, or throws what is in the way of others.
-std::string adopt_sql_databases(sql_world& world, const sql_adoption_hints& hints);
+std::string adopt_sql_databases(sql::world& world, const adoption_hints& hints);
 
 /// Throws ec::wrong_state if the database of `schema` waits for its adoption.
-void sql_require_adopted(
-  sql_world& world, const sql_survey& all, const std::string& schema);
+void require_adopted(sql::world& world, const sql_survey& all, const std::string& schema);
 
 /// Keeps the marks up to date, and notices those that are newer than the map.
-class sql_mark_watch {
+class mark_watch {
 public:
   /// Call it about once a second.
-  void tick(sql_world& world);
+  void tick(sql::world& world);
 
 private:
   std::vector<std::uint64_t> seen_; // Versions of entries, and epochs of groups.
@@ -45,4 +44,4 @@ private:
   std::optional<std::vector<std::string>> uncounted_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

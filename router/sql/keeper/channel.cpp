@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -33,38 +33,38 @@ constexpr auto mysql_channel_settings = std::string_view{
 
 } // namespace
 
-void sql_channel::send_query(std::string_view statement) {
-  send(sql_query_payload(statement), sql_answer_kind::result);
+void channel::send_query(std::string_view statement) {
+  send(query_payload(statement), answer_kind::result);
 }
 
-sql_result sql_channel::receive_well(duration deadline) {
+query_result channel::receive_well(duration deadline) {
   auto result = receive(deadline);
   if (result.failure)
     throw_error(*result.failure);
   return result;
 }
 
-sql_result sql_channel::execute(std::string_view statement, duration deadline) {
+query_result channel::execute(std::string_view statement, duration deadline) {
   send_query(statement);
   return receive(deadline);
 }
 
-void sql_channel::reset_settings() {
+void channel::reset_settings() {
   run(std::string{channel_settings}.append(
     server().is_mysql ? mysql_channel_settings : mariadb_channel_settings));
 }
 
-void sql_channel::seize(std::string_view lock) {
-  const auto owner = sql_count_in(value(fmt::format(
-    "SELECT NULLIF(IS_USED_LOCK({}), CONNECTION_ID())", sql_quoted_text(lock))));
+void channel::seize(std::string_view lock) {
+  const auto owner = count_in(value(
+    fmt::format("SELECT NULLIF(IS_USED_LOCK({}), CONNECTION_ID())", quoted_text(lock))));
   if (owner != 0) // It may have ended meanwhile, so KILL may fail.
-    execute(fmt::format("KILL {}", owner), sql_statement_deadline);
+    execute(fmt::format("KILL {}", owner), statement_deadline);
   take_over(lock);
 }
 
 std::string sql_is_named(std::string_view column, std::string_view name) {
   return fmt::format(
-    "{0} = {1} AND CAST({0} AS BINARY) = {1}", column, sql_quoted_text(name));
+    "{0} = {1} AND CAST({0} AS BINARY) = {1}", column, quoted_text(name));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

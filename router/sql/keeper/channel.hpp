@@ -1,4 +1,4 @@
-/// A connection of the mover. Beyond a `sql_link`, it can read an answer of any size packet by
+/// A connection of the mover. Beyond a `server_link`, it can read an answer of any size packet by
 /// packet, can let several servers work at once, and can lead to a slave.
 #pragma once
 
@@ -14,32 +14,32 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// For statements whose time grows with the size of a table.
-inline constexpr auto sql_long_deadline = duration{std::chrono::hours{24}};
+inline constexpr auto long_deadline = duration{std::chrono::hours{24}};
 
 /// The largest row or event that a move takes.
-inline constexpr std::size_t sql_move_packet_max = std::size_t{256} << 20;
+inline constexpr std::size_t move_packet_max = std::size_t{256} << 20;
 
-class sql_channel : public sql_link {
+class channel : public server_link {
 public:
   /// @pre the former answer has been read.
-  virtual void send(std::string_view payload, sql_answer_kind kind) = 0;
+  virtual void send(std::string_view payload, answer_kind kind) = 0;
   void send_query(std::string_view statement);
 
-  /// Returns whether the answer is complete, after `patience` at the latest.
-  [[nodiscard]] virtual bool has_answered(duration patience) = 0;
-  [[nodiscard]] virtual sql_result receive(duration deadline) = 0;
+  /// Returns whether the answer is complete, after `timeout` at the latest.
+  [[nodiscard]] virtual bool has_answered(duration timeout) = 0;
+  [[nodiscard]] virtual query_result receive(duration deadline) = 0;
 
   /// The same, but an error of the server throws.
-  sql_result receive_well(duration deadline);
+  query_result receive_well(duration deadline);
 
   /// The payload of the next packet, instead of `receive`. None: the answer has ended. An
   /// error of the server throws.
   [[nodiscard]] virtual std::optional<std::string> next_packet(duration deadline) = 0;
 
-  sql_result execute(std::string_view statement, duration deadline) final;
+  query_result execute(std::string_view statement, duration deadline) final;
 
   /// Gives the session the settings for a move. Names and values then arrive as the server stores
   /// them, foreign keys are ignored, and a wait for a lock lasts a second.
@@ -51,11 +51,11 @@ public:
 
 /// Connects to a server of `group`; by default to its master. The channel calls `check_in`
 /// often while it waits. It fails when the group gets another master.
-using sql_channel_opener = std::function<std::unique_ptr<sql_channel>(
-  sql_world& world, const std::string& group, const std::optional<actors::address>& slave,
-  std::function<void()> check_in)>;
+using channel_opener = std::function<std::unique_ptr<channel>(
+  sql::world& world, const std::string& group,
+  const std::optional<actors::address>& slave, std::function<void()> check_in)>;
 
 /// A condition for `information_schema`, some of whose columns ignore letter case.
 [[nodiscard]] std::string sql_is_named(std::string_view column, std::string_view name);
 
-} // namespace troupe::router
+} // namespace troupe::sql

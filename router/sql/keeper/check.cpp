@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -22,16 +22,14 @@ constexpr auto copies_interval = duration{10min};
 
 constexpr auto findings_prefix = "sql-findings/";
 
-bool is_global(const sql_table_layout& x) {
-  return x.what == sql_table_layout::kind::global;
-}
+bool is_global(const table_layout& x) { return x.what == table_layout::kind::global; }
 
-std::vector<sql_fault> find_hidden_rows(sql_world& world, const sql_spread& x) {
+std::vector<sql_fault> find_hidden_rows(sql::world& world, const spread& x) {
   auto result = std::vector<sql_fault>{};
   const auto home = world.connect(x.home);
   for (const auto& [table, layout] : x.sharded().tables)
     if (!is_global(layout) && sql_has_rows(*home, x.name, table))
-      result.push_back({"hidden", x.name, table, sql_text_for_hidden_rows(x, table)});
+      result.push_back({"hidden", x.name, table, text_for_hidden_rows(x, table)});
   world.alert({"sql_rows_hidden"}, x.name, result.empty() ? "" : result.front().text);
   return result;
 }
@@ -39,7 +37,7 @@ std::vector<sql_fault> find_hidden_rows(sql_world& world, const sql_spread& x) {
 class table_check {
 public:
   table_check(
-    sql_world& world, const sql_spread& database, const std::string& table,
+    sql::world& world, const spread& database, const std::string& table,
     std::vector<sql_fault>& faults)
       : world_{world}, database_{database}, table_{table},
         layout_{database.sharded().tables.at(table)}, faults_{faults} {}
@@ -78,7 +76,7 @@ private:
     faults_.push_back({std::move(kind), schema, table_, std::move(text)});
   }
 
-  void check_schema(sql_link& link, const std::string& schema) {
+  void check_schema(server_link& link, const std::string& schema) {
     const auto form = sql_creation_of(link, schema, table_).form();
     has_equal_definitions_ = has_equal_definitions_ && form == model_;
     if (form != model_)
@@ -87,12 +85,12 @@ private:
         form.empty()     ? "the table is missing"
         : model_.empty() ? "the home schema has no such table"
                          : "SHOW CREATE TABLE differs from that of the home schema");
-    if (form.empty() || layout_.what == sql_table_layout::kind::apart)
+    if (form.empty() || layout_.what == table_layout::kind::apart)
       return;
-    const auto name = sql_qualified(schema, table_);
+    const auto name = qualified(schema, table_);
     if (const auto* id = layout_.id_column()) {
-      const auto highest = sql_count_in(link.value(
-        fmt::format("SELECT MAX({}) FROM {}", sql_quoted_name(id->name), name),
+      const auto highest = count_in(link.value(
+        fmt::format("SELECT MAX({}) FROM {}", quoted_name(id->name), name),
         scan_deadline));
       highest_id_ = std::max(highest_id_, highest);
     }
@@ -111,28 +109,28 @@ private:
 
   /// Merges the ids of the slots, with one page of each in memory.
   void find_duplicates() {
-    auto links = sql_links{world_};
-    if (sql_index_across_slots(links, database_, table_).empty())
+    auto links = sql::links{world_};
+    if (index_across_slots(links, database_, table_).empty())
       return;
     const auto slots = database_.slots();
     auto pages = std::vector<sql_texts>(slots.size()); // In descending order.
     auto heads = std::multimap<std::pair<bool, std::uint64_t>, std::size_t>{};
     const auto advance = [&](std::size_t i, const std::string& after) {
       if (pages[i].empty()) {
-        pages[i] = links.to(database_.group_of(slots[i]))
-                     .run(fmt::format(
-                       "SELECT {0} FROM {1} WHERE {0} > {2} ORDER BY {0} LIMIT {3}",
-                       sql_quoted_name(layout_.id_column()->name),
-                       sql_qualified(slots[i], table_), after,
-                       std::min<std::size_t>(2'000, 32'000 / slots.size())));
+        pages[i]
+          = links.to(database_.group_of(slots[i]))
+              .run(fmt::format(
+                "SELECT {0} FROM {1} WHERE {0} > {2} ORDER BY {0} LIMIT {3}",
+                quoted_name(layout_.id_column()->name), qualified(slots[i], table_),
+                after, std::min<std::size_t>(2'000, 32'000 / slots.size())));
         std::ranges::reverse(pages[i]);
       }
       if (pages[i].empty())
         return;
       const auto& id = pages[i].back().at(0);
       heads.emplace(
-        id.starts_with('-') ? std::pair{false, ~sql_count_in(id.substr(1))}
-                            : std::pair{true, sql_count_in(id)},
+        id.starts_with('-') ? std::pair{false, ~count_in(id.substr(1))}
+                            : std::pair{true, count_in(id)},
         i);
     };
     for (auto i = std::size_t{0}; i < slots.size(); ++i)
@@ -162,15 +160,15 @@ private:
       return "TRUE";
     // Without the zeros of ZEROFILL.
     return fmt::format(
-      "CRC32({}{}) % {} <> {}", sql_quoted_name(key->name),
-      key->what == sql_table_column::kind::integer ? " + 0" : "",
-      database_.sharded().slots, sql_count_in(slot.substr(database_.name.size() + 2)));
+      "CRC32({}{}) % {} <> {}", quoted_name(key->name),
+      key->what == table_column::kind::integer ? " + 0" : "", database_.sharded().slots,
+      count_in(slot.substr(database_.name.size() + 2)));
   }
 
-  sql_world& world_;
-  const sql_spread& database_;
+  sql::world& world_;
+  const spread& database_;
   const std::string& table_;
-  const sql_table_layout& layout_;
+  const table_layout& layout_;
   std::vector<sql_fault>& faults_;
   std::string model_;
   std::uint64_t highest_id_ = 0;
@@ -179,12 +177,13 @@ private:
 
 } // namespace
 
-std::vector<sql_fault> check_sql_database(sql_world& world, const std::string& database) {
-  const auto x = sql_spread{sql_current_map(world), database};
+std::vector<sql_fault>
+check_sql_database(sql::world& world, const std::string& database) {
+  const auto x = spread{current_map(world), database};
   auto result = find_hidden_rows(world, x);
   for (const auto& table : x.tables())
     table_check{world, x, table, result}.run();
-  const auto later = sql_spread{sql_current_map(world), database};
+  const auto later = spread{current_map(world), database};
   if (
     !result.empty()
     && (later.sharded() != x.sharded() || later.by_group(later.schemas()) != x.by_group(x.schemas())))
@@ -196,7 +195,7 @@ std::vector<sql_fault> check_sql_database(sql_world& world, const std::string& d
 }
 
 void note_sql_findings(
-  sql_world& world, const std::string& database, std::vector<sql_fault> all) {
+  sql::world& world, const std::string& database, std::vector<sql_fault> all) {
   // One is mended, and the other has an alert of its own.
   std::erase_if(
     all, [](const auto& x) { return x.kind == "counter" || x.kind == "hidden"; });
@@ -205,11 +204,11 @@ void note_sql_findings(
     text = fmt::format(
       "{}.{}: {}. 'sql check {}' lists all findings, and ends this alert if none is left",
       all.front().schema, all.front().table, all.front().text, database);
-  sql_set_entry(world, findings_prefix + database, text);
+  set_entry(world, findings_prefix + database, text);
 }
 
-void sql_upkeep::tick(sql_world& world) {
-  const auto map = sql_current_map(world);
+void upkeep::tick(sql::world& world) {
+  const auto map = current_map(world);
   std::erase_if(databases_, [&](const auto& x) {
     if (map.find(x.first) != nullptr)
       return false;
@@ -225,9 +224,9 @@ void sql_upkeep::tick(sql_world& world) {
   if (std::exchange(upsets_, upsets) != upsets)
     for (auto& x : databases_)
       x.second.copies_at = {};
-  auto trouble = error{};
+  auto failure = error{};
   for (const auto& each : map.sharded) {
-    const auto x = sql_spread{map, each.first};
+    const auto x = spread{map, each.first};
     if (x.is_held())
       continue;
     auto& state = databases_[x.name];
@@ -241,7 +240,7 @@ void sql_upkeep::tick(sql_world& world) {
       auto why = sql_attempt(work);
       at = world.now() + (why ? rights_interval : interval);
       if (why)
-        trouble = std::move(why);
+        failure = std::move(why);
     };
     if (each.second.job != 0 && !jobs_.stopped().contains(x.name)) {
       when_due(state.beside_at, rights_interval, [&] {
@@ -257,20 +256,19 @@ void sql_upkeep::tick(sql_world& world) {
     });
     when_due(state.copies_at, copies_interval, [&] { keep_copies(world, x); });
   }
-  if (trouble)
-    throw known_failure{trouble};
+  if (failure)
+    throw known_failure{failure};
 }
 
-void sql_upkeep::keep_rights(
-  sql_world& world, const sql_spread& x, database_state& state) {
-  auto links = sql_links{world};
+void upkeep::keep_rights(sql::world& world, const spread& x, database_state& state) {
+  auto links = sql::links{world};
   const auto former = jobs_.copied_rights(world, x);
   auto present = read_sql_grants(links.to(x.home));
   auto statements = std::vector<std::string>{};
   auto conflicts = std::vector<std::string>{};
   for (const auto& [group, schemas] : x.by_group(x.schemas())) {
-    auto copy = sql_rights_copy{links.to(x.home), links.to(group), x.name,
-                                schemas,          present,         former};
+    auto copy
+      = rights_copy{links.to(x.home), links.to(group), x.name, schemas, present, former};
     std::ranges::move(copy.plan(), std::back_inserter(statements));
     std::ranges::move(copy.conflicts, std::back_inserter(conflicts));
   }
@@ -285,18 +283,18 @@ void sql_upkeep::keep_rights(
   if (statements == state.failed_rights)
     return;
   const auto why = sql_attempt([&] {
-    jobs_.perform(world, x.name, [](const sql_spread&) {
-      return sql_table_job{.what = sql_table_job::kind::rights};
+    jobs_.perform(world, x.name, [](const spread&) {
+      return table_job{.what = table_job::kind::rights};
     });
   });
   if (!why)
     return;
-  if (sentence_of(why).find(sql_rights_refused) != std::string::npos)
+  if (sentence_of(why).find(rights_refused) != std::string::npos)
     state.failed_rights = std::move(statements);
   world.alert({"sql_rights_differ"}, x.name, sentence_of(why));
 }
 
-void sql_upkeep::keep_copies(sql_world& world, const sql_spread& x) {
+void upkeep::keep_copies(sql::world& world, const spread& x) {
   const auto stopped = jobs_.stopped().find(x.name);
   const auto in_change = stopped == jobs_.stopped().end() ? std::vector<std::string>{}
                                                           : stopped->second.tables;
@@ -304,9 +302,9 @@ void sql_upkeep::keep_copies(sql_world& world, const sql_spread& x) {
         return is_global(each.second) && std::ranges::count(in_change, each.first) == 0
                && !compare_sql_copies(world, x, each.first, false).empty();
       }))
-    jobs_.perform(world, x.name, [](const sql_spread&) {
-      return sql_table_job{.what = sql_table_job::kind::copies};
+    jobs_.perform(world, x.name, [](const spread&) {
+      return table_job{.what = table_job::kind::copies};
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 struct sql_fault {
   std::string
@@ -20,21 +20,21 @@ struct sql_fault {
 
 /// Reads all rows of split and global tables. Raises a counter of ids that is too low.
 [[nodiscard]] std::vector<sql_fault>
-check_sql_database(sql_world& world, const std::string& database);
+check_sql_database(sql::world& world, const std::string& database);
 
 /// Stores the text of the alert `sql_check_failed`, so that it outlasts this keeper.
 void note_sql_findings(
-  sql_world& world, const std::string& database, std::vector<sql_fault> all);
+  sql::world& world, const std::string& database, std::vector<sql_fault> all);
 
 /// Copies rights that were changed at the home master, mends the copies of global tables, and
 /// looks for rows in models. It begins a job only if something differs, because a job makes
 /// moves begin again.
-class sql_upkeep {
+class upkeep {
 public:
-  explicit sql_upkeep(sql_job_keeper& jobs) : jobs_{jobs} {}
+  explicit upkeep(job_scheduler& jobs) : jobs_{jobs} {}
 
   /// Does what is due. Call it about once a second.
-  void tick(sql_world& world);
+  void tick(sql::world& world);
 
 private:
   struct database_state {
@@ -46,12 +46,12 @@ private:
     std::vector<std::string> failed_rights{}; // The statements of the last attempt.
   };
 
-  void keep_rights(sql_world& world, const sql_spread& x, database_state& state);
-  void keep_copies(sql_world& world, const sql_spread& x);
+  void keep_rights(sql::world& world, const spread& x, database_state& state);
+  void keep_copies(sql::world& world, const spread& x);
 
-  sql_job_keeper& jobs_;
+  job_scheduler& jobs_;
   std::map<std::string, database_state> databases_;
   std::uint64_t upsets_ = 0; // Departures of nodes, and switches of masters.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -20,7 +20,7 @@ constexpr auto page_bytes = std::uint64_t{4} << 20;
 constexpr auto idle_limit = "SET SESSION wait_timeout = 60";
 
 /// Throws if the connection has ended, and with it its locks. Otherwise it prolongs them.
-void confirm_locks(sql_link& home) { home.run("SELECT 1"); }
+void confirm_locks(server_link& home) { home.run("SELECT 1"); }
 
 /// Expressions for the stored columns of a table.
 struct row_form {
@@ -30,15 +30,15 @@ struct row_form {
 };
 
 row_form
-form_of_rows(sql_link& home, const std::string& schema, const std::string& table) {
+form_of_rows(server_link& home, const std::string& schema, const std::string& table) {
   auto result = row_form{};
   for (
     const auto& x : home.run(fmt::format(
       "SELECT COLUMN_NAME, DATA_TYPE FROM information_schema.COLUMNS WHERE "
       "TABLE_SCHEMA = {} AND TABLE_NAME = {} AND EXTRA NOT LIKE '% GENERATED%' ORDER BY "
       "ORDINAL_POSITION",
-      sql_quoted_text(schema), sql_quoted_text(table)))) {
-    result.names.push_back(sql_quoted_name(x.at(0)));
+      quoted_text(schema), quoted_text(table)))) {
+    result.names.push_back(quoted_name(x.at(0)));
     // The text of a FLOAT has only six digits.
     result.bytes.push_back(fmt::format(
       "CAST({}{} AS BINARY)", result.names.back(), x.at(1) == "float" ? " + 0e0" : ""));
@@ -49,7 +49,7 @@ form_of_rows(sql_link& home, const std::string& schema, const std::string& table
 
 /// The number of rows and a sum of their hashes, in any order of the rows.
 std::vector<std::string> checksum_of_rows(
-  sql_link& link, const row_form& form, const std::string& table, bool locks) {
+  server_link& link, const row_form& form, const std::string& table, bool locks) {
   return link
     .run(
       fmt::format(
@@ -81,9 +81,9 @@ std::string text_of_rows(const row_form& form, const std::vector<sql_values>& ro
 
 /// @pre `home` has locked `from`, so each page has the same order.
 void replace_rows(
-  sql_link& home, const std::string& from, sql_link& target, const std::string& to,
+  server_link& home, const std::string& from, server_link& target, const std::string& to,
   const row_form& form) {
-  const auto widest = sql_count_in(home.value(
+  const auto widest = count_in(home.value(
     fmt::format(
       "SELECT MAX(IFNULL(LENGTH({}), 0)) FROM {}",
       fmt::join(form.bytes, "), 0) + IFNULL(LENGTH("), from),
@@ -121,13 +121,13 @@ void replace_rows(
 } // namespace
 
 std::vector<std::string> compare_sql_copies(
-  sql_world& world, const sql_spread& x, const std::string& table, bool mends) {
+  sql::world& world, const spread& x, const std::string& table, bool mends) {
   const auto home = world.connect(x.home);
   const auto form = form_of_rows(*home, x.name, table);
   if (form.names.empty())
     return {};
-  const auto original = sql_qualified(x.name, table);
-  auto links = sql_links{world};
+  const auto original = qualified(x.name, table);
+  auto links = sql::links{world};
   if (mends) {
     // Two names, because a group can have the home schema and slots.
     home->take_over("source/" + x.name);
@@ -142,7 +142,7 @@ std::vector<std::string> compare_sql_copies(
         confirm_locks(*home);
       return wanted
              == checksum_of_rows(
-               links.to(x.group_of(slot)), form, sql_qualified(slot, table), locks);
+               links.to(x.group_of(slot)), form, qualified(slot, table), locks);
     });
     return result;
   };
@@ -160,9 +160,9 @@ std::vector<std::string> compare_sql_copies(
   if (mends)
     for (const auto& slot : result)
       replace_rows(
-        *home, original, links.to(x.group_of(slot)), sql_qualified(slot, table), form);
+        *home, original, links.to(x.group_of(slot)), qualified(slot, table), form);
   home->run("COMMIT");
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -24,7 +24,7 @@ constexpr auto lock_deadline = duration{60s};
 constexpr auto lock_wait_seconds_max = 3;
 
 /// Without the home schema.
-std::vector<std::string> schemas_of_job(const sql_job_work& x) {
+std::vector<std::string> schemas_of_job(const job_work& x) {
   return x.database.schemas_of(x.database.sharded().tables.at(x.job.tables.front()));
 }
 
@@ -32,7 +32,7 @@ std::vector<std::string> schemas_of_job(const sql_job_work& x) {
 
 /// The schema whose tables the statement is tried on. While a job is stopped, that is one which
 /// lacks its statement, or for a remedy one which has it.
-std::string source_of_trial(const sql_job_work& x) {
+std::string source_of_trial(const job_work& x) {
   if (x.job.failure && !x.job.remedy.empty() && !x.job.done.empty())
     return *x.job.done.begin();
   auto result = x.database.name;
@@ -43,7 +43,7 @@ std::string source_of_trial(const sql_job_work& x) {
   return result;
 }
 
-bool table_has_rows(const sql_spread& x, sql_links& links, const std::string& table) {
+bool table_has_rows(const spread& x, sql::links& links, const std::string& table) {
   return std::ranges::any_of(
     x.schemas_of(x.sharded().tables.at(table)), [&](const std::string& schema) {
       return sql_has_rows(links.to(x.group_of(schema)), schema, table);
@@ -51,12 +51,12 @@ bool table_has_rows(const sql_spread& x, sql_links& links, const std::string& ta
 }
 
 /// Returns a refusal.
-std::optional<sql_error> survey(sql_job_work& x, sql_table_job& next) {
+std::optional<sql_error> survey(job_work& x, table_job& next) {
   auto schemas = schemas_of_job(x);
   schemas.push_back(x.database.name);
   next.before.clear();
-  x.in_groups(schemas, [&](sql_link& link, const std::vector<std::string>& own) {
-    sql_make_schemas(*x.world.connect(x.database.home), link, x.database.name, own);
+  x.in_groups(schemas, [&](server_link& link, const std::vector<std::string>& own) {
+    make_schemas(*x.world.connect(x.database.home), link, x.database.name, own);
     for (const auto& schema : own)
       next.before[schema] = sql_fingerprint(link, schema, next.tables);
   });
@@ -65,7 +65,7 @@ std::optional<sql_error> survey(sql_job_work& x, sql_table_job& next) {
   if (
     !x.job.remedy.empty() && next.after != 0
     && (next.after != at_home || x.job.model == x.job.after))
-    return sql_refusal_for_stopped(x);
+    return refusal_for_stopped(x);
   if (!x.job.failure && at_home == 0 && next.after != 0)
     for (const auto& [schema, fingerprint] : next.before)
       if (fingerprint != 0)
@@ -77,8 +77,8 @@ std::optional<sql_error> survey(sql_job_work& x, sql_table_job& next) {
   return std::nullopt;
 }
 
-bool fits_into_catalog(sql_spread x, sql_table_job job, const sql_definitions& after) {
-  constexpr auto bytes_max = sql_entry_bytes_max - 2'048; // For errors, and for moves.
+bool fits_into_catalog(spread x, table_job job, const sql_definitions& after) {
+  constexpr auto bytes_max = entry_bytes_max - 2'048; // For errors, and for moves.
   const auto former_bytes = print_sql_map(x.map).size();
   for (const auto& table : job.tables)
     if (const auto found = after.find(table); found != after.end())
@@ -91,17 +91,17 @@ bool fits_into_catalog(sql_spread x, sql_table_job job, const sql_definitions& a
 }
 
 /// Before the statement, so that no port gives a lower id afterwards.
-void raise_counters(sql_job_work& x, sql_link& home, const sql_table_job& next) {
+void raise_counters(job_work& x, server_link& home, const table_job& next) {
   const auto& database = x.database.name;
   for (const auto& table : next.tables)
-    if (const auto id = sql_creation_of(home, sql_trial_schema(database), table).next_id;
+    if (const auto id = sql_creation_of(home, trial_schema(database), table).next_id;
         id > 1)
       take_sql_ids(x.world, database, table, 0, id - 1);
 }
 
 // -- the schemas
 
-bool is_lock_trouble(const sql_error& x) { return x.code == 1205 || x.code == 1213; }
+bool is_lock_failure(const sql_error& x) { return x.code == 1205 || x.code == 1213; }
 
 /// The server shuts down, has become read-only, or somebody has killed the statement.
 bool is_interruption(const sql_error& x) {
@@ -112,7 +112,7 @@ bool is_interruption(const sql_error& x) {
 class definer {
 public:
   /// `link` gets the client's settings, so `look_` asks all questions.
-  definer(sql_job_work& work, sql_link& link)
+  definer(job_work& work, server_link& link)
       : work_{work}, job_{work.job}, link_{link}, look_{work.world.connect(
                                                     link.server().group)} {}
 
@@ -121,7 +121,7 @@ public:
       return std::nullopt;
     if (has_statement(schema)) {
       // The master answers this only when a slave has all that came before.
-      look_->run("CREATE DATABASE IF NOT EXISTS " + sql_quoted_name(schema));
+      look_->run("CREATE DATABASE IF NOT EXISTS " + quoted_name(schema));
       job_.done.insert(schema);
       return std::nullopt;
     }
@@ -152,11 +152,11 @@ private:
 
   [[nodiscard]] bool counts_rows_of(const std::string& schema) const {
     const auto& layout = work_.database.sharded().tables.at(job_.tables.front());
-    return layout.what != sql_table_layout::kind::global || schema == work_.database.name;
+    return layout.what != table_layout::kind::global || schema == work_.database.name;
   }
 
-  sql_result execute(const std::string& schema) {
-    link_.run("USE " + sql_quoted_name(schema));
+  query_result execute(const std::string& schema) {
+    link_.run("USE " + quoted_name(schema));
     if (!std::exchange(has_settings_, true)) {
       if (!job_.settings.empty())
         link_.run("SET " + job_.settings);
@@ -172,7 +172,7 @@ private:
         link_.run(fmt::format("SET SESSION lock_wait_timeout = {}", seconds));
       auto result = link_.execute(job_.statement, define_deadline);
       if (
-        !result.failure || !is_lock_trouble(*result.failure) || work_.world.now() >= end
+        !result.failure || !is_lock_failure(*result.failure) || work_.world.now() >= end
         || has_statement(schema))
         return result;
       work_.world.sleep(300ms);
@@ -190,19 +190,18 @@ private:
     return why;
   }
 
-  sql_job_work& work_;
-  sql_table_job& job_;
-  sql_link& link_;
-  std::unique_ptr<sql_link> look_;
+  job_work& work_;
+  table_job& job_;
+  server_link& link_;
+  std::unique_ptr<server_link> look_;
   bool has_settings_ = false;
   bool has_left_traces_ = false;
   int lock_wait_seconds_ = 0;
 };
 
-std::optional<sql_error>
-define_in(sql_job_work& x, const std::vector<std::string>& schemas) {
+std::optional<sql_error> define_in(job_work& x, const std::vector<std::string>& schemas) {
   auto result = std::optional<sql_error>{};
-  x.in_groups(schemas, [&](sql_link& link, const std::vector<std::string>& own) {
+  x.in_groups(schemas, [&](server_link& link, const std::vector<std::string>& own) {
     auto each = definer{x, link};
     for (const auto& schema : own) {
       if (result)
@@ -218,7 +217,7 @@ define_in(sql_job_work& x, const std::vector<std::string>& schemas) {
 }
 
 /// Rights on a table or a column can only be given when it exists.
-void copy_inner_rights(sql_job_work& x, sql_link& home) {
+void copy_inner_rights(job_work& x, server_link& home) {
   const auto grants = read_sql_grants(home);
   const auto is_needed = std::ranges::any_of(grants.holders, [&](const auto& holder) {
     return std::ranges::any_of(holder.second.rights, [&](const auto& each) {
@@ -232,21 +231,21 @@ void copy_inner_rights(sql_job_work& x, sql_link& home) {
 
 } // namespace
 
-void prepare_sql_trial(sql_job_work& x) {
+void prepare_sql_trial(job_work& x) {
   const auto& name = x.database.name;
-  const auto trial = sql_trial_schema(name);
+  const auto trial = trial_schema(name);
   const auto home = x.control(x.database.home);
-  sql_make_schemas(*home, *home, name, {trial});
+  make_schemas(*home, *home, name, {trial});
   const auto source = source_of_trial(x);
-  auto links = sql_links{x.world};
-  auto wanted = std::map<std::string, sql_creation>{};
+  auto links = sql::links{x.world};
+  auto wanted = std::map<std::string, creation>{};
   for (const auto& table : x.database.tables())
     wanted[table]
       = source != name && std::ranges::count(x.job.tables, table) > 0
           ? sql_creation_of(links.to(x.database.group_of(source)), source, table)
           : sql_creation_of(*home, name, table);
   home->run("SET SESSION foreign_key_checks = 0");
-  home->run("USE " + sql_quoted_name(trial));
+  home->run("USE " + quoted_name(trial));
   for (const auto& table : sql_tables_in(*home, trial))
     if (
       wanted.contains(table)
@@ -254,24 +253,24 @@ void prepare_sql_trial(sql_job_work& x) {
       && (std::ranges::count(x.job.tables, table) == 0 || !sql_has_rows(*home, trial, table)))
       wanted.erase(table);
     else
-      home->run("DROP TABLE " + sql_qualified(trial, table));
+      home->run("DROP TABLE " + qualified(trial, table));
   for (const auto& each : wanted)
     if (!each.second.statement.empty())
       home->run(each.second.statement);
   const auto grants = read_sql_grants(*home);
-  if (const auto role = sql_role_with_wider_pattern(grants, name, trial);
+  if (const auto role = role_with_wider_pattern(grants, name, trial);
       home->server().is_mysql && !role.empty())
     sql_throw(
       ec::wrong_state,
       fmt::format(
         "a pattern gives the role {} more rights on {} than on {}; revoke them", role,
         trial, name));
-  sql_rights_copy{*home, *home, name, {trial}, grants, grants}.apply();
+  rights_copy{*home, *home, name, {trial}, grants, grants}.apply();
   if (!x.job.failure)
     x.job.model = sql_fingerprint(*home, trial, x.job.tables);
 }
 
-sql_error sql_refusal_for_stopped(const sql_job_work& x) {
+sql_error refusal_for_stopped(const job_work& x) {
   return sql_refusal(
     fmt::format("A job of '{}' has stopped halfway", x.database.name),
     fmt::format(
@@ -279,9 +278,9 @@ sql_error sql_refusal_for_stopped(const sql_job_work& x) {
       x.database.name));
 }
 
-std::optional<sql_error> judge_sql_trial(sql_job_work& x) {
-  const auto trial = sql_trial_schema(x.database.name);
-  auto links = sql_links{x.world};
+std::optional<sql_error> judge_sql_trial(job_work& x) {
+  const auto trial = trial_schema(x.database.name);
+  auto links = sql::links{x.world};
   auto& home = links.to(x.database.home);
   auto next = x.job;
   if (!next.remedy.empty()) {
@@ -324,7 +323,7 @@ std::optional<sql_error> judge_sql_trial(sql_job_work& x) {
   return std::nullopt;
 }
 
-std::optional<sql_error> define_sql_tables(sql_job_work& x) {
+std::optional<sql_error> define_sql_tables(job_work& x) {
   const auto schemas = schemas_of_job(x);
   // The first one alone, so that a statement that fails there changes nothing.
   for (const auto& part :
@@ -334,14 +333,14 @@ std::optional<sql_error> define_sql_tables(sql_job_work& x) {
       return why;
   const auto home = x.world.connect(x.database.home);
   const auto defined = read_sql_definitions(*home, x.database.name, x.job.tables);
-  x.change_map([&](sql_map&, sql_sharded_database& all) {
+  x.change_map([&](sharding_map&, sharded_database& all) {
     for (const auto& table : x.job.tables)
       all.tables.at(table).columns = defined.contains(table)
                                        ? defined.at(table).routed_columns()
-                                       : std::vector<sql_table_column>{};
+                                       : std::vector<table_column>{};
   });
   copy_inner_rights(x, *home);
   return std::nullopt;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,7 +1,7 @@
 #include "router/sql/keeper/definitions.hpp"
 
 #include "actors/base/letter_case.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +12,7 @@
 #include <fmt/ranges.h>
 #include <zlib.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -20,7 +20,7 @@ bool has_part(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
 }
 
-bool is_missing_table(const sql_result& x) {
+bool is_missing_table(const query_result& x) {
   constexpr auto unknown_database = 1049;
   constexpr auto unknown_table = 1146;
   return x.failure
@@ -40,12 +40,12 @@ constexpr auto columns_of_columns
   = "TABLE_NAME, COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, CHARACTER_MAXIMUM_LENGTH, "
     "CHARACTER_SET_NAME, COLLATION_NAME, EXTRA, COLUMN_DEFAULT";
 
-sql_defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
-  using kind = sql_table_column::kind;
+defined_column column_in(const std::vector<std::string>& row, bool is_mysql) {
+  using kind = table_column::kind;
   const auto& type = row.at(2);
   const auto& collation = row.at(6);
   const auto& extra = row.at(7);
-  auto result = sql_defined_column{{row[1]}, row[5]};
+  auto result = defined_column{{row[1]}, row[5]};
   auto& x = result.routed;
   if (const auto bits = bits_of_integer(type); bits != 0) {
     x.what = kind::integer;
@@ -60,25 +60,25 @@ sql_defined_column column_in(const std::vector<std::string>& row, bool is_mysql)
     x.what = kind::text;
   }
   if (x.what == kind::bytes || x.what == kind::text)
-    x.size = static_cast<std::uint32_t>(sql_count_in(row[4]));
+    x.size = static_cast<std::uint32_t>(count_in(row[4]));
   x.is_id = has_part(extra, "auto_increment");
   x.is_invisible = has_part(extra, "INVISIBLE");
   // MySQL shows a constant without quotes.
   x.has_varying_default
-    = (!is_mysql || has_part(extra, "DEFAULT_GENERATED")) && sql_is_varying(row.at(8));
+    = (!is_mysql || has_part(extra, "DEFAULT_GENERATED")) && is_varying(row.at(8));
   result.is_generated = has_part(extra, " GENERATED");
   return result;
 }
 
 void read_foreign_keys(
-  sql_link& link, const std::string& schema, const std::string& only,
+  server_link& link, const std::string& schema, const std::string& only,
   sql_definitions& all) {
   for (const auto& x : link.run(fmt::format(
          "SELECT TABLE_NAME, CONSTRAINT_NAME, COLUMN_NAME, REFERENCED_TABLE_SCHEMA, "
          "REFERENCED_TABLE_NAME, REFERENCED_COLUMN_NAME FROM "
          "information_schema.KEY_COLUMN_USAGE WHERE TABLE_SCHEMA = {}{} AND "
          "REFERENCED_TABLE_NAME IS NOT NULL ORDER BY ORDINAL_POSITION",
-         sql_quoted_text(schema), only))) {
+         quoted_text(schema), only))) {
     auto& key = all[x.at(0)].foreign_keys[x.at(1)];
     key.parent = x.at(3) == schema ? x.at(4) : fmt::format("{}.{}", x[3], x.at(4));
     key.columns.emplace_back(x[2], x.at(5));
@@ -86,7 +86,7 @@ void read_foreign_keys(
   for (const auto& x : link.run(fmt::format(
          "SELECT TABLE_NAME, CONSTRAINT_NAME, UPDATE_RULE, DELETE_RULE FROM "
          "information_schema.REFERENTIAL_CONSTRAINTS WHERE CONSTRAINT_SCHEMA = {}{}",
-         sql_quoted_text(schema), only))) {
+         quoted_text(schema), only))) {
     auto& key = all[x.at(0)].foreign_keys[x.at(1)];
     key.on_update = x.at(2);
     key.on_delete = x.at(3);
@@ -95,27 +95,26 @@ void read_foreign_keys(
 
 } // namespace
 
-const sql_defined_column* sql_definition::column(std::string_view name) const {
-  const auto found = std::ranges::find_if(columns, [name](const sql_defined_column& x) {
+const defined_column* definition::column(std::string_view name) const {
+  const auto found = std::ranges::find_if(columns, [name](const defined_column& x) {
     return sql_id(x.routed.name) == sql_id(name);
   });
   return found == columns.end() ? nullptr : &*found;
 }
 
-std::vector<sql_table_column> sql_definition::routed_columns() const {
-  auto result = std::vector<sql_table_column>{};
+std::vector<table_column> definition::routed_columns() const {
+  auto result = std::vector<table_column>{};
   for (const auto& x : columns)
     result.push_back(x.routed);
   return result;
 }
 
 sql_definitions read_sql_definitions(
-  sql_link& link, const std::string& schema, const std::vector<std::string>& tables) {
+  server_link& link, const std::string& schema, const std::vector<std::string>& tables) {
   const auto only = tables.empty()
                       ? std::string{}
-                      : fmt::format(" AND TABLE_NAME IN ({})", sql_quoted_texts(tables));
-  const auto where
-    = fmt::format("WHERE TABLE_SCHEMA = {}{}", sql_quoted_text(schema), only);
+                      : fmt::format(" AND TABLE_NAME IN ({})", quoted_texts(tables));
+  const auto where = fmt::format("WHERE TABLE_SCHEMA = {}{}", quoted_text(schema), only);
   auto result = sql_definitions{};
   for (const auto& x : link.run(
          "SELECT TABLE_NAME, TABLE_TYPE, ENGINE IN (SELECT ENGINE FROM "
@@ -141,32 +140,31 @@ sql_definitions read_sql_definitions(
   return result;
 }
 
-std::vector<sql_values> sql_rows_about_table(sql_link& link, const std::string& query) {
-  auto result = link.execute(query, sql_statement_deadline);
+std::vector<sql_values> rows_about_table(server_link& link, const std::string& query) {
+  auto result = link.execute(query, statement_deadline);
   if (result.failure && !is_missing_table(result))
     link.throw_error(*result.failure);
   return std::move(result.rows);
 }
 
-std::vector<std::string> sql_tables_in(sql_link& link, const std::string& schema) {
+std::vector<std::string> sql_tables_in(server_link& link, const std::string& schema) {
   auto result = std::vector<std::string>{};
-  for (const auto& x :
-       sql_rows_about_table(link, "SHOW TABLES FROM " + sql_quoted_name(schema)))
+  for (const auto& x : rows_about_table(link, "SHOW TABLES FROM " + quoted_name(schema)))
     result.push_back(x.at(0).value_or(""));
   return result;
 }
 
-std::string sql_qualified(std::string_view schema, std::string_view table) {
-  return sql_quoted_name(schema) + "." + sql_quoted_name(table);
+std::string qualified(std::string_view schema, std::string_view table) {
+  return quoted_name(schema) + "." + quoted_name(table);
 }
 
-std::string sql_quoted_texts(const std::vector<std::string>& texts) {
+std::string quoted_texts(const std::vector<std::string>& texts) {
   auto all = std::vector<std::string>{};
-  std::ranges::transform(texts, std::back_inserter(all), sql_quoted_text);
+  std::ranges::transform(texts, std::back_inserter(all), quoted_text);
   return fmt::format("{}", fmt::join(all, ", "));
 }
 
-std::string sql_creation::form() const {
+std::string creation::form() const {
   // MySQL adds the character set to a column whose collation was named.
   constexpr auto charset = std::string_view{" CHARACTER SET "};
   auto result = statement;
@@ -178,13 +176,13 @@ std::string sql_creation::form() const {
   return result;
 }
 
-sql_creation
-sql_creation_of(sql_link& link, const std::string& schema, const std::string& table) {
+creation
+sql_creation_of(server_link& link, const std::string& schema, const std::string& table) {
   const auto rows
-    = sql_rows_about_table(link, "SHOW CREATE TABLE " + sql_qualified(schema, table));
+    = rows_about_table(link, "SHOW CREATE TABLE " + qualified(schema, table));
   if (rows.empty())
     return {};
-  auto result = sql_creation{rows.front().at(1).value_or("")};
+  auto result = creation{rows.front().at(1).value_or("")};
   // It follows the engine. A comment has its line breaks escaped.
   constexpr auto engine = std::string_view{"\n) ENGINE="};
   constexpr auto option = std::string_view{" AUTO_INCREMENT="};
@@ -193,14 +191,14 @@ sql_creation_of(sql_link& link, const std::string& schema, const std::string& ta
                     ? text.npos
                     : text.find(' ', text.find(engine) + engine.size());
   if (at != text.npos && text.compare(at, option.size(), option) == 0) {
-    result.next_id = sql_count_in(std::string_view{text}.substr(at + option.size()));
+    result.next_id = count_in(std::string_view{text}.substr(at + option.size()));
     text.erase(at, text.find(' ', at + 1) - at);
   }
   return result;
 }
 
 std::uint32_t sql_fingerprint(
-  sql_link& link, const std::string& schema, const std::vector<std::string>& tables) {
+  server_link& link, const std::string& schema, const std::vector<std::string>& tables) {
   auto all = std::string{};
   for (const auto& x : tables)
     all += sql_creation_of(link, schema, x).form();
@@ -208,24 +206,24 @@ std::uint32_t sql_fingerprint(
   return static_cast<std::uint32_t>(::crc32_z(0, bytes, all.size()));
 }
 
-bool sql_has_rows(sql_link& link, const std::string& schema, const std::string& table) {
-  const auto query
-    = fmt::format("SELECT 1 FROM {} LIMIT 1", sql_qualified(schema, table));
-  return !sql_rows_about_table(link, query).empty()
-         || !sql_rows_about_table(link, query + " LOCK IN SHARE MODE").empty();
+bool sql_has_rows(
+  server_link& link, const std::string& schema, const std::string& table) {
+  const auto query = fmt::format("SELECT 1 FROM {} LIMIT 1", qualified(schema, table));
+  return !rows_about_table(link, query).empty()
+         || !rows_about_table(link, query + " LOCK IN SHARE MODE").empty();
 }
 
-bool sql_is_varying(std::string_view expression) {
+bool is_varying(std::string_view expression) {
   // A function that is not known to be constant counts as varying.
   constexpr auto constant = std::string_view{
     " current_timestamp now curdate curtime utc_timestamp utc_date utc_time unix_timestamp "
     "json_array json_object concat concat_ws lcase ucase lower upper cast convert char "
     "binary decimal unhex hex coalesce ifnull if left right substr length char_length abs "
     "round floor date year point st_geometryfromtext st_geomfromtext and or not in "};
-  auto words = sql_words{expression, sql_syntax{}};
-  auto last = sql_word{};
-  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next()) {
-    if (x.what == sql_word::kind::variable || x.what == sql_word::kind::system)
+  auto words = lexer{expression, syntax{}};
+  auto last = lexeme{};
+  for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next()) {
+    if (x.what == lexeme::kind::variable || x.what == lexeme::kind::system)
       return true;
     if (
       x.is("(") && last.is_name()
@@ -236,4 +234,4 @@ bool sql_is_varying(std::string_view expression) {
   return false;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

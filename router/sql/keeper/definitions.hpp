@@ -12,57 +12,58 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_defined_column {
-  sql_table_column routed{};
+struct defined_column {
+  table_column routed{};
   std::string charset{};
   bool is_generated = false;
 };
 
-struct sql_foreign_key {
+struct foreign_key {
   std::string parent{}; ///< With its schema and a dot, if that is another one.
   std::vector<std::pair<std::string, std::string>> columns{}; ///< Own, and the parent's.
   std::string on_update{};
   std::string on_delete{};
 };
 
-struct sql_definition {
+struct definition {
   bool has_transactions = true;
   bool is_plain = true; ///< No view, sequence or table with system versioning.
-  std::vector<sql_defined_column> columns{};
+  std::vector<defined_column> columns{};
 
   /// Their columns by their names. A prefix or an expression is an empty name.
   std::map<std::string, std::vector<std::string>> unique_indexes{};
-  std::map<std::string, sql_foreign_key> foreign_keys{};
+  std::map<std::string, foreign_key> foreign_keys{};
 
   /// Null if there is none.
-  [[nodiscard]] const sql_defined_column* column(std::string_view name) const;
-  [[nodiscard]] std::vector<sql_table_column> routed_columns() const;
+  [[nodiscard]] const defined_column* column(std::string_view name) const;
+  [[nodiscard]] std::vector<table_column> routed_columns() const;
 };
 
-using sql_definitions = std::map<std::string, sql_definition, std::less<>>;
+using sql_definitions = std::map<std::string, definition, std::less<>>;
 
 /// Of all tables in `schema`, or only of `tables`.
 [[nodiscard]] sql_definitions read_sql_definitions(
-  sql_link& link, const std::string& schema, const std::vector<std::string>& tables = {});
+  server_link& link, const std::string& schema,
+  const std::vector<std::string>& tables = {});
 
 /// None if the table or its schema is missing.
 [[nodiscard]] std::vector<sql_values>
-sql_rows_about_table(sql_link& link, const std::string& query);
+rows_about_table(server_link& link, const std::string& query);
 
 /// The tables and views of a schema.
 [[nodiscard]] std::vector<std::string>
-sql_tables_in(sql_link& link, const std::string& schema);
+sql_tables_in(server_link& link, const std::string& schema);
 
 /// "`schema`.`table`".
-[[nodiscard]] std::string sql_qualified(std::string_view schema, std::string_view table);
+[[nodiscard]] std::string qualified(std::string_view schema, std::string_view table);
 
 /// "'a', 'b'".
-[[nodiscard]] std::string sql_quoted_texts(const std::vector<std::string>& texts);
+[[nodiscard]] std::string quoted_texts(const std::vector<std::string>& texts);
 
 /// What SHOW CREATE TABLE says.
-struct sql_creation {
+struct creation {
   std::string statement{};   ///< Without the next id. Empty: there is no such table.
   std::uint64_t next_id = 0; ///< 0: it names none.
 
@@ -70,24 +71,24 @@ struct sql_creation {
   [[nodiscard]] std::string form() const;
 };
 
-[[nodiscard]] sql_creation
-sql_creation_of(sql_link& link, const std::string& schema, const std::string& table);
+[[nodiscard]] creation
+sql_creation_of(server_link& link, const std::string& schema, const std::string& table);
 
 /// A checksum of the forms of these tables. 0 if none of them exists.
 [[nodiscard]] std::uint32_t sql_fingerprint(
-  sql_link& link, const std::string& schema, const std::vector<std::string>& tables);
+  server_link& link, const std::string& schema, const std::vector<std::string>& tables);
 
 /// Waits for transactions that have inserted a row. False if there is no such table.
 [[nodiscard]] bool
-sql_has_rows(sql_link& link, const std::string& schema, const std::string& table);
+sql_has_rows(server_link& link, const std::string& schema, const std::string& table);
 
 /// Whether a default, as information_schema has it, may have another value each time.
-[[nodiscard]] bool sql_is_varying(std::string_view expression);
+[[nodiscard]] bool is_varying(std::string_view expression);
 
 // -- rules
 
-struct sql_change_of_tables {
-  const sql_sharded_database& database;
+struct change_of_tables {
+  const sharded_database& database;
   const std::vector<std::string>& tables; ///< That `statement` changes.
   std::string_view statement;
   const sql_definitions& before;
@@ -98,9 +99,9 @@ struct sql_change_of_tables {
 };
 
 /// Returns error 1235, or none if the tables may become so.
-[[nodiscard]] std::optional<sql_error> judge_sql_change(const sql_change_of_tables& x);
+[[nodiscard]] std::optional<sql_error> judge_sql_change(const change_of_tables& x);
 
 /// Whether SQL code has this name as a word.
-[[nodiscard]] bool sql_code_names(std::string_view code, std::string_view name);
+[[nodiscard]] bool code_names(std::string_view code, std::string_view name);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -18,9 +18,9 @@ constexpr auto rights_rounds = 4;
 
 /// What exists in these schemas, as far as anybody has a right on its like in `database`.
 sql_objects objects_in(
-  sql_link& link, const std::vector<std::string>& schemas, const sql_grants& home,
+  server_link& link, const std::vector<std::string>& schemas, const grants& home,
   const std::string& database) {
-  using enum sql_grant_target::kind;
+  using enum grant_target::kind;
   auto names = std::set<std::string>{};
   for (const auto& holder : home.holders)
     for (const auto& x : holder.second.rights)
@@ -32,19 +32,19 @@ sql_objects objects_in(
   for (const auto& x : link.run(fmt::format(
          "SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS "
          "WHERE TABLE_SCHEMA IN ({}) AND TABLE_NAME IN ({})",
-         sql_quoted_texts(schemas), sql_quoted_texts({names.begin(), names.end()})))) {
+         quoted_texts(schemas), quoted_texts({names.begin(), names.end()})))) {
     result.insert({{table, x.at(0), x.at(1)}, {}});
     result.insert({{table, x[0], x[1]}, x.at(2)});
   }
   for (const auto& x : link.run(fmt::format(
          "SELECT ROUTINE_SCHEMA, ROUTINE_NAME, ROUTINE_TYPE FROM "
          "information_schema.ROUTINES WHERE ROUTINE_SCHEMA IN ({})",
-         sql_quoted_texts(schemas))))
+         quoted_texts(schemas))))
     result.insert({{x.at(2) == "FUNCTION" ? function : procedure, x[0], x[1]}, {}});
   return result;
 }
 
-bool is_namesake_in(const sql_grants& target, const sql_grantee& role) {
+bool is_namesake_in(const grants& target, const grantee& role) {
   return target.holders.contains(role) && target.holders.at(role).is_namesake;
 }
 
@@ -58,8 +58,8 @@ std::string alteration_like(std::string creation) {
 
 /// Global rights and roles and, `with_schemas`, the rights on databases.
 void add_changes_of_holder(
-  const sql_grantee& who, const sql_holder& former, const sql_holder& present,
-  const sql_holder& copy, const sql_grants& target, bool with_schemas,
+  const grantee& who, const sql_holder& former, const sql_holder& present,
+  const sql_holder& copy, const grants& target, bool with_schemas,
   std::vector<std::string>& out) {
   auto wanted = copy.rights;
   for (const auto& [on, privileges] : former.rights)
@@ -72,31 +72,31 @@ void add_changes_of_holder(
         wanted[on].insert(x);
   for (const auto& [on, privileges] : wanted)
     if (
-      on.what == sql_grant_target::kind::global
-      || (with_schemas && on.what == sql_grant_target::kind::schema)
-      || (on.what == sql_grant_target::kind::role && target.holders.contains(on.name) && !is_namesake_in(target, on.name)))
+      on.what == grant_target::kind::global
+      || (with_schemas && on.what == grant_target::kind::schema)
+      || (on.what == grant_target::kind::role && target.holders.contains(on.name) && !is_namesake_in(target, on.name)))
       add_sql_grants(
         who, on, copy.rights.contains(on) ? copy.rights.at(on) : sql_privileges{},
         privileges, out);
   if (
     !present.default_role.empty() && copy.default_role == former.default_role
     && copy.default_role != present.default_role
-    && !is_namesake_in(target, sql_quoted_text(present.default_role)))
-    out.push_back(fmt::format(
-      "SET DEFAULT ROLE {} FOR {}", sql_quoted_name(present.default_role), who));
+    && !is_namesake_in(target, quoted_text(present.default_role)))
+    out.push_back(
+      fmt::format("SET DEFAULT ROLE {} FOR {}", quoted_name(present.default_role), who));
 }
 
-bool is_granted_as_role(const sql_grants& all, const sql_grantee& who) {
+bool is_granted_as_role(const grants& all, const grantee& who) {
   return std::ranges::any_of(all.holders, [&who](const auto& x) {
-    return x.second.rights.contains({sql_grant_target::kind::role, {}, who});
+    return x.second.rights.contains({grant_target::kind::role, {}, who});
   });
 }
 
 /// Creates accounts, and changes passwords. Notes the conflicts.
-std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copies) {
+std::vector<std::string> plan_holders(rights_copy& x, const grants& copies) {
   auto result = std::vector<std::string>{};
-  const auto needed = sql_holders_for(x.present, x.database, false);
-  for (const auto& who : sql_holders_for(x.present, x.database, true)) {
+  const auto needed = holders_for(x.present, x.database, false);
+  for (const auto& who : holders_for(x.present, x.database, true)) {
     const auto& holder = x.present.holders.at(who);
     const auto copy = copies.holders.find(who);
     const auto former = x.former.holders.find(who);
@@ -108,7 +108,7 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
       if (
         x.target.server().is_mysql
         && std::ranges::any_of(holder.rights, [&copies](const auto& each) {
-             return each.first.what == sql_grant_target::kind::role
+             return each.first.what == grant_target::kind::role
                     && is_namesake_in(copies, each.first.name);
            }))
         continue;
@@ -134,7 +134,7 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
       is_known && copy->second.hash == former->second.hash
       && copy->second.hash != holder.hash) {
       result.push_back(alteration_like(x.home.value("SHOW CREATE USER " + who)));
-    } else if (sql_passwords_differ(holder, copy->second)) {
+    } else if (passwords_differ(holder, copy->second)) {
       x.conflicts.push_back(fmt::format(
         "the account {} has another password in the group {} than in {}; give it the "
         "same one, or drop it there",
@@ -145,34 +145,34 @@ std::vector<std::string> plan_holders(sql_rights_copy& x, const sql_grants& copi
 }
 
 void seed_accounts(
-  sql_world& world, const std::string& group, const std::set<std::string>& sources) {
-  auto links = sql_links{world};
+  sql::world& world, const std::string& group, const std::set<std::string>& sources) {
+  auto links = sql::links{world};
   // While this waits for the new master, ports create further accounts there themselves.
-  auto earlier = std::map<std::string, sql_grants>{};
+  auto earlier = std::map<std::string, grants>{};
   for (const auto& x : sources)
     earlier[x] = read_sql_grants(links.to(x));
   auto& target = links.to(group);
-  if (!sql_databases_at(target).empty())
+  if (!databases_at(target).empty())
     return;
-  const auto map = sql_current_map(world);
+  const auto map = current_map(world);
   for (const auto& source : earlier) {
     auto& from = links.to(source.first);
     if (from.server().is_mysql != target.server().is_mysql)
       continue;
     auto present = read_sql_grants(from);
     const auto is_later
-      = [&source](const sql_grantee& x) { return !source.second.holders.contains(x); };
+      = [&source](const grantee& x) { return !source.second.holders.contains(x); };
     std::erase_if(present.holders, [&](const auto& x) { return is_later(x.first); });
     for (auto& holder : present.holders)
       std::erase_if(holder.second.rights, [&](const auto& x) {
         auto schema = x.first.schema;
         std::erase(schema, '\\');
-        return x.first.what == sql_grant_target::kind::role
+        return x.first.what == grant_target::kind::role
                  ? is_later(x.first.name)
                  : !map.database_of(schema).empty();
       });
-    const auto none = sql_grants{};
-    auto copy = sql_rights_copy{from, target, {}, {}, present, none};
+    const auto none = grants{};
+    auto copy = rights_copy{from, target, {}, {}, present, none};
     copy.apply();
     for (const auto& x : copy.conflicts)
       world.tell("mysql", x);
@@ -181,7 +181,7 @@ void seed_accounts(
 
 } // namespace
 
-std::vector<std::string> sql_rights_copy::plan() {
+std::vector<std::string> rights_copy::plan() {
   conflicts.clear();
   const auto is_at_home = home.server().group == target.server().group;
   auto copies = read_sql_grants(target);
@@ -196,8 +196,8 @@ std::vector<std::string> sql_rights_copy::plan() {
     if (!result.empty())
       return result;
     const auto nobody = sql_holder{};
-    const auto holders = sql_holders_for(present, database, true);
-    const auto former_holders = sql_holders_for(former, database, true);
+    const auto holders = holders_for(present, database, true);
+    const auto former_holders = holders_for(former, database, true);
     for (const auto& [who, copy] : copies.holders) {
       const auto& now = present.holders.contains(who) ? present.holders.at(who) : nobody;
       const auto& before = former_holders.contains(who) && !created.contains(who)
@@ -205,7 +205,7 @@ std::vector<std::string> sql_rights_copy::plan() {
                              : nobody;
       if (
         (holders.contains(who) || former_holders.contains(who)) && !now.is_restricted
-        && !sql_passwords_differ(&now == &nobody ? before : now, copy))
+        && !passwords_differ(&now == &nobody ? before : now, copy))
         add_changes_of_holder(
           who, before, now, copy, copies,
           database.empty() && present.has_patterns == copies.has_patterns, result);
@@ -214,12 +214,12 @@ std::vector<std::string> sql_rights_copy::plan() {
   const auto objects = objects_in(target, all, present, database);
   for (const auto& x : all)
     std::ranges::move(
-      sql_schema_grants(present, database, copies, x, objects, x == database),
+      schema_grants(present, database, copies, x, objects, x == database),
       std::back_inserter(result));
   return result;
 }
 
-void sql_rights_copy::apply() {
+void rights_copy::apply() {
   auto why = error{};
   for (auto round = 0; round < rights_rounds; ++round) {
     const auto statements = plan();
@@ -235,13 +235,13 @@ void sql_rights_copy::apply() {
         throw known_failure{failure};
   }
   if (why)
-    sql_throw(ec::wrong_state, std::string{sql_rights_refused} + sentence_of(why));
+    sql_throw(ec::wrong_state, std::string{rights_refused} + sentence_of(why));
 }
 
-void sql_make_schemas(
-  sql_link& home, sql_link& target, const std::string& database,
+void make_schemas(
+  server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas) {
-  const auto collations_at = [](sql_link& link) {
+  const auto collations_at = [](server_link& link) {
     auto result = std::map<std::string, std::string>{};
     for (const auto& x : link.run("SELECT SCHEMA_NAME, DEFAULT_COLLATION_NAME FROM "
                                   "information_schema.SCHEMATA"))
@@ -258,28 +258,28 @@ void sql_make_schemas(
     if (auto& has = present[x]; has != collation) {
       target.run(fmt::format(
         "{} {} COLLATE {}",
-        has.empty() ? "CREATE DATABASE IF NOT EXISTS" : "ALTER DATABASE",
-        sql_quoted_name(x), sql_quoted_name(collation)));
+        has.empty() ? "CREATE DATABASE IF NOT EXISTS" : "ALTER DATABASE", quoted_name(x),
+        quoted_name(collation)));
       has = collation;
     }
 }
 
 void sql_make_fit(
-  sql_link& home, sql_link& target, const std::string& database,
+  server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas) {
   const auto present = read_sql_grants(home);
-  const auto none = sql_grants{};
-  auto copy = sql_rights_copy{home, target, database, schemas, present, none};
+  const auto none = grants{};
+  auto copy = rights_copy{home, target, database, schemas, present, none};
   static_cast<void>(copy.plan());
   if (!copy.conflicts.empty())
     sql_throw(ec::already_exists, copy.conflicts.front());
   auto all = schemas;
   all.push_back(database);
-  sql_make_schemas(home, target, database, all);
+  make_schemas(home, target, database, all);
   copy.apply();
 }
 
-void sql_account_seeder::tick(sql_world& world) {
+void account_seeder::tick(sql::world& world) {
   using namespace std::chrono_literals;
   auto left = world.groups();
   const auto count = left.size();
@@ -291,13 +291,13 @@ void sql_account_seeder::tick(sql_world& world) {
     || (std::exchange(groups_count_, count) == count && world.now() < due_))
     return;
   due_ = world.now() + 5s;
-  if (std::ranges::none_of(world.ask_nodes(1s, {}), &sql_node_state::serves_all))
+  if (std::ranges::none_of(world.ask_nodes(1s, {}), &node_state::serves_all))
     return;
   due_ = {};
   // A new keeper does not know which groups came first.
   auto sources = done_;
   for (const auto& x : done_.empty() ? survey_sql_groups(world) : sql_survey{}) {
-    if (!x.second.trouble.empty())
+    if (!x.second.failure.empty())
       return;
     if (!x.second.databases.empty())
       sources.insert(x.first);
@@ -315,4 +315,4 @@ void sql_account_seeder::tick(sql_world& world) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

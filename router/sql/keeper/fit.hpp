@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Afterwards, in the group of `target`:
 ///
@@ -26,36 +26,36 @@ namespace troupe::router {
 /// any change, if an account exists at `target` with another password, or a role of one
 /// name is another one there.
 void sql_make_fit(
-  sql_link& home, sql_link& target, const std::string& database,
+  server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
 
 /// Creates those of `schemas` that are missing, and gives all the character set of `database`.
-void sql_make_schemas(
-  sql_link& home, sql_link& target, const std::string& database,
+void make_schemas(
+  server_link& home, server_link& target, const std::string& database,
   const std::vector<std::string>& schemas);
 
 /// Begins the failure for a statement about rights that a server refuses.
-inline constexpr auto sql_rights_refused = std::string_view{"rights cannot be copied: "};
+inline constexpr auto rights_refused = std::string_view{"rights cannot be copied: "};
 
 /// Copies rights to a group that was fit before.
-struct sql_rights_copy {
-  sql_link& home;
-  sql_link& target;
+struct rights_copy {
+  server_link& home;
+  server_link& target;
   std::string
     database; ///< Empty: all accounts, with their rights on databases as they are.
   std::vector<std::string> schemas;
-  const sql_grants& present; ///< At home.
+  const grants& present; ///< At home.
 
   /// What was at home when it was copied last. Passwords, global rights and roles follow only
   /// the changes since then, because other databases of `target` may need its own. With
   /// nothing in it, all are added.
-  const sql_grants& former;
+  const grants& former;
 
   /// Accounts that get no rights. Sentences.
   std::vector<std::string> conflicts{};
 
   /// Accounts that it creates. They get all global rights and roles.
-  std::set<sql_grantee> created{};
+  std::set<grantee> created{};
 
   /// The next statements for `target`. Empty: it has the rights.
   [[nodiscard]] std::vector<std::string> plan();
@@ -66,10 +66,10 @@ struct sql_rights_copy {
 
 /// Gives each group without databases the accounts of the others, if a port serves all groups:
 /// such a port may create a database there. It only adds, so the next keeper may repeat it.
-class sql_account_seeder {
+class account_seeder {
 public:
   /// Call it often. It asks nobody once it has dealt with all groups.
-  void tick(sql_world& world);
+  void tick(sql::world& world);
 
 private:
   std::set<std::string> done_;
@@ -77,4 +77,4 @@ private:
   time_point due_{};
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

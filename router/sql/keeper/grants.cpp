@@ -1,6 +1,6 @@
 #include "router/sql/keeper/grants.hpp"
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -9,11 +9,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
-using level = sql_grant_target::kind;
+using level = grant_target::kind;
 
 constexpr auto grant_option = "GRANT OPTION";
 
@@ -36,9 +36,9 @@ bool is_system_account(
 
 class grants_reader {
 public:
-  explicit grants_reader(sql_link& link) : link_{link} {}
+  explicit grants_reader(server_link& link) : link_{link} {}
 
-  sql_grants read() && {
+  grants read() && {
     read_holders();
     read_roles();
     read_level(level::global, "'', '', ''", "USER");
@@ -74,9 +74,9 @@ private:
       if (is_system_account(x.at(0), x.at(1), x.at(2), link_.server().own_user))
         continue;
       const auto is_role = x.at(4) == "1";
-      auto name = is_role && x[0] == "PUBLIC" ? x[0] : sql_quoted_text(x[0]);
+      auto name = is_role && x[0] == "PUBLIC" ? x[0] : quoted_text(x[0]);
       if (!is_role)
-        name.append("@").append(sql_quoted_text(x[1]));
+        name.append("@").append(quoted_text(x[1]));
       result_.holders[name] = {x[2], x[3], is_role, x.at(6) == "1", x[5]};
       names_[listed(x[0], x[1])] = std::move(name);
     }
@@ -109,7 +109,7 @@ private:
       auto* holder = find(x.at(0));
       if (holder == nullptr)
         continue;
-      const auto on = sql_grant_target{what, x.at(1), x.at(2)};
+      const auto on = grant_target{what, x.at(1), x.at(2)};
       if (x.at(4) != "USAGE")
         holder->rights[on].emplace(x[4], x[3]);
       // Each dynamic privilege of MySQL has an option of its own.
@@ -125,7 +125,7 @@ private:
       auto* holder = find(listed(x.at(0), x.at(1)));
       if (holder == nullptr || x.at(4).starts_with("PACKAGE"))
         continue;
-      const auto on = sql_grant_target{
+      const auto on = grant_target{
         x[4] == "FUNCTION" ? level::function : level::procedure, x[2], x[3]};
       for (const auto& [word, privilege] :
            {std::pair{"Execute", "EXECUTE"}, std::pair{"Alter Routine", "ALTER ROUTINE"},
@@ -159,9 +159,9 @@ private:
     }
   }
 
-  sql_link& link_;
-  sql_grants result_;
-  std::map<std::string, sql_grantee> names_;
+  server_link& link_;
+  grants result_;
+  std::map<std::string, grantee> names_;
 };
 
 // -- deciding
@@ -184,11 +184,11 @@ std::pair<std::size_t, std::size_t> rank_of_pattern(std::string_view pattern) {
 
 sql_privileges
 rights_on_schema(const sql_holder& x, bool has_patterns, const std::string& schema) {
-  const sql_grant_target* best = nullptr;
+  const grant_target* best = nullptr;
   for (const auto& [on, privileges] : x.rights)
     if (
       on.what == level::schema
-      && (has_patterns ? sql_pattern_matches(on.schema, schema) : on.schema == schema)
+      && (has_patterns ? pattern_matches(on.schema, schema) : on.schema == schema)
       && (best == nullptr || rank_of_pattern(on.schema) > rank_of_pattern(best->schema)))
       best = &on;
   return best == nullptr ? sql_privileges{} : x.rights.at(*best);
@@ -200,7 +200,7 @@ bool has_rights_within(const sql_holder& x, const std::string& schema) {
   });
 }
 
-sql_privileges rights_at(const sql_holder& x, const sql_grant_target& on) {
+sql_privileges rights_at(const sql_holder& x, const grant_target& on) {
   const auto found = x.rights.find(on);
   return found == x.rights.end() ? sql_privileges{} : found->second;
 }
@@ -210,10 +210,9 @@ sql_privileges without(sql_privileges x, const sql_privileges& y) {
   return x;
 }
 
-bool is_wider_pattern(const sql_grant_target& on, const std::string& schema) {
+bool is_wider_pattern(const grant_target& on, const std::string& schema) {
   return on.what == level::schema && on.schema != schema
-         && sql_pattern_matches(on.schema, schema)
-         && on.schema != sql_exact_pattern(schema);
+         && pattern_matches(on.schema, schema) && on.schema != exact_pattern(schema);
 }
 
 bool has_wider_pattern(const sql_holder& x, const std::string& schema) {
@@ -222,8 +221,8 @@ bool has_wider_pattern(const sql_holder& x, const std::string& schema) {
   });
 }
 
-std::set<sql_grantee> granted_roles(const sql_grants& all) {
-  auto result = std::set<sql_grantee>{};
+std::set<grantee> granted_roles(const grants& all) {
+  auto result = std::set<grantee>{};
   for (const auto& holder : all.holders)
     for (const auto& x : holder.second.rights)
       if (x.first.what == level::role)
@@ -232,7 +231,7 @@ std::set<sql_grantee> granted_roles(const sql_grants& all) {
 }
 
 /// Whether a right is about `database` or one of its slots. Both may have escapes.
-bool is_about_database(const sql_grant_target& on, std::string database) {
+bool is_about_database(const grant_target& on, std::string database) {
   auto schema = on.schema;
   std::erase(schema, '\\');
   std::erase(database, '\\');
@@ -253,46 +252,45 @@ bool has_own_rights(const sql_holder& copy, const sql_holder& original) {
 
 /// Whether `role` has a member in `x` that it has neither in `y` nor in `z`.
 bool has_other_member(
-  const sql_grantee& role, const sql_grants& x, const sql_grants& y,
-  const sql_grants& z) {
-  const auto on = sql_grant_target{level::role, {}, role};
+  const grantee& role, const grants& x, const grants& y, const grants& z) {
+  const auto on = grant_target{level::role, {}, role};
   return std::ranges::any_of(x.holders, [&](const auto& member) {
-    const auto is_in = [&](const sql_grants& all) {
+    const auto is_in = [&](const grants& all) {
       const auto found = all.holders.find(member.first);
       return found != all.holders.end() && found->second.rights.contains(on)
-             && !sql_passwords_differ(found->second, member.second);
+             && !passwords_differ(found->second, member.second);
     };
     return member.second.rights.contains(on) && !is_in(y) && !is_in(z);
   });
 }
 
-std::string text_of_target(const sql_grant_target& x) {
+std::string text_of_target(const grant_target& x) {
   if (x.what == level::global)
     return "*.*";
   if (x.what == level::schema)
-    return sql_quoted_name(x.schema) + ".*";
+    return quoted_name(x.schema) + ".*";
   return fmt::format(
     "{} {}.{}",
     x.what == level::table      ? "TABLE"
     : x.what == level::function ? "FUNCTION"
                                 : "PROCEDURE",
-    sql_quoted_name(x.schema), sql_quoted_name(x.name));
+    quoted_name(x.schema), quoted_name(x.name));
 }
 
 std::string text_of_privileges(const sql_privileges& all) {
   auto texts = std::vector<std::string>{};
   for (const auto& [name, column] : all)
     texts.push_back(
-      column.empty() ? name : fmt::format("{} ({})", name, sql_quoted_name(column)));
+      column.empty() ? name : fmt::format("{} ({})", name, quoted_name(column)));
   return fmt::format("{}", fmt::join(texts, ", "));
 }
 
 /// Rights on tables, columns and routines. Returns whether the holder has any afterwards.
 bool add_inner_grants(
-  const sql_grantee& who, const sql_holder& model, const std::string& database,
+  const grantee& who, const sql_holder& model, const std::string& database,
   const sql_holder& holder, const std::string& schema, const sql_objects& objects,
   std::vector<std::string>& statements) {
-  auto wanted = std::map<sql_grant_target, sql_privileges>{};
+  auto wanted = std::map<grant_target, sql_privileges>{};
   for (const auto& x : holder.rights)
     if (x.first.what >= level::table && x.first.schema == schema)
       wanted[x.first];
@@ -300,7 +298,7 @@ bool add_inner_grants(
   for (const auto& [of_model, privileges] : model.rights) {
     if (of_model.what < level::table || of_model.schema != database)
       continue;
-    const auto on = sql_grant_target{of_model.what, schema, of_model.name};
+    const auto on = grant_target{of_model.what, schema, of_model.name};
     const auto has = rights_at(holder, on);
     // A server accepts a right on a missing table only together with CREATE.
     const auto may_be_missing
@@ -320,9 +318,9 @@ bool add_inner_grants(
 
 } // namespace
 
-sql_grants read_sql_grants(sql_link& link) { return grants_reader{link}.read(); }
+grants read_sql_grants(server_link& link) { return grants_reader{link}.read(); }
 
-std::string sql_exact_pattern(std::string_view name) {
+std::string exact_pattern(std::string_view name) {
   auto result = std::string{};
   for (const auto x : name) {
     if (x == '_' || x == '%' || x == '\\')
@@ -332,9 +330,9 @@ std::string sql_exact_pattern(std::string_view name) {
   return result;
 }
 
-std::set<sql_grantee>
-sql_holders_for(const sql_grants& home, const std::string& database, bool with_global) {
-  auto result = std::set<sql_grantee>{};
+std::set<grantee>
+holders_for(const grants& home, const std::string& database, bool with_global) {
+  auto result = std::set<grantee>{};
   for (const auto& [name, x] : home.holders)
     if (
       database.empty() || (with_global && x.rights.contains({}))
@@ -355,11 +353,10 @@ sql_holders_for(const sql_grants& home, const std::string& database, bool with_g
 }
 
 void mark_sql_namesakes(
-  const sql_grants& home, const sql_grants& former, const std::string& database,
-  sql_grants& target) {
+  const grants& home, const grants& former, const std::string& database, grants& target) {
   auto roles = granted_roles(home);
   roles.merge(granted_roles(target));
-  for (const auto& who : sql_holders_for(home, database, true)) {
+  for (const auto& who : holders_for(home, database, true)) {
     if (!roles.contains(who) || !target.holders.contains(who))
       continue;
     auto& copy = target.holders.at(who);
@@ -372,7 +369,7 @@ void mark_sql_namesakes(
   }
 }
 
-bool sql_passwords_differ(const sql_holder& x, const sql_holder& y) {
+bool passwords_differ(const sql_holder& x, const sql_holder& y) {
   if (y.is_namesake)
     return true;
   if (x.hash == y.hash)
@@ -382,8 +379,8 @@ bool sql_passwords_differ(const sql_holder& x, const sql_holder& y) {
   return !is_salted || x.method != y.method || x.hash.empty() || y.hash.empty();
 }
 
-sql_grantee sql_role_with_wider_pattern(
-  const sql_grants& all, const std::string& database, const std::string& schema) {
+grantee role_with_wider_pattern(
+  const grants& all, const std::string& database, const std::string& schema) {
   if (!all.has_patterns)
     return {};
   for (const auto& who : granted_roles(all)) {
@@ -399,7 +396,7 @@ sql_grantee sql_role_with_wider_pattern(
 }
 
 void add_sql_grants(
-  const sql_grantee& who, const sql_grant_target& on, const sql_privileges& has,
+  const grantee& who, const grant_target& on, const sql_privileges& has,
   const sql_privileges& wanted, std::vector<std::string>& statements) {
   const auto surplus = without(has, wanted);
   const auto missing = without(wanted, has);
@@ -425,16 +422,16 @@ void add_sql_grants(
       text_of_target(on), who, x == missing ? "" : " WITH GRANT OPTION"));
 }
 
-std::vector<std::string> sql_schema_grants(
-  const sql_grants& home, const std::string& database, const sql_grants& target,
+std::vector<std::string> schema_grants(
+  const grants& home, const std::string& database, const grants& target,
   const std::string& schema, const sql_objects& objects, bool is_entrance) {
   auto result = std::vector<std::string>{};
-  const auto exact = target.has_patterns ? sql_exact_pattern(schema) : schema;
+  const auto exact = target.has_patterns ? exact_pattern(schema) : schema;
   const auto nobody = sql_holder{};
   for (const auto& [who, holder] : target.holders) {
     const auto found = home.holders.find(who);
     const auto& model
-      = found == home.holders.end() || sql_passwords_differ(found->second, holder)
+      = found == home.holders.end() || passwords_differ(found->second, holder)
           ? nobody
           : found->second;
     auto wanted = rights_on_schema(model, home.has_patterns, database);
@@ -450,7 +447,7 @@ std::vector<std::string> sql_schema_grants(
       wanted = harmless_right();
     if (rights_on_schema(holder, target.has_patterns, schema) == wanted)
       continue;
-    const auto on = sql_grant_target{level::schema, exact, {}};
+    const auto on = grant_target{level::schema, exact, {}};
     auto has = rights_at(holder, on);
     if (masks) { // Before the last other right goes.
       add_sql_grants(who, on, {}, without(wanted, has), result);
@@ -458,10 +455,10 @@ std::vector<std::string> sql_schema_grants(
     }
     add_sql_grants(who, on, has, wanted, result);
     // People write the name without escapes.
-    if (const auto plain = sql_grant_target{level::schema, schema, {}}; plain != on)
+    if (const auto plain = grant_target{level::schema, schema, {}}; plain != on)
       add_sql_grants(who, plain, rights_at(holder, plain), {}, result);
   }
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

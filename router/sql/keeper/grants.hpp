@@ -11,19 +11,19 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// An account or a role, as a statement names it: `'app'@'%'`.
-using sql_grantee = std::string;
+using grantee = std::string;
 
 /// What a right is about.
-struct sql_grant_target {
+struct grant_target {
   enum class kind : std::uint8_t { global, role, schema, table, procedure, function };
 
   kind what = kind::global;
   std::string schema{}; ///< For `kind::schema`, a pattern.
   std::string name{};   ///< Of a table or routine, or the grantee of a role.
-  auto operator<=>(const sql_grant_target&) const = default;
+  auto operator<=>(const grant_target&) const = default;
 };
 
 /// "SELECT" or "GRANT OPTION", and its column if it has one. A role has "USE", and perhaps
@@ -36,56 +36,55 @@ struct sql_holder {
   bool is_role = false;
   bool is_restricted = false; ///< It has a partial revoke of MySQL.
   std::string default_role{}; ///< Of MariaDB.
-  std::map<sql_grant_target, sql_privileges> rights{};
+  std::map<grant_target, sql_privileges> rights{};
   bool is_namesake = false; ///< See `mark_sql_namesakes`.
   bool operator==(const sql_holder&) const = default;
 };
 
-struct sql_grants {
-  bool has_patterns = true;                    ///< Not with `partial_revokes`.
-  std::map<sql_grantee, sql_holder> holders{}; ///< Without troupe's and the system's.
-  bool operator==(const sql_grants&) const = default;
+struct grants {
+  bool has_patterns = true;                ///< Not with `partial_revokes`.
+  std::map<grantee, sql_holder> holders{}; ///< Without troupe's and the system's.
+  bool operator==(const grants&) const = default;
 };
 
-[[nodiscard]] sql_grants read_sql_grants(sql_link& link);
+[[nodiscard]] grants read_sql_grants(server_link& link);
 
 /// Schema, kind, name and column of all that exists. The column is empty for the thing itself.
-using sql_objects = std::set<std::pair<sql_grant_target, std::string>>;
+using sql_objects = std::set<std::pair<grant_target, std::string>>;
 
 /// The pattern that matches only this name.
-[[nodiscard]] std::string sql_exact_pattern(std::string_view name);
+[[nodiscard]] std::string exact_pattern(std::string_view name);
 
 /// Those with rights on `database` or, with `with_global`, global rights; those who have such
 /// a role; and the roles of them all. With an empty `database`: everybody.
-[[nodiscard]] std::set<sql_grantee>
-sql_holders_for(const sql_grants& home, const std::string& database, bool with_global);
+[[nodiscard]] std::set<grantee>
+holders_for(const grants& home, const std::string& database, bool with_global);
 
 /// Marks the roles of `target` that have only their names in common with those at `home`: they
 /// have no rights on `database` yet, and somebody would gain the rights of the other role.
 /// @param former what was at `home` before. Its members are no strangers.
 void mark_sql_namesakes(
-  const sql_grants& home, const sql_grants& former, const std::string& database,
-  sql_grants& target);
+  const grants& home, const grants& former, const std::string& database, grants& target);
 
 /// Whether two accounts surely have different passwords, or `y` is a namesake. Salted hashes
 /// do not tell.
-[[nodiscard]] bool sql_passwords_differ(const sql_holder& x, const sql_holder& y);
+[[nodiscard]] bool passwords_differ(const sql_holder& x, const sql_holder& y);
 
 /// A role that a pattern allows more in `schema` than it may do in `database`, or an empty
 /// text. In MySQL, a right of a role on the exact name does not override that.
-[[nodiscard]] sql_grantee sql_role_with_wider_pattern(
-  const sql_grants& all, const std::string& database, const std::string& schema);
+[[nodiscard]] grantee role_with_wider_pattern(
+  const grants& all, const std::string& database, const std::string& schema);
 
 /// Adds the statements that turn `has` into `wanted`.
 void add_sql_grants(
-  const sql_grantee& who, const sql_grant_target& on, const sql_privileges& has,
+  const grantee& who, const grant_target& on, const sql_privileges& has,
   const sql_privileges& wanted, std::vector<std::string>& statements);
 
 /// The statements that give `schema` at `target` the rights of `database` at `home`. Holders
 /// that `target` lacks get none. With an empty `database`, they only revoke.
 /// @param is_entrance it is the empty database that clients have as their current one.
-[[nodiscard]] std::vector<std::string> sql_schema_grants(
-  const sql_grants& home, const std::string& database, const sql_grants& target,
+[[nodiscard]] std::vector<std::string> schema_grants(
+  const grants& home, const std::string& database, const grants& target,
   const std::string& schema, const sql_objects& objects, bool is_entrance);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -20,13 +20,13 @@ constexpr auto admission_deadline = duration{4s};
 } // namespace
 
 std::uint64_t take_sql_ids(
-  sql_world& world, const std::string& database, const std::string& table,
+  sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former) {
   constexpr auto attempts = 200;
   const auto key = fmt::format("sql-id/{}/{}", database, table);
   for (auto i = 0; i < attempts; ++i) {
     const auto stored = world.read_row(key);
-    const auto given = sql_count_in(stored.value);
+    const auto given = count_in(stored.value);
     const auto highest = std::max(given, above);
     if (
       std::max(count, std::uint64_t{1})
@@ -45,23 +45,23 @@ std::uint64_t take_sql_ids(
 
 /// The connections for look-ups, which use them one at a time. A sleeping task keeps them open for
 /// some seconds, and closes them if this node ceases to be the keeper.
-struct sql_id_keeper::finder {
-  std::optional<sql_links> links{};
+struct id_allocator::finder {
+  std::optional<sql::links> links{};
   bool is_busy = false;
 };
 
-sql_keeper_reply sql_id_keeper::take(sql_world& world, const sql_id_wish& x) {
+keeper_reply id_allocator::take(sql::world& world, const id_wish& x) {
   auto counter = std::uint64_t{0};
-  auto result = sql_keeper_reply{
+  auto result = keeper_reply{
     .number = take_sql_ids(world, x.database, x.table, x.count, x.above, &counter)};
   if (
     x.given.empty()
     || (x.given.begin()->first > counter && x.given.rbegin()->first <= x.above))
     return result;
-  const auto database = sql_spread{sql_current_map(world), x.database};
+  const auto database = spread{current_map(world), x.database};
   if (map_version_ != database.map.version) {
-    auto links = sql_links{world};
-    index_ = sql_index_across_slots(links, database, x.table);
+    auto links = sql::links{world};
+    index_ = index_across_slots(links, database, x.table);
     map_version_ = database.map.version;
   }
   if (index_
@@ -69,14 +69,14 @@ sql_keeper_reply sql_id_keeper::take(sql_world& world, const sql_id_wish& x) {
     result.map_version = map_version_;
     result.settled = result.number - 1;
     static_cast<void>(
-      world.ask_nodes(sql_id_block::life, {x.database, x.table, 0, result.settled}));
+      world.ask_nodes(id_block::life, {x.database, x.table, 0, result.settled}));
     return result;
   }
   for (const auto& node : world.ask_nodes(admission_deadline, x)) {
-    if (!node.trouble.empty())
+    if (!node.failure.empty())
       sql_throw(
         ec::unreachable,
-        fmt::format("the node {} is silent: {}", node.name, node.trouble));
+        fmt::format("the node {} is silent: {}", node.name, node.failure));
     result.is_contested = result.is_contested || node.contests_ids;
   }
   if (x.has_table_locks)
@@ -87,8 +87,8 @@ sql_keeper_reply sql_id_keeper::take(sql_world& world, const sql_id_wish& x) {
 }
 
 /// Never waits for a locked row, because the lock may be that of the asking client.
-void sql_id_keeper::find_rows(
-  sql_world& world, const sql_map& map, const sql_id_wish& x, sql_keeper_reply& reply) {
+void id_allocator::find_rows(
+  sql::world& world, const sharding_map& map, const id_wish& x, keeper_reply& reply) {
   auto own = finder_.lock();
   if (!own) {
     finder_ = own = std::make_shared<finder>();
@@ -100,8 +100,8 @@ void sql_id_keeper::find_rows(
   own->is_busy = true;
   const auto why = sql_attempt([&] {
     auto& links = own->links ? *own->links : own->links.emplace(world);
-    for (const auto& [group, query] : sql_id_look_ups(
-           map, x.database, x.table, x.given, index_, "FOR UPDATE NOWAIT")) {
+    for (const auto& [group, query] :
+         id_look_ups(map, x.database, x.table, x.given, index_, "FOR UPDATE NOWAIT")) {
       auto& link = links.to(group);
       link.run(
         "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"); // It locks no gaps.
@@ -109,7 +109,7 @@ void sql_id_keeper::find_rows(
       if (found.failure)
         reply.locked_index = index_;
       else if (!found.rows.empty())
-        reply.failure = sql_duplicate_id(found.rows[0].at(0).value_or(""), index_);
+        reply.failure = duplicate_id(found.rows[0].at(0).value_or(""), index_);
     }
   });
   own->is_busy = false;
@@ -120,11 +120,11 @@ void sql_id_keeper::find_rows(
 }
 
 std::string
-sql_index_across_slots(sql_links& links, const sql_spread& x, const std::string& table) {
+index_across_slots(sql::links& links, const spread& x, const std::string& table) {
   const auto& layout = x.sharded().tables.at(table);
   const auto* id = layout.id_column();
   if (
-    layout.what != sql_table_layout::kind::split || id == nullptr
+    layout.what != table_layout::kind::split || id == nullptr
     || id == layout.column(layout.key))
     return {};
   auto models = read_sql_definitions(links.to(x.home), x.name, {table});
@@ -134,4 +134,4 @@ sql_index_across_slots(sql_links& links, const sql_spread& x, const std::string&
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -12,23 +12,23 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// For one table and one keeper.
-class sql_id_keeper {
+class id_allocator {
 public:
   /// As `TakeSqlIds`.
-  [[nodiscard]] sql_keeper_reply take(sql_world& world, const sql_id_wish& x);
+  [[nodiscard]] keeper_reply take(sql::world& world, const id_wish& x);
 
 private:
   struct finder;
 
   void find_rows(
-    sql_world& world, const sql_map& map, const sql_id_wish& x, sql_keeper_reply& reply);
+    sql::world& world, const sharding_map& map, const id_wish& x, keeper_reply& reply);
 
   std::weak_ptr<finder> finder_;
   std::string index_; // The unique one that has only the id, unless that is the key.
   std::uint64_t map_version_ = 0; // At which `index_` was read.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,13 +11,13 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr auto sql_job_prefix = std::string_view{"sql-job/"};
+inline constexpr auto job_prefix = std::string_view{"sql-job/"};
 
-inline constexpr auto sql_entry_bytes_max = std::size_t{48} << 10;
+inline constexpr auto entry_bytes_max = std::size_t{48} << 10;
 
-struct sql_job_outcome {
+struct job_outcome {
   std::uint64_t job = 0;
   std::optional<sql_error> failure{};
   std::uint64_t map_version = 0;
@@ -25,7 +25,7 @@ struct sql_job_outcome {
 };
 
 /// The numbers of both enums are stored.
-struct sql_table_job {
+struct table_job {
   /// The first four are those of `OpenSqlJob`.
   enum class kind : std::uint8_t {
     define,
@@ -79,10 +79,10 @@ struct sql_table_job {
   std::string remedy_settings{};
 
   /// For `declare`. None makes the table an ordinary one.
-  std::optional<sql_table_layout> layout{};
+  std::optional<table_layout> layout{};
   std::string group{}; ///< Of `layout->schema`.
 
-  std::vector<sql_job_outcome> outcomes{}; ///< Of the last jobs, the newest last.
+  std::vector<job_outcome> outcomes{}; ///< Of the last jobs, the newest last.
 
   /// Above `number` if other work was done while the job was stopped.
   [[nodiscard]] std::uint64_t last_number() const;
@@ -91,14 +91,14 @@ struct sql_table_job {
   [[nodiscard]] std::uint64_t attempt_number() const;
 
   /// Drops the oldest outcomes.
-  void add_outcome(sql_job_outcome x);
+  void add_outcome(job_outcome x);
 };
 
-[[nodiscard]] std::string_view to_string(sql_table_job::kind x);
-[[nodiscard]] std::string_view to_string(sql_table_job::state x);
+[[nodiscard]] std::string_view to_string(table_job::kind x);
+[[nodiscard]] std::string_view to_string(table_job::state x);
 
 /// Throws ec::malformed.
-[[nodiscard]] sql_table_job read_sql_job(std::string_view value);
-[[nodiscard]] std::string print_sql_job(const sql_table_job& x);
+[[nodiscard]] table_job read_sql_job(std::string_view value);
+[[nodiscard]] std::string print_sql_job(const table_job& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

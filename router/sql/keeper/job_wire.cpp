@@ -6,56 +6,56 @@
 #include <array>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-std::uint64_t sql_table_job::last_number() const {
+std::uint64_t table_job::last_number() const {
   auto result = number;
   for (const auto& x : outcomes)
     result = std::max(result, x.job);
   return result;
 }
 
-std::uint64_t sql_table_job::attempt_number() const {
+std::uint64_t table_job::attempt_number() const {
   const auto has_ended_before = std::ranges::any_of(
-    outcomes, [this](const sql_job_outcome& x) { return x.job >= number; });
+    outcomes, [this](const job_outcome& x) { return x.job >= number; });
   return has_ended_before ? last_number() + 1 : number;
 }
 
-void sql_table_job::add_outcome(sql_job_outcome x) {
+void table_job::add_outcome(job_outcome x) {
   constexpr auto count_max = std::size_t{16};
   constexpr auto text_bytes_max = std::size_t{512}; // Clients cut a longer one.
   if (x.failure && x.failure->text.size() > text_bytes_max)
     x.failure->text.resize(text_bytes_max);
-  std::erase_if(outcomes, [&x](const sql_job_outcome& y) { return y.job == x.job; });
+  std::erase_if(outcomes, [&x](const job_outcome& y) { return y.job == x.job; });
   if (outcomes.size() >= count_max)
     outcomes.erase(outcomes.begin());
   outcomes.push_back(std::move(x));
 }
 
-std::string_view to_string(sql_table_job::kind x) {
+std::string_view to_string(table_job::kind x) {
   constexpr auto names = std::array<std::string_view, 7>{
     "define", "rights", "copies", "drop", "shard", "table", "unshard"};
   return names.at(static_cast<std::size_t>(x));
 }
 
-std::string_view to_string(sql_table_job::state x) {
+std::string_view to_string(table_job::state x) {
   constexpr auto names
     = std::array<std::string_view, 5>{"ended", "open", "open", "running", "stopped"};
   return names.at(static_cast<std::size_t>(x));
 }
 
-sql_table_job read_sql_job(std::string_view value) {
+table_job read_sql_job(std::string_view value) {
   auto x = sql::v1::JobRecord{};
   if (
     !x.ParseFromArray(value.data(), static_cast<int>(value.size()))
-    || x.kind() > static_cast<std::uint32_t>(sql_table_job::kind::unshard)
-    || x.state() > static_cast<std::uint32_t>(sql_table_job::state::stopped)
+    || x.kind() > static_cast<std::uint32_t>(table_job::kind::unshard)
+    || x.state() > static_cast<std::uint32_t>(table_job::state::stopped)
     || !sql::v1::TableLayout::Kind_IsValid(x.layout().kind()))
     sql_throw(ec::malformed, "the job of a SQL database cannot be read");
-  auto result = sql_table_job{
+  auto result = table_job{
     .number = x.number(),
-    .what = static_cast<sql_table_job::kind>(x.kind()),
-    .phase = static_cast<sql_table_job::state>(x.state()),
+    .what = static_cast<table_job::kind>(x.kind()),
+    .phase = static_cast<table_job::state>(x.state()),
     .ticket = x.ticket(),
     .keeper = x.keeper(),
     .time_us = x.time_us(),
@@ -75,8 +75,8 @@ sql_table_job read_sql_job(std::string_view value) {
   for (const auto& each : x.before())
     result.before.emplace(each.first, each.second);
   if (x.has_layout())
-    result.layout = sql_table_layout{
-      static_cast<sql_table_layout::kind>(x.layout().kind()), x.layout().key(),
+    result.layout = table_layout{
+      static_cast<table_layout::kind>(x.layout().kind()), x.layout().key(),
       x.layout().schema()};
   for (const auto& each : x.outcomes())
     result.outcomes.push_back(
@@ -84,7 +84,7 @@ sql_table_job read_sql_job(std::string_view value) {
   return result;
 }
 
-std::string print_sql_job(const sql_table_job& x) {
+std::string print_sql_job(const table_job& x) {
   auto to = sql::v1::JobRecord{};
   to.set_number(x.number);
   to.set_kind(static_cast<std::uint32_t>(x.what));
@@ -123,4 +123,4 @@ std::string print_sql_job(const sql_table_job& x) {
   return to.SerializeAsString();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

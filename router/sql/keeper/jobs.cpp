@@ -9,13 +9,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 using namespace std::chrono_literals;
-using job_kind = sql_table_job::kind;
-using job_state = sql_table_job::state;
+using job_kind = table_job::kind;
+using job_state = table_job::state;
 
 constexpr auto reservation = duration{30s};
 constexpr auto statement_bytes_max = std::size_t{32} << 10;
@@ -24,11 +24,11 @@ constexpr auto statement_bytes_max = std::size_t{32} << 10;
 constexpr auto finished_beside = std::numeric_limits<std::uint64_t>::max();
 
 // For servers that are out of reach: before a job has changed anything, and afterwards.
-constexpr auto patience_before = duration{30s};
-constexpr auto patience_after = duration{2min};
+constexpr auto timeout_before = duration{30s};
+constexpr auto timeout_after = duration{2min};
 constexpr auto attempts_after_error = 3;
 
-std::uint64_t microseconds_of(const sql_world& world) {
+std::uint64_t microseconds_of(const sql::world& world) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
                                       world.wall_time().time_since_epoch())
                                       .count());
@@ -39,22 +39,21 @@ bool is_passing(const error& why) {
          && why != ec::too_large && why != ec::invalid_argument;
 }
 
-bool needs_judging(const sql_table_job& x) {
+bool needs_judging(const table_job& x) {
   return x.what == job_kind::define && (x.before.empty() || !x.remedy.empty());
 }
 
 /// Whether a failure at an unknown step can leave schemas that differ.
-bool may_leave_traces(const sql_table_job& x) {
+bool may_leave_traces(const table_job& x) {
   return x.what != job_kind::rights && x.what != job_kind::copies && !needs_judging(x);
 }
 
 /// Whether the schemas may have different definitions of a table.
-bool is_in_change(const sql_table_job& x, const std::string& table) {
+bool is_in_change(const table_job& x, const std::string& table) {
   return x.failure && std::ranges::count(x.tables, table) > 0;
 }
 
-std::optional<sql_error>
-check_wanted(const sql_spread& database, const sql_table_job& x) {
+std::optional<sql_error> check_wanted(const spread& database, const table_job& x) {
   if (x.what != job_kind::define)
     return std::nullopt;
   if (x.statement.size() + x.settings.size() > statement_bytes_max)
@@ -72,23 +71,23 @@ check_wanted(const sql_spread& database, const sql_table_job& x) {
   return std::nullopt;
 }
 
-void release(sql_job_work& x) {
+void release(job_work& x) {
   const auto last = x.job.last_number();
-  sql_change_map(x.world, [&](sql_map& map) {
+  sql_change_map(x.world, [&](sharding_map& map) {
     if (const auto found = map.sharded.find(x.database.name);
         found != map.sharded.end() && found->second.job <= last)
       found->second.job = 0;
   });
 }
 
-void throw_outcome(const sql_table_job& x) {
+void throw_outcome(const table_job& x) {
   if (const auto& why = x.outcomes.back().failure)
     sql_throw(ec::wrong_state, why->text);
 }
 
 } // namespace
 
-std::vector<std::string> sql_schemas_left(const sql_table_job& x) {
+std::vector<std::string> schemas_left(const table_job& x) {
   auto result = std::vector<std::string>{};
   for (const auto& [schema, fingerprint] : x.before)
     if (!x.done.contains(schema) && (fingerprint != x.after || x.model == x.after))
@@ -98,20 +97,20 @@ std::vector<std::string> sql_schemas_left(const sql_table_job& x) {
 
 // -- for ports
 
-sql_opened_job sql_job_keeper::open(
-  sql_world& world, const std::string& database, sql_table_job wanted) {
+opened_job
+job_scheduler::open(sql::world& world, const std::string& database, table_job wanted) {
   const auto own = take_turn(world, database, 500ms);
   if (!own) {
-    auto result = sql_opened_job{};
+    auto result = opened_job{};
     if (const auto why = sql_attempt([&] {
           if (wanted.what == job_kind::rights && copy_rights_beside(world, database))
             result.job = finished_beside;
         });
         why && !is_passing(why))
-      result.failure = sql_error_for(why);
+      result.failure = error_for(why);
     return result;
   }
-  auto x = sql_job_work{world, database};
+  auto x = job_work{world, database};
   if (auto why = check_wanted(x.database, wanted))
     return {0, std::move(why)};
   if (x.job.ticket == wanted.ticket && x.job.phase == job_state::open)
@@ -124,18 +123,17 @@ sql_opened_job sql_job_keeper::open(
   wanted.phase = wanted.what == job_kind::define ? job_state::opening : job_state::open;
   if (!begin(x, std::move(wanted)))
     return {};
-  return x.job.phase == job_state::open ? sql_opened_job{x.job.number} : prepare(x);
+  return x.job.phase == job_state::open ? opened_job{x.job.number} : prepare(x);
 }
 
-sql_opened_job
-sql_job_keeper::open_beside_stopped(sql_job_work& x, sql_table_job wanted) {
+opened_job job_scheduler::open_beside_stopped(job_work& x, table_job wanted) {
   auto& job = x.job;
   if (wanted.what != job_kind::define) {
     // The stopped job excludes moves for this work too.
     x.save();
-    auto outcome = sql_job_outcome{job.last_number() + 1};
+    auto outcome = job_outcome{job.last_number() + 1};
     if (const auto why = sql_attempt([&] { outcome.failure = step(x, wanted.what); }))
-      outcome.failure = sql_error_for(why);
+      outcome.failure = error_for(why);
     outcome.map_version = x.database.map.version;
     job.add_outcome(outcome);
     if (wanted.what == job_kind::drop && !outcome.failure) {
@@ -147,7 +145,7 @@ sql_job_keeper::open_beside_stopped(sql_job_work& x, sql_table_job wanted) {
     return {outcome.job};
   }
   if (job.what != job_kind::define || job.tables != wanted.tables)
-    return {0, sql_refusal_for_stopped(x)};
+    return {0, refusal_for_stopped(x)};
   if (wanted.statement != job.statement) {
     job.remedy = std::move(wanted.statement);
     job.remedy_settings = std::move(wanted.settings);
@@ -158,10 +156,10 @@ sql_job_keeper::open_beside_stopped(sql_job_work& x, sql_table_job wanted) {
   return prepare(x);
 }
 
-sql_opened_job sql_job_keeper::prepare(sql_job_work& x) {
+opened_job job_scheduler::prepare(job_work& x) {
   if (const auto why = sql_attempt([&x] { prepare_sql_trial(x); })) {
-    close(x, sql_error_for(why));
-    return {0, is_passing(why) ? std::nullopt : std::optional{sql_error_for(why)}};
+    close(x, error_for(why));
+    return {0, is_passing(why) ? std::nullopt : std::optional{error_for(why)}};
   }
   x.job.phase = job_state::open;
   x.job.opened_us = microseconds_of(x.world);
@@ -169,15 +167,15 @@ sql_opened_job sql_job_keeper::prepare(sql_job_work& x) {
   return {x.job.attempt_number()};
 }
 
-void sql_job_keeper::start(
-  sql_world& world, const std::string& database, std::uint64_t job, bool gives_up) {
-  const auto is_open = [job](const sql_table_job& x) {
+void job_scheduler::start(
+  sql::world& world, const std::string& database, std::uint64_t job, bool gives_up) {
+  const auto is_open = [job](const table_job& x) {
     return x.attempt_number() == job && x.phase == job_state::open;
   };
   if (job == finished_beside)
     return;
   auto own = take_turn(world, database, 1s);
-  auto x = sql_job_work{world, database};
+  auto x = job_work{world, database};
   if (!is_open(x.job))
     return;
   if (!own)
@@ -189,18 +187,18 @@ void sql_job_keeper::start(
   run_later(x, std::move(own));
 }
 
-std::optional<sql_job_outcome>
-sql_job_keeper::await(sql_world& world, const std::string& database, std::uint64_t job) {
+std::optional<job_outcome>
+job_scheduler::await(sql::world& world, const std::string& database, std::uint64_t job) {
   if (job == finished_beside)
-    return sql_job_outcome{job};
+    return job_outcome{job};
   for (const auto end = world.now() + 1s;;) {
     const auto ends = ends_[database];
-    const auto x = read_sql_job(world.read(std::string{sql_job_prefix} + database).value);
-    if (const auto found = std::ranges::find(x.outcomes, job, &sql_job_outcome::job);
+    const auto x = read_sql_job(world.read(std::string{job_prefix} + database).value);
+    if (const auto found = std::ranges::find(x.outcomes, job, &job_outcome::job);
         found != x.outcomes.end())
       return *found;
     if (x.attempt_number() != job)
-      return sql_job_outcome{
+      return job_outcome{
         job, sql_error{1105, "HY000", "troupe: the outcome of the job is not known"}};
     while (ends_[database] == ends && world.now() < end)
       world.sleep(5ms);
@@ -211,15 +209,15 @@ sql_job_keeper::await(sql_world& world, const std::string& database, std::uint64
 
 // -- for people
 
-void sql_job_keeper::perform(
-  sql_world& world, const std::string& database,
-  const std::function<std::optional<sql_table_job>(const sql_spread&)>& choose) {
+void job_scheduler::perform(
+  sql::world& world, const std::string& database,
+  const std::function<std::optional<table_job>(const spread&)>& choose) {
   for (const auto end = world.now() + 2 * reservation; world.now() < end;
        world.sleep(100ms)) {
     const auto own = take_turn(world, database, 1s);
     if (!own)
       continue;
-    auto x = sql_job_work{world, database};
+    auto x = job_work{world, database};
     if (!settle(x, own))
       continue;
     auto next = choose(x.database);
@@ -232,7 +230,7 @@ void sql_job_keeper::perform(
       return throw_outcome(x.job);
     }
     if (is_stopped && (x.job.what != next->what || x.job.tables != next->tables))
-      sql_throw(ec::wrong_state, sql_refusal_for_stopped(x).text);
+      sql_throw(ec::wrong_state, refusal_for_stopped(x).text);
     next->phase = job_state::running;
     if (is_stopped) {
       x.job.phase = job_state::running;
@@ -250,10 +248,10 @@ void sql_job_keeper::perform(
     fmt::format("another job or a move of '{}' is in the way; try again", database));
 }
 
-void sql_job_keeper::resume(
-  sql_world& world, const std::string& database, bool abandons) {
+void job_scheduler::resume(
+  sql::world& world, const std::string& database, bool abandons) {
   const auto own = take_turn(world, database, 2s);
-  auto x = sql_job_work{world, database};
+  auto x = job_work{world, database};
   if (!own || x.job.phase != job_state::stopped)
     sql_throw(
       ec::wrong_state,
@@ -271,30 +269,30 @@ void sql_job_keeper::resume(
 
 // -- by itself
 
-void sql_job_keeper::look_after(sql_world& world) {
-  auto trouble = error{};
-  for (const auto& each : sql_current_map(world).sharded) {
+void job_scheduler::look_after(sql::world& world) {
+  auto failure = error{};
+  for (const auto& each : current_map(world).sharded) {
     if (each.second.job == 0 && each.second.jobs_begun != 0)
       continue;
     const auto own = take_turn(world, each.first, {});
     if (!own)
       continue;
     if (auto why = sql_attempt([&] {
-          auto x = sql_job_work{world, each.first};
+          auto x = job_work{world, each.first};
           // `sql shard` has ended between the map and its job.
           if (
             settle(x, own) && x.database.sharded().jobs_begun == 0
             && begin(x, {.what = job_kind::shard, .phase = job_state::running}))
             run_later(x, own);
         }))
-      trouble = std::move(why);
+      failure = std::move(why);
   }
-  if (trouble)
-    throw known_failure{trouble};
+  if (failure)
+    throw known_failure{failure};
 }
 
-bool sql_job_keeper::copy_rights_beside(sql_world& world, const std::string& database) {
-  auto x = sql_job_work{world, database};
+bool job_scheduler::copy_rights_beside(sql::world& world, const std::string& database) {
+  auto x = job_work{world, database};
   if (x.job.what != job_kind::define || x.job.phase != job_state::running)
     return false;
   auto copied = copied_rights(world, x.database);
@@ -309,24 +307,23 @@ bool sql_job_keeper::copy_rights_beside(sql_world& world, const std::string& dat
   return true;
 }
 
-sql_grants& sql_job_keeper::copied_rights(sql_world& world, const sql_spread& x) {
+grants& job_scheduler::copied_rights(sql::world& world, const spread& x) {
   if (!rights_.contains(x.name))
     rights_.emplace(x.name, read_sql_grants(*world.connect(x.home)));
   return rights_.at(x.name);
 }
 
-void sql_job_keeper::forget() {
+void job_scheduler::forget() {
   stopped_.clear();
   rights_.clear();
 }
 
 // -- the steps of a job
 
-/// Null if another task still has it after `patience`.
-sql_job_keeper::turn sql_job_keeper::take_turn(
-  sql_world& world, const std::string& database, duration patience) {
-  for (const auto end = world.now() + patience; busy_.contains(database);
-       world.sleep(5ms))
+/// Null if another task still has it after `timeout`.
+job_scheduler::turn job_scheduler::take_turn(
+  sql::world& world, const std::string& database, duration timeout) {
+  for (const auto end = world.now() + timeout; busy_.contains(database); world.sleep(5ms))
     if (world.now() >= end)
       return nullptr;
   busy_.insert(database);
@@ -334,7 +331,7 @@ sql_job_keeper::turn sql_job_keeper::take_turn(
 }
 
 /// Deals with what a former task has left. Returns whether the job has ended or stopped.
-bool sql_job_keeper::settle(sql_job_work& x, const turn& own) {
+bool job_scheduler::settle(job_work& x, const turn& own) {
   auto& job = x.job;
   const auto now = microseconds_of(x.world);
   const auto age = std::chrono::microseconds{
@@ -362,7 +359,7 @@ bool sql_job_keeper::settle(sql_job_work& x, const turn& own) {
 }
 
 /// Returns false if a schema is held.
-bool sql_job_keeper::begin(sql_job_work& x, sql_table_job next) {
+bool job_scheduler::begin(job_work& x, table_job next) {
   if (x.database.is_held())
     return false;
   const auto name = x.database.name;
@@ -372,25 +369,24 @@ bool sql_job_keeper::begin(sql_job_work& x, sql_table_job next) {
   next.outcomes = std::move(x.job.outcomes);
   x.job = std::move(next);
   x.save();
-  auto map = sql_change_map(x.world, [&](sql_map& all) {
-    if (const auto present = sql_spread{all, name};
+  auto map = sql_change_map(x.world, [&](sharding_map& all) {
+    if (const auto present = spread{all, name};
         !present.is_held() && present.sharded().jobs_begun < number)
       all.sharded[name].job = all.sharded[name].jobs_begun = number;
   });
-  x.database = sql_spread{std::move(map), name};
+  x.database = spread{std::move(map), name};
   if (x.database.sharded().job == number)
     return true;
   close(x, sql_error{1205, "HY000", "A move is in the way"});
   return false;
 }
 
-void sql_job_keeper::run_later(sql_job_work& x, turn own) {
-  x.world.start([this, work = std::make_shared<sql_job_work>(x), own = std::move(own)] {
-    run(*work);
-  });
+void job_scheduler::run_later(job_work& x, turn own) {
+  x.world.start(
+    [this, work = std::make_shared<job_work>(x), own = std::move(own)] { run(*work); });
 }
 
-void sql_job_keeper::run(sql_job_work& x) {
+void job_scheduler::run(job_work& x) {
   auto failure = std::optional<sql_error>{};
   auto why = error{};
   auto since = std::optional<time_point>{}; // When the present trouble has begun.
@@ -399,23 +395,23 @@ void sql_job_keeper::run(sql_job_work& x) {
     why = sql_attempt([&] { failure = step(x, x.job.what); });
     if (why == ec::cancelled)
       throw known_failure{why};
-    const auto patience = may_leave_traces(x.job) ? patience_after : patience_before;
+    const auto timeout = may_leave_traces(x.job) ? timeout_after : timeout_before;
     if (!since || x.job.done.size() > done_before)
       since = x.world.now();
-    if (!why || x.world.now() - *since >= patience)
+    if (!why || x.world.now() - *since >= timeout)
       break;
     if (!is_passing(why) && ++errors >= attempts_after_error)
       break;
   }
   if (!why && x.job.what == job_kind::unshard) {
-    sql_set_entry(x.world, std::string{sql_job_prefix} + x.database.name, std::nullopt);
+    set_entry(x.world, std::string{job_prefix} + x.database.name, std::nullopt);
     x.job.phase = job_state::ended;
     x.job.add_outcome({x.job.number});
     rights_.erase(x.database.name);
     return note(x);
   }
   if (why)
-    failure = sql_error_for(why);
+    failure = error_for(why);
   const auto is_halfway
     = x.job.what == job_kind::define && (!x.job.done.empty() || x.job.failure);
   if (failure && may_leave_traces(x.job) && (why || is_halfway))
@@ -425,7 +421,7 @@ void sql_job_keeper::run(sql_job_work& x) {
   close(x, std::move(failure));
 }
 
-std::optional<sql_error> sql_job_keeper::step(sql_job_work& x, sql_table_job::kind what) {
+std::optional<sql_error> job_scheduler::step(job_work& x, table_job::kind what) {
   auto& world = x.world;
   switch (what) {
     case job_kind::define:
@@ -442,7 +438,7 @@ std::optional<sql_error> sql_job_keeper::step(sql_job_work& x, sql_table_job::ki
       break;
     case job_kind::copies:
       for (const auto& [table, layout] : x.database.sharded().tables)
-        if (layout.what == sql_table_layout::kind::global && !is_in_change(x.job, table))
+        if (layout.what == table_layout::kind::global && !is_in_change(x.job, table))
           if (const auto slots = compare_sql_copies(world, x.database, table, true);
               !slots.empty())
             world.tell(
@@ -465,7 +461,7 @@ std::optional<sql_error> sql_job_keeper::step(sql_job_work& x, sql_table_job::ki
   return std::nullopt;
 }
 
-void sql_job_keeper::stop(sql_job_work& x, sql_error why) {
+void job_scheduler::stop(job_work& x, sql_error why) {
   constexpr auto cause_bytes_max = std::size_t{280}; // Clients show 512.
   const auto& job = x.job;
   const auto remedy
@@ -473,7 +469,7 @@ void sql_job_keeper::stop(sql_job_work& x, sql_error why) {
         ? fmt::format(
           "{} of {} schemas lack the change. Remove the cause and repeat the statement, "
           "or execute the one that undoes it; see 'sql databases {}'",
-          sql_schemas_left(job).size(), job.before.size(), x.database.name)
+          schemas_left(job).size(), job.before.size(), x.database.name)
         : fmt::format("Remove the cause, and use 'sql resume {}'", x.database.name);
   auto size = std::min(why.text.size(), cause_bytes_max);
   while (size > 0 && size < why.text.size() && (why.text[size] & 0xc0) == 0x80)
@@ -485,7 +481,7 @@ void sql_job_keeper::stop(sql_job_work& x, sql_error why) {
 }
 
 /// The job stays stopped if it has a `failure`.
-void sql_job_keeper::close(sql_job_work& x, std::optional<sql_error> why) {
+void job_scheduler::close(job_work& x, std::optional<sql_error> why) {
   auto& job = x.job;
   job.add_outcome(
     {job.attempt_number(), std::move(why), x.database.map.version, job.affected});
@@ -502,7 +498,7 @@ void sql_job_keeper::close(sql_job_work& x, std::optional<sql_error> why) {
   ++ends_[x.database.name];
 }
 
-void sql_job_keeper::note(const sql_job_work& x) {
+void job_scheduler::note(const job_work& x) {
   const auto& name = x.database.name;
   if (x.job.phase == job_state::stopped)
     stopped_[name] = x.job;
@@ -517,4 +513,4 @@ void sql_job_keeper::note(const sql_job_work& x) {
                             : std::string{});
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -16,51 +16,51 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_opened_job {
+struct opened_job {
   std::uint64_t job = 0; ///< 0: ask again.
   std::optional<sql_error> failure{};
 };
 
-class sql_job_keeper {
+class job_scheduler {
 public:
   // -- for ports, as map/admin.proto says
 
   /// `wanted` has the fields of `OpenSqlJob`.
-  [[nodiscard]] sql_opened_job
-  open(sql_world& world, const std::string& database, sql_table_job wanted);
+  [[nodiscard]] opened_job
+  open(sql::world& world, const std::string& database, table_job wanted);
   void
-  start(sql_world& world, const std::string& database, std::uint64_t job, bool gives_up);
-  [[nodiscard]] std::optional<sql_job_outcome>
-  await(sql_world& world, const std::string& database, std::uint64_t job);
+  start(sql::world& world, const std::string& database, std::uint64_t job, bool gives_up);
+  [[nodiscard]] std::optional<job_outcome>
+  await(sql::world& world, const std::string& database, std::uint64_t job);
 
   // -- for people
 
   /// Waits until no other job runs, and then runs the one that `choose` returns, if any. A
   /// stopped job of the same kind and tables goes on instead. Throws its failure.
   void perform(
-    sql_world& world, const std::string& database,
-    const std::function<std::optional<sql_table_job>(const sql_spread&)>& choose);
+    sql::world& world, const std::string& database,
+    const std::function<std::optional<table_job>(const spread&)>& choose);
 
   /// Goes on with a stopped job, or ends it as it is. Throws its failure.
-  void resume(sql_world& world, const std::string& database, bool abandons);
+  void resume(sql::world& world, const std::string& database, bool abandons);
 
   /// The jobs that have stopped, as this keeper has seen them last.
-  [[nodiscard]] const std::map<std::string, sql_table_job>& stopped() const {
+  [[nodiscard]] const std::map<std::string, table_job>& stopped() const {
     return stopped_;
   }
 
   // -- by itself
 
   /// Goes on with the jobs that nobody works on. Call it about once a second.
-  void look_after(sql_world& world);
+  void look_after(sql::world& world);
 
   /// Copies the rights if a definition runs, which may take hours. Returns whether it has.
-  bool copy_rights_beside(sql_world& world, const std::string& database);
+  bool copy_rights_beside(sql::world& world, const std::string& database);
 
   /// What `copy_sql_rights` has copied last.
-  [[nodiscard]] sql_grants& copied_rights(sql_world& world, const sql_spread& x);
+  [[nodiscard]] grants& copied_rights(sql::world& world, const spread& x);
 
   /// Drops what another keeper may have outdated.
   void forget();
@@ -69,25 +69,25 @@ private:
   using turn = std::shared_ptr<void>;
 
   [[nodiscard]] turn
-  take_turn(sql_world& world, const std::string& database, duration patience);
-  [[nodiscard]] bool settle(sql_job_work& x, const turn& own);
-  [[nodiscard]] bool begin(sql_job_work& x, sql_table_job next);
-  [[nodiscard]] sql_opened_job open_beside_stopped(sql_job_work& x, sql_table_job wanted);
-  [[nodiscard]] sql_opened_job prepare(sql_job_work& x);
-  void run_later(sql_job_work& x, turn own);
-  void run(sql_job_work& x);
-  [[nodiscard]] std::optional<sql_error> step(sql_job_work& x, sql_table_job::kind what);
-  void stop(sql_job_work& x, sql_error why);
-  void close(sql_job_work& x, std::optional<sql_error> why);
-  void note(const sql_job_work& x);
+  take_turn(sql::world& world, const std::string& database, duration timeout);
+  [[nodiscard]] bool settle(job_work& x, const turn& own);
+  [[nodiscard]] bool begin(job_work& x, table_job next);
+  [[nodiscard]] opened_job open_beside_stopped(job_work& x, table_job wanted);
+  [[nodiscard]] opened_job prepare(job_work& x);
+  void run_later(job_work& x, turn own);
+  void run(job_work& x);
+  [[nodiscard]] std::optional<sql_error> step(job_work& x, table_job::kind what);
+  void stop(job_work& x, sql_error why);
+  void close(job_work& x, std::optional<sql_error> why);
+  void note(const job_work& x);
 
   std::set<std::string> busy_;                // A task works on their jobs.
   std::map<std::string, std::uint64_t> ends_; // Counts the outcomes.
-  std::map<std::string, sql_table_job> stopped_;
-  std::map<std::string, sql_grants> rights_;
+  std::map<std::string, table_job> stopped_;
+  std::map<std::string, grants> rights_;
 };
 
 /// The schemas that lack the statement of a job, as far as its entry tells.
-[[nodiscard]] std::vector<std::string> sql_schemas_left(const sql_table_job& x);
+[[nodiscard]] std::vector<std::string> schemas_left(const table_job& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

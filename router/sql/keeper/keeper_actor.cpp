@@ -1,13 +1,13 @@
 #include "router/sql/keeper/keeper_actor.hpp"
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/journal_note.hpp"
-#include "actors/parts/troubles.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/ask_data.hpp"
-#include "router/data/board.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_router_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/sql/keeper/link_io.hpp"
 #include "router/sql/keeper/nodes_wire.hpp"
 #include "router/sql/keeper/tasks.hpp"
@@ -26,7 +26,7 @@
 #include <caf/typed_response_promise.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -38,17 +38,17 @@ constexpr auto storage_deadline = duration{5s};
 constexpr auto asked_tasks_max = std::size_t{2'000};
 
 struct keeper_duties {
-  std::vector<sql_task_body> all;
+  std::vector<task_body> all;
 };
 
 error no_keeper() {
   return fail(ec::unreachable, "the catalog has no master at the moment; try again");
 }
 
-class keeper_state : public sql_world {
+class keeper_state : public sql::world {
 public:
   static inline constexpr const char* name = "sql-keeper";
-  using pointer = sql_keeper_actor::stateful_pointer<keeper_state>;
+  using pointer = keeper_actor::stateful_pointer<keeper_state>;
 
   explicit keeper_state(pointer self) : self_{self} {}
 
@@ -58,28 +58,28 @@ public:
       poller_->close();
   }
 
-  void begin(const parts::environment* node, const sql_link_environment& links) {
+  void begin(const parts::environment* node, const link_environment& links) {
     node_ = node;
     since_ = now();
-    troubles_ = parts::troubles_of(*node->board);
+    troubles_ = parts::alerts_of(*node->locator);
     links_ = links;
     links_.roles = &roles_;
     links_.world = this;
     links_.waker = [this] { return waker(); };
     links_.wait = [this](const auto& is_done, duration x) { return wait(is_done, x); };
     self_->send(
-      node->board->get<data_router_actor>(),
-      subscribe_data{caf::actor_cast<data_listener>(self_)});
+      node->locator->get<router::data_router_actor>(),
+      router::subscribe_data{caf::actor_cast<router::data_listener>(self_)});
     self_
       ->request(
-        node->board->get<registry::registry_actor>(), 10s,
+        node->locator->get<registry::registry_actor>(), 10s,
         registry::subscribe_entries{
           {registry::entry_kind::config, {}},
           caf::actor_cast<registry::registry_listener>(self_)})
       .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
   }
 
-  void on(const data_changed& x) {
+  void on(const router::data_changed& x) {
     if (!x.now || !x.now->map)
       return;
     auto present = std::set<std::pair<node_id, incarnation>>{};
@@ -100,7 +100,7 @@ public:
       if (!key.starts_with(before) || !entry.owner.is_catalog())
         continue;
       const auto group = key.substr(before.size(), key.rfind('/') - before.size());
-      if (key != sql_roles_key(group))
+      if (key != roles_key(group))
         continue;
       if (removed)
         roles_.erase(group);
@@ -137,7 +137,7 @@ public:
       return;
     planned_ = next;
     node_->context.clock->after(
-      self_, std::max(next - now(), duration{0}), sql_keeper_call{[this, next] {
+      self_, std::max(next - now(), duration{0}), keeper_call{[this, next] {
         if (planned_ == next)
           planned_ = time_point::max();
       }});
@@ -156,7 +156,7 @@ public:
   }
 
   [[nodiscard]] std::string keeper() const override {
-    const auto identity = node_->board->get<cluster::stored_identity>();
+    const auto identity = node_->locator->get<cluster::stored_identity>();
     return fmt::format(
       "{}/{}/{}", to_string(identity.id), identity.incarnation.value(),
       since_.time_since_epoch().count());
@@ -180,21 +180,21 @@ public:
     return result;
   }
 
-  [[nodiscard]] sql_all_roles groups() const override { return roles_; }
+  [[nodiscard]] all_roles groups() const override { return roles_; }
 
-  std::unique_ptr<sql_link> connect(const std::string& group) override {
+  std::unique_ptr<server_link> connect(const std::string& group) override {
     return connect_sql_link(links(), group);
   }
 
-  const sql_link_environment& links() {
+  const link_environment& links() {
     if (!poller_)
       links_.poller = &poller_.emplace(*links_.sockets);
     return links_;
   }
 
   sql_stored read(const std::string& key) override {
-    const auto found = sql_value_of(
-      catalog_reply_of(ask(read_catalog(storage::catalog_get{key}, storage_deadline))));
+    const auto found = sql_value_of(router::catalog_reply_of(
+      ask(router::read_catalog(storage::catalog_get{key}, storage_deadline))));
     if (found.entries.empty())
       return {};
     return {found.entries.front().value, found.entries.front().version};
@@ -203,8 +203,8 @@ public:
   std::map<std::string, sql_stored> list(const std::string& prefix) override {
     auto result = std::map<std::string, sql_stored>{};
     for (auto from = std::string{};; from = result.rbegin()->first + "!") {
-      const auto found = sql_value_of(catalog_reply_of(
-        ask(read_catalog(storage::catalog_list{prefix, from, 0}, storage_deadline))));
+      const auto found = sql_value_of(router::catalog_reply_of(ask(
+        router::read_catalog(storage::catalog_list{prefix, from, 0}, storage_deadline))));
       for (const auto& x : found.entries)
         result[x.key] = {x.value, x.version};
       if (!found.more || found.entries.empty())
@@ -224,17 +224,17 @@ public:
     else if (version == 0)
       return read(key).version == 0;
     const auto answer
-      = sql_value_of(ask(write_catalog("sql-", command, storage_deadline)));
-    auto reply = catalog_reply_of(answer);
+      = sql_value_of(ask(router::write_catalog("sql-", command, storage_deadline)));
+    auto reply = router::catalog_reply_of(answer);
     if (!reply && reply.error() == ec::wrong_state)
       return false;
     return sql_value_of(std::move(reply)).status == storage::catalog_status::ok;
   }
 
   sql_stored read_row(const std::string& key) override {
-    const auto answer = sql_value_of(ask(data_read_request{
+    const auto answer = sql_value_of(ask(router::data_read_request{
       std::nullopt,
-      key_slot(key),
+      storage::key_slot(key),
       {key},
       storage::row_fetch{},
       storage::read_level::lease,
@@ -253,20 +253,19 @@ public:
     auto change = storage::conditional_write{{std::move(when)}, {}, "1", "0"};
     change.effects.push_back(
       {key, storage::row{0, 0, 0, std::move(value)}, storage::space::app});
-    const auto answer = sql_value_of(ask(data_write_request{
-      std::nullopt, key_slot(key), std::move(change), storage::ack_mode::quorum,
+    const auto answer = sql_value_of(ask(router::data_write_request{
+      std::nullopt, storage::key_slot(key), std::move(change), storage::ack_mode::quorum,
       storage_deadline}));
     return answer.reply == "1";
   }
 
-  std::vector<sql_node_state>
-  ask_nodes(duration deadline, const sql_id_wish& ids) override {
+  std::vector<node_state> ask_nodes(duration deadline, const id_wish& ids) override {
     const auto admin
       = caf::actor_cast<parts::admin_actor>(node_->names->find(parts::admin_name));
     if (!admin)
       sql_throw(ec::wrong_state, "the node is starting");
     const auto reply = receive<parts::admin_reply>([&](const auto& done) {
-      self_->request(admin, deadline + 1s, sql_nodes_request(deadline, ids))
+      self_->request(admin, deadline + 1s, nodes_request(deadline, ids))
         .then(
           [done](parts::admin_reply& x) { done(std::move(x)); },
           [done](const error& why) { done(actors::ours(why)); });
@@ -276,9 +275,8 @@ public:
 
   [[nodiscard]] std::uint64_t departures() const override { return departures_; }
 
-  void alert(
-    const sql_alert_kind& kind, const std::string& subject,
-    const std::string& text) override {
+  void alert(const alert_kind& kind, const std::string& subject, const std::string& text)
+    override {
     if (text.empty()) {
       troubles_->end(kind.condition, subject);
       alerts_.erase({kind.condition, subject});
@@ -291,9 +289,9 @@ public:
   void tell(const std::string& subject, const std::string& text) override {
     node_->context.log.info("a database has changed", "database", subject, "news", text);
     parts::note(
-      *node_->board, {.kind = "master",
-                      .text = fmt::format("database {}: {}", subject, text),
-                      .subject = "sql " + subject});
+      *node_->locator, {.kind = "master",
+                        .text = fmt::format("database {}: {}", subject, text),
+                        .subject = "sql " + subject});
   }
 
 private:
@@ -307,7 +305,7 @@ private:
       return;
     }
     if (!roles_.empty() && !std::exchange(is_on_duty_, true))
-      for (const auto& duty : node_->board->get<keeper_duties>().all)
+      for (const auto& duty : node_->locator->get<keeper_duties>().all)
         tasks_.add([this, duty] {
           for (;; sleep(1s))
             log(guarded([&] { duty(*this); }));
@@ -338,8 +336,8 @@ private:
   /// Sockets call it outside of the actor.
   std::function<void()> waker() {
     return [this, number = tasks_.current(), address = self_->address()] {
-      if (const auto self = caf::actor_cast<sql_keeper_actor>(address))
-        caf::anon_send(self, sql_keeper_call{[this, number] { tasks_.wake(number); }});
+      if (const auto self = caf::actor_cast<keeper_actor>(address))
+        caf::anon_send(self, keeper_call{[this, number] { tasks_.wake(number); }});
     };
   }
 
@@ -364,18 +362,20 @@ private:
   }
 
   template <class Request>
-  expected<data_reply> ask(Request x) {
-    return receive<data_reply>([&](const parts::receiver<data_reply>& done) {
-      ask_data(self_, node_->board->get<data_client_actor>(), std::move(x), done);
-    });
+  expected<router::data_reply> ask(Request x) {
+    return receive<router::data_reply>(
+      [&](const parts::receiver<router::data_reply>& done) {
+        router::ask_data(
+          self_, node_->locator->get<router::data_client_actor>(), std::move(x), done);
+      });
   }
 
   pointer self_;
   const parts::environment* node_ = nullptr;
-  std::shared_ptr<parts::troubles> troubles_;
-  std::optional<socket_poller> poller_;
-  sql_link_environment links_;
-  sql_all_roles roles_;
+  std::shared_ptr<parts::alerts> troubles_;
+  std::optional<actors::socket_poller> poller_;
+  link_environment links_;
+  all_roles roles_;
   std::set<std::pair<node_id, incarnation>> present_;
   std::uint64_t departures_ = 0;
   bool is_master_ = false;
@@ -386,20 +386,20 @@ private:
   std::map<std::uint64_t, caf::typed_response_promise<bool>> asked_;
   std::set<std::pair<std::string, std::string>> alerts_;
   std::string logged_;
-  sql_tasks tasks_;
+  sql::tasks tasks_;
 };
 
-sql_keeper_actor::behavior_type make_sql_keeper(
+keeper_actor::behavior_type make_sql_keeper(
   keeper_state::pointer self, const parts::environment* node,
-  const sql_link_environment& links) {
+  const link_environment& links) {
   actors::install_defaults(self, &node->context);
   auto* state = &self->state;
   state->begin(node, links);
   return {
     [state](const run_sql_task& x) { return state->on(x); },
-    [state](const data_changed& x) { state->on(x); },
+    [state](const router::data_changed& x) { state->on(x); },
     [state](const registry::push& x) { return state->on(x); },
-    [state](const sql_keeper_call& x) {
+    [state](const keeper_call& x) {
       x.what();
       state->run();
     },
@@ -408,47 +408,47 @@ sql_keeper_actor::behavior_type make_sql_keeper(
 
 } // namespace
 
-expected<sql_keeper_actor> start_sql_keeper(parts::environment& in) {
-  const auto& config = in.config_of<sql_config>();
+expected<keeper_actor> start_sql_keeper(parts::environment& in) {
+  const auto& config = in.config_of<sql::config>();
   auto password = read_sql_password(config.password_file);
   if (!password)
     return password.error();
-  auto links = sql_link_environment{};
+  auto links = link_environment{};
   links.sockets = &in.loops->of_node().sockets();
   links.user = config.user;
   links.password = std::move(*password);
   if (config.server_tls == sql_switch::on) {
-    auto tls = sql_server_tls::load(config.server_ca);
+    auto tls = sql::server_tls::load(config.server_ca);
     if (!tls)
       return tls.error();
     links.tls = std::move(*tls);
   }
   auto result = in.engine->spawn(make_sql_keeper, &in, links);
-  in.board->put(result);
+  in.locator->put(result);
   return result;
 }
 
-std::unique_ptr<sql_channel> open_sql_channel(
-  sql_world& world, const std::string& group, const std::optional<actors::address>& slave,
-  std::function<void()> check_in) {
+std::unique_ptr<channel> open_sql_channel(
+  sql::world& world, const std::string& group,
+  const std::optional<actors::address>& slave, std::function<void()> check_in) {
   auto result = connect_sql_channel(
     dynamic_cast<keeper_state&>(world).links(), group, slave, std::move(check_in));
   result->reset_settings();
   return result;
 }
 
-void add_sql_duty(parts::board& board, sql_task_body duty) {
-  auto duties = board.get<keeper_duties>();
+void add_sql_duty(parts::locator& locator, task_body duty) {
+  auto duties = locator.get<keeper_duties>();
   duties.all.push_back(std::move(duty));
-  board.put(std::move(duties));
+  locator.put(std::move(duties));
 }
 
-expected<std::optional<node_id>> find_sql_keeper(const parts::asked& in) {
-  if (!in.node->board->get<sql_keeper_actor>())
+expected<std::optional<node_id>> find_sql_keeper(const parts::rpc_context& in) {
+  if (!in.node->locator->get<keeper_actor>())
     return fail(
       ec::wrong_state,
       "this node has not joined its cluster yet; try again when its status is ready");
-  const auto data = in.node->board->get<const data_board*>()->read();
+  const auto data = in.node->locator->get<const router::snapshot_cell*>()->read();
   const auto master = data->map->master_of(storage::catalog_shard);
   if (master == data->self)
     return std::optional<node_id>{};
@@ -458,11 +458,11 @@ expected<std::optional<node_id>> find_sql_keeper(const parts::asked& in) {
 }
 
 void ask_sql_keeper(
-  const parts::asked& in, sql_task_body body,
+  const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done) {
   in.self
     ->request(
-      in.node->board->get<sql_keeper_actor>(), in.deadline * 19 / 20,
+      in.node->locator->get<keeper_actor>(), in.deadline * 19 / 20,
       run_sql_task{std::move(body)})
     .then(
       [done](bool) { done({}); },
@@ -475,4 +475,4 @@ void ask_sql_keeper(
       });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,8 +1,8 @@
 /// Runs the tasks of the keeper (`world.hpp`). Each node has this actor, and publishes it on
-/// the board. Only that of the catalog's master runs tasks.
+/// the locator. Only that of the catalog's master runs tasks.
 ///
 /// A folder with work of its own needs no actor. It adds a duty in `part::prepare`, and answers
-/// its questions with `sql_task_question`.
+/// its questions with `task_query`.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -22,56 +22,58 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-using sql_task_body = std::function<void(sql_world&)>;
+using task_body = std::function<void(world&)>;
 
 /// Is answered when the task has ended, with the failure that it has thrown. Fails with
 /// ec::unreachable if the node is not the catalog's master, and with ec::link_lost if it
 /// ceases to be.
 struct run_sql_task {
-  sql_task_body body;
+  task_body body;
 };
 
 /// Private: runs in the actor.
-struct sql_keeper_call {
+struct keeper_call {
   std::function<void()> what;
 };
 
-using sql_keeper_actor = caf::typed_actor<
+using keeper_actor = caf::typed_actor<
   caf::replies_to<run_sql_task>::with<bool>,
   // From the data router and the registry.
-  caf::reacts_to<data_changed>, caf::replies_to<registry::push>::with<std::uint64_t>,
-  caf::reacts_to<sql_keeper_call>>;
+  caf::reacts_to<router::data_changed>,
+  caf::replies_to<registry::push>::with<std::uint64_t>, caf::reacts_to<keeper_call>>;
 
 /// Spawns it.
-[[nodiscard]] expected<sql_keeper_actor> start_sql_keeper(parts::environment& in);
+[[nodiscard]] expected<keeper_actor> start_sql_keeper(parts::environment& in);
 
-/// The `sql_channel_opener` for the `world` of this actor's tasks.
-[[nodiscard]] std::unique_ptr<sql_channel> open_sql_channel(
-  sql_world& world, const std::string& group, const std::optional<actors::address>& slave,
-  std::function<void()> check_in);
+/// The `channel_opener` for the `world` of this actor's tasks.
+[[nodiscard]] std::unique_ptr<channel> open_sql_channel(
+  sql::world& world, const std::string& group,
+  const std::optional<actors::address>& slave, std::function<void()> check_in);
 
 /// `duty` starts as a task whenever this node is the catalog's master and there is a group.
 /// If it ends or fails, it starts again a second later. Call this in `part::prepare`.
-void add_sql_duty(parts::board& board, sql_task_body duty);
+void add_sql_duty(parts::locator& locator, task_body duty);
 
 /// The catalog's master, or none if it is this node.
-[[nodiscard]] expected<std::optional<node_id>> find_sql_keeper(const parts::asked& in);
+[[nodiscard]] expected<std::optional<node_id>>
+find_sql_keeper(const parts::rpc_context& in);
 
 /// Runs `body` at the keeper of this node. `done` runs in the admin actor, shortly before the
 /// asker's deadline at the latest. The task goes on then.
 void ask_sql_keeper(
-  const parts::asked& in, sql_task_body body,
+  const parts::rpc_context& in, task_body body,
   const std::function<void(const error&)>& done);
 
 /// A question that any node passes on to the catalog's master, where `handler` runs as a
 /// task. `handler` is `Query::Reply (sql_world&, const Query&)`.
 template <class Query, class Handler>
-[[nodiscard]] parts::question sql_task_question(Handler handler) {
+[[nodiscard]] parts::rpc task_query(Handler handler) {
   using reply = typename Query::Reply;
   return parts::answering<Query>(
-    [handler](const parts::asked& in, const Query& x, const parts::answer<Query>& to) {
+    [handler](
+      const parts::rpc_context& in, const Query& x, const parts::answer<Query>& to) {
       const auto keeper = find_sql_keeper(in);
       if (!keeper)
         return to.fail(keeper.error());
@@ -86,7 +88,7 @@ template <class Query, class Handler>
           });
       const auto result = std::make_shared<reply>();
       ask_sql_keeper(
-        in, [handler, x, result](sql_world& world) { *result = handler(world, x); },
+        in, [handler, x, result](sql::world& world) { *result = handler(world, x); },
         [to, result](const error& why) {
           if (why)
             to.fail(why);
@@ -96,7 +98,7 @@ template <class Query, class Handler>
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::run_sql_task)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::sql_keeper_call)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::run_sql_task)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::keeper_call)

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -42,7 +42,7 @@ template <class Query>
 parts::command_run ordering(expected<Query> (*ask)(const parts::invocation&)) {
   return parts::showing<Query, parts::shown>(
     ask, [](const typename Query::Reply& x, const parts::invocation&) {
-      return sql_shown_text(x.text());
+      return shown_text(x.text());
     });
 }
 
@@ -59,7 +59,7 @@ template <class Query>
 error read_slots(const parts::invocation& x, Query& to) {
   if (!x.has_flag(slots_flag))
     return {};
-  const auto slots = read_number(x.value_of(slots_flag), sql_slots_max);
+  const auto slots = read_number(x.value_of(slots_flag), slots_max);
   if (!slots || *slots == 0)
     return fail(ec::invalid_argument, "--slots takes a number from 1 to 256");
   to.set_slots(static_cast<std::uint32_t>(*slots));
@@ -91,7 +91,7 @@ expected<ShardSqlDatabase> ask_shard(const parts::invocation& x) {
     return result;
   if (auto why = read_slots(x, *result))
     return why;
-  for (auto& group : sql_names_in(x.value_of(groups_flag)))
+  for (auto& group : names_in(x.value_of(groups_flag)))
     result->add_groups(std::move(group));
   if (x.has_flag(groups_flag) && result->groups().empty())
     return fail(ec::invalid_argument, "--groups takes names, such as g1,g2");
@@ -211,7 +211,7 @@ parts::shown view_findings(const CheckSqlDatabase::Reply& x, const parts::invoca
 
 } // namespace
 
-std::vector<sql_action> sql_keeper_actions() {
+std::vector<action> keeper_actions() {
   return {
     {"databases", "[DATABASE]",
      "lists the databases of all groups, or the slots, tables and job of one",
@@ -249,7 +249,7 @@ std::vector<sql_action> sql_keeper_actions() {
 }
 
 void ask_stopped_sql_jobs(
-  const parts::asked& in, std::function<void(std::vector<std::string>)> done) {
+  const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done) {
   in.ask(
     SqlJobsQuery{}, [done = std::move(done)](const expected<SqlJobsQuery::Reply>& x) {
       auto texts = std::vector<std::string>{};
@@ -262,4 +262,4 @@ void ask_stopped_sql_jobs(
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-[[nodiscard]] std::vector<sql_action> sql_keeper_actions();
+[[nodiscard]] std::vector<action> keeper_actions();
 
 /// Calls `done` with a sentence for each job that has stopped. With none, if the keeper does
 /// not answer.
 void ask_stopped_sql_jobs(
-  const parts::asked& in, std::function<void(std::vector<std::string>)> done);
+  const parts::rpc_context& in, std::function<void(std::vector<std::string>)> done);
 
-} // namespace troupe::router
+} // namespace troupe::sql

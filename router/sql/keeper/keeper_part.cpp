@@ -1,5 +1,5 @@
 #include "router/sql/keeper/keeper_actor.hpp"
-#include "router/sql/keeper/keeper_questions.hpp"
+#include "router/sql/keeper/keeper_rpcs.hpp"
 #include "router/sql/keeper/nodes_wire.hpp"
 #include "router/sql/keeper/parts.hpp"
 
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -26,16 +26,16 @@ std::vector<actors::child_spec> keeper_children(parts::environment& in) {
 } // namespace
 
 parts::part sql_keeper_part() {
-  auto questions = sql_keeper_questions();
-  std::ranges::move(sql_node_questions(), std::back_inserter(questions));
+  auto questions = keeper_rpcs();
+  std::ranges::move(node_rpcs(), std::back_inserter(questions));
   return {
     .name = "sql-keeper",
     .stage = parts::part_stage::member,
     .needs = {"data", "journal"},
-    .prepare = [](parts::environment& in) { prepare_sql_keeper(*in.board); },
+    .prepare = [](parts::environment& in) { prepare_sql_keeper(*in.locator); },
     .children = keeper_children,
-    .questions = std::move(questions),
+    .rpcs = std::move(questions),
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

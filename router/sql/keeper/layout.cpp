@@ -2,7 +2,7 @@
 #include "router/sql/keeper/fit.hpp"
 #include "router/sql/keeper/work.hpp"
 #include "router/sql/map/refusal.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -19,17 +19,17 @@ using namespace std::chrono_literals;
 constexpr auto drop_deadline = duration{10min};
 
 /// A server keeps the rights on a schema that is dropped.
-void drop_with_rights(sql_link& link, const std::vector<std::string>& schemas) {
+void drop_with_rights(server_link& link, const std::vector<std::string>& schemas) {
   const auto grants = read_sql_grants(link);
   for (const auto& schema : schemas) {
-    for (const auto& x : sql_schema_grants({}, {}, grants, schema, {}, false))
+    for (const auto& x : schema_grants({}, {}, grants, schema, {}, false))
       link.run(x);
-    link.run("DROP DATABASE IF EXISTS " + sql_quoted_name(schema), drop_deadline);
+    link.run("DROP DATABASE IF EXISTS " + quoted_name(schema), drop_deadline);
   }
 }
 
 /// Drops the schema of a table apart, if no other table needs it.
-void give_up_schema(sql_job_work& x, const std::string& table) {
+void give_up_schema(job_work& x, const std::string& table) {
   const auto* old = x.database.map.find(x.database.name, table);
   if (
     old == nullptr || old->schema.empty()
@@ -44,8 +44,8 @@ void give_up_schema(sql_job_work& x, const std::string& table) {
 }
 
 void write_declaration(
-  sql_job_work& x, const std::string& table, const std::optional<sql_table_layout>& to) {
-  x.change_map([&](sql_map& map, sql_sharded_database& all) {
+  job_work& x, const std::string& table, const std::optional<table_layout>& to) {
+  x.change_map([&](sharding_map& map, sharded_database& all) {
     const auto old = all.tables[table].schema;
     all.tables.erase(table);
     if (to)
@@ -58,9 +58,9 @@ void write_declaration(
 }
 
 void create_like_model(
-  sql_job_work& x, const std::string& table, const sql_table_layout& layout,
-  const sql_creation& model) {
-  x.in_groups(x.database.schemas_of(layout), [&](sql_link& link, const auto& schemas) {
+  job_work& x, const std::string& table, const table_layout& layout,
+  const creation& model) {
+  x.in_groups(x.database.schemas_of(layout), [&](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas) {
       const auto present = sql_creation_of(link, schema, table);
@@ -71,33 +71,33 @@ void create_like_model(
           ec::already_exists,
           fmt::format(
             "{} has another table '{}' with rows; rename it there", schema, table));
-      link.run("USE " + sql_quoted_name(schema));
-      link.run("DROP TABLE IF EXISTS " + sql_quoted_name(table));
+      link.run("USE " + quoted_name(schema));
+      link.run("DROP TABLE IF EXISTS " + quoted_name(table));
       link.run(model.statement);
     }
     const auto home = x.world.connect(x.database.home);
     const auto grants = read_sql_grants(*home);
-    sql_rights_copy{*home, link, x.database.name, schemas, grants, grants}.apply();
+    rights_copy{*home, link, x.database.name, schemas, grants, grants}.apply();
   });
 }
 
 void drop_empty_copies(
-  sql_job_work& x, const std::string& table, const sql_table_layout& layout) {
-  x.in_groups(x.database.schemas_of(layout), [&](sql_link& link, const auto& schemas) {
+  job_work& x, const std::string& table, const table_layout& layout) {
+  x.in_groups(x.database.schemas_of(layout), [&](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas)
       if (!sql_has_rows(link, schema, table))
-        link.run("DROP TABLE IF EXISTS " + sql_qualified(schema, table));
+        link.run("DROP TABLE IF EXISTS " + qualified(schema, table));
   });
 }
 
 /// The server gives the ids until all ports follow the declaration.
-void raise_counter_to_model(sql_job_work& x, sql_link& home, const std::string& table) {
+void raise_counter_to_model(job_work& x, server_link& home, const std::string& table) {
   if (const auto next = sql_creation_of(home, x.database.name, table).next_id; next > 1)
     take_sql_ids(x.world, x.database.name, table, 0, next - 1);
 }
 
-bool is_in_map(const sql_spread& x, const std::string& table, const sql_table_layout& y) {
+bool is_in_map(const spread& x, const std::string& table, const table_layout& y) {
   const auto* old = x.map.find(x.name, table);
   return old != nullptr && old->what == y.what && sql_id(old->key) == sql_id(y.key)
          && old->schema == y.schema;
@@ -106,15 +106,15 @@ bool is_in_map(const sql_spread& x, const std::string& table, const sql_table_la
 } // namespace
 
 std::optional<sql_error> judge_sql_model(
-  sql_link& home, const sql_spread& database, const std::string& table,
-  const sql_table_layout& layout) {
+  server_link& home, const spread& database, const std::string& table,
+  const table_layout& layout) {
   const auto tables = std::vector{table};
   const auto defined = read_sql_definitions(home, database.name, tables);
   if (defined.empty())
     return std::nullopt;
   if (sql_has_rows(home, database.name, table))
     return sql_error{
-      sql_not_supported, "42000",
+      not_supported, "42000",
       fmt::format(
         "{}.{} has rows. Dump it with mariadb-dump or mysqldump, drop it, repeat this "
         "command, and load the dump through the port, after "
@@ -126,15 +126,15 @@ std::optional<sql_error> judge_sql_model(
     {next, tables, {}, {}, defined, [](const std::string&) { return false; }});
 }
 
-void spread_sql_database(sql_job_work& x) {
+void spread_sql_database(job_work& x) {
   // A port that does not know the home would find the database in several groups.
-  sql_await_nodes(x.world, x.database.map.version, 10s);
-  x.in_groups(x.database.schemas(), [&](sql_link& link, const auto& schemas) {
+  await_nodes(x.world, x.database.map.version, 10s);
+  x.in_groups(x.database.schemas(), [&](server_link& link, const auto& schemas) {
     sql_make_fit(*x.world.connect(x.database.home), link, x.database.name, schemas);
   });
 }
 
-std::optional<sql_error> declare_sql_table(sql_job_work& x) {
+std::optional<sql_error> declare_sql_table(job_work& x) {
   const auto& name = x.job.tables.front();
   const auto database = x.database.name;
   auto layout = x.job.layout;
@@ -158,29 +158,29 @@ std::optional<sql_error> declare_sql_table(sql_job_work& x) {
       = read_sql_definitions(*home, database, {name})[name].routed_columns();
   }
   write_declaration(x, name, layout);
-  sql_await_nodes(x.world, x.database.map.version, 10s);
+  await_nodes(x.world, x.database.map.version, 10s);
   if (!layout)
     return std::nullopt;
   raise_counter_to_model(x, *home, name);
   if (!sql_has_rows(*home, database, name))
     return std::nullopt;
-  if (layout->what == sql_table_layout::kind::global) {
+  if (layout->what == table_layout::kind::global) {
     compare_sql_copies(x.world, x.database, name, true);
     return std::nullopt;
   }
-  auto text = sql_text_for_hidden_rows(x.database, name);
+  auto text = text_for_hidden_rows(x.database, name);
   x.world.alert({"sql_rows_hidden"}, database, text);
-  return sql_error{sql_not_supported, "42000", std::move(text)};
+  return sql_error{not_supported, "42000", std::move(text)};
 }
 
-std::string sql_text_for_hidden_rows(const sql_spread& x, const std::string& table) {
+std::string text_for_hidden_rows(const spread& x, const std::string& table) {
   return fmt::format(
     "{}.{} has rows in the home schema, which clients do not see. Dump them at the master "
     "of {}, load them through the port, and delete them at that master",
     x.name, table, x.home);
 }
 
-std::optional<sql_error> empty_sql_database(sql_job_work& x) {
+std::optional<sql_error> empty_sql_database(job_work& x) {
   const auto left = sql_tables_in(*x.world.connect(x.database.home), x.database.name);
   if (std::ranges::any_of(left, [&x](const auto& each) {
         return x.database.sharded().tables.contains(each);
@@ -188,34 +188,34 @@ std::optional<sql_error> empty_sql_database(sql_job_work& x) {
     return sql_refusal(
       fmt::format("The home schema of '{}' still has its tables", x.database.name),
       "Repeat DROP DATABASE");
-  x.in_groups(x.database.schemas(), [](sql_link& link, const auto& schemas) {
+  x.in_groups(x.database.schemas(), [](server_link& link, const auto& schemas) {
     link.run("SET SESSION foreign_key_checks = 0");
     for (const auto& schema : schemas)
       for (const auto& table : sql_tables_in(link, schema))
-        link.run("DROP TABLE IF EXISTS " + sql_qualified(schema, table), drop_deadline);
+        link.run("DROP TABLE IF EXISTS " + qualified(schema, table), drop_deadline);
   });
-  x.change_map([](sql_map&, sql_sharded_database& all) {
+  x.change_map([](sharding_map&, sharded_database& all) {
     for (auto& each : all.tables)
       each.second.columns.clear();
   });
   return std::nullopt;
 }
 
-void gather_sql_database(sql_job_work& x) {
+void gather_sql_database(job_work& x) {
   const auto name = x.database.name;
   const auto schemas = x.database.schemas();
   x.in_groups(
-    schemas, [](sql_link& link, const auto& own) { drop_with_rights(link, own); });
+    schemas, [](server_link& link, const auto& own) { drop_with_rights(link, own); });
   // Moves leave the empty database of that name behind, and the trial schema.
   for (const auto& each : x.world.groups()) {
     if (each.first == x.database.home)
       continue;
     const auto link = x.control(each.first);
-    drop_with_rights(*link, {sql_trial_schema(name)});
+    drop_with_rights(*link, {trial_schema(name)});
     if (sql_tables_in(*link, name).empty())
       drop_with_rights(*link, {name});
   }
-  sql_change_map(x.world, [&](sql_map& map) {
+  sql_change_map(x.world, [&](sharding_map& map) {
     if (const auto* found = map.find(name);
         found == nullptr || found->job != x.job.number)
       return;
@@ -225,15 +225,14 @@ void gather_sql_database(sql_job_work& x) {
   });
 }
 
-std::vector<std::string>
-copy_sql_rights(sql_job_work& x, sql_grants& former, bool is_beside) {
+std::vector<std::string> copy_sql_rights(job_work& x, grants& former, bool is_beside) {
   constexpr auto rounds_max = 3;
   const auto read = [&x] { return read_sql_grants(*x.world.connect(x.database.home)); };
   auto present = read();
   auto conflicts = std::vector<std::string>{};
-  const auto copy_to = [&](sql_link& link, const std::vector<std::string>& schemas) {
+  const auto copy_to = [&](server_link& link, const std::vector<std::string>& schemas) {
     const auto home = x.world.connect(x.database.home);
-    auto copy = sql_rights_copy{*home, link, x.database.name, schemas, present, former};
+    auto copy = rights_copy{*home, link, x.database.name, schemas, present, former};
     copy.apply();
     std::ranges::move(copy.conflicts, std::back_inserter(conflicts));
   };
@@ -253,4 +252,4 @@ copy_sql_rights(sql_job_work& x, sql_grants& former, bool is_beside) {
   return conflicts;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

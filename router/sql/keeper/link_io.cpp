@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -28,10 +28,10 @@ constexpr auto link_settings = std::string_view{
   "lock_wait_timeout = 10, sql_select_limit = 18446744073709551615, "
   "max_join_size = 18446744073709551615, "};
 
-class socket_channel final : public sql_channel, public sql_connection_user {
+class socket_channel final : public channel, public connection_user {
 public:
   socket_channel(
-    const sql_link_environment& environment, sql_linked_server where,
+    const link_environment& environment, linked_server where,
     std::function<void()> check_in)
       : environment_{environment}, server_{std::move(where)},
         master_{environment.roles->at(server_.group).master}, check_in_{
@@ -40,23 +40,23 @@ public:
   ~socket_channel() override {
     // Otherwise the server logs an aborted connection.
     if (is_connected_ && lost_.empty() && connection_->answer().ended())
-      static_cast<void>(connection_->send(
-        sql_packet(0, std::string{static_cast<char>(sql_command::quit)})));
+      static_cast<void>(
+        connection_->send(sql_packet(0, std::string{static_cast<char>(command::quit)})));
     if (connection_)
       connection_->close();
   }
 
-  [[nodiscard]] const sql_linked_server& server() const override { return server_; }
+  [[nodiscard]] const linked_server& server() const override { return server_; }
 
   void open() {
     const auto& in = environment_;
     wake_ = in.waker();
     const auto endpoint = look_up();
-    connection_ = std::make_shared<sql_connection>(
-      *in.sockets, *in.poller, 0, 0, [](const sql_connection&) {});
+    connection_ = std::make_shared<client_connection>(
+      *in.sockets, *in.poller, 0, 0, [](const client_connection&) {});
     if (in.tls)
       connection_->secure(in.tls, server_.address.host, true);
-    auto credentials = sql_credentials{in.user, {}, 0, channel_charset};
+    auto credentials = sql::credentials{in.user, {}, 0, channel_charset};
     credentials.set_password(in.password);
     connection_->connect(
       endpoint, std::move(credentials), time_point::max(),
@@ -73,7 +73,7 @@ public:
     server_.is_mysql = connection_->dialect() == sql_dialect::mysql;
   }
 
-  void send(std::string_view payload, sql_answer_kind kind) override {
+  void send(std::string_view payload, answer_kind kind) override {
     check_server();
     input_ = {};
     taken_ = 0;
@@ -83,16 +83,16 @@ public:
       give_up("the connection is broken");
   }
 
-  bool has_answered(duration patience) override {
+  bool has_answered(duration timeout) override {
     return await(
       [this] {
         fetch(answer_bytes_max);
         return connection_->answer().ended();
       },
-      patience);
+      timeout);
   }
 
-  sql_result receive(duration deadline) override {
+  query_result receive(duration deadline) override {
     if (!has_answered(deadline))
       give_up("it has not answered in time");
     auto result = read_sql_result(input_);
@@ -107,7 +107,7 @@ public:
     const auto has_enough = [&] {
       is_complete = take_packets(result);
       if (!is_complete) {
-        fetch(sql_move_packet_max);
+        fetch(move_packet_max);
         is_complete = take_packets(result);
       }
       return is_complete || connection_->answer().ended();
@@ -155,10 +155,10 @@ private:
       const auto rest = std::string_view{input_}.substr(taken_);
       if (rest.size() < sql_header_bytes)
         return false;
-      const auto size = sql_payload_bytes(rest);
+      const auto size = payload_bytes(rest);
       if (rest.size() < sql_header_bytes + size)
         return false;
-      if (payload.size() + size > sql_move_packet_max)
+      if (payload.size() + size > move_packet_max)
         sql_throw(ec::too_large, "a row or a change of one has more than 256 MiB");
       payload += rest.substr(sql_header_bytes, size);
       taken_ += sql_header_bytes + size;
@@ -177,13 +177,13 @@ private:
       give_up("the master changes");
   }
 
-  bool await(const std::function<bool()>& is_done, duration patience) {
+  bool await(const std::function<bool()>& is_done, duration timeout) {
     wake_ = environment_.waker();
     const auto is_ready = [&] {
       check_server();
       return is_done();
     };
-    for (const auto end = environment_.world->now() + patience; !is_ready();) {
+    for (const auto end = environment_.world->now() + timeout; !is_ready();) {
       const auto left = end - environment_.world->now();
       if (left <= duration{0})
         return false;
@@ -211,23 +211,23 @@ private:
                        to_string(server_.address), server_.group, lost_));
   }
 
-  void answer_moved(sql_connection& from) override {
+  void answer_moved(client_connection& from) override {
     if (from.output().size() >= read_ahead_bytes)
       from.pause();
     wake_();
   }
 
-  void connection_lost(sql_connection&, const sql_error& why) override {
+  void connection_lost(client_connection&, const sql_error& why) override {
     lost_ = why.text;
     wake_();
   }
 
-  const sql_link_environment& environment_;
-  sql_linked_server server_;
+  const link_environment& environment_;
+  linked_server server_;
   std::optional<actors::address> master_;
   std::function<void()> wake_;
   std::function<void()> check_in_;
-  std::shared_ptr<sql_connection> connection_; // Calls nothing after it is closed.
+  std::shared_ptr<client_connection> connection_; // Calls nothing after it is closed.
   bool is_connected_ = false;
   std::string lost_; // Why. Empty: it is not.
   std::string input_;
@@ -236,8 +236,8 @@ private:
 
 } // namespace
 
-std::unique_ptr<sql_channel> connect_sql_channel(
-  const sql_link_environment& environment, const std::string& group,
+std::unique_ptr<channel> connect_sql_channel(
+  const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in) {
   const auto& roles = *environment.roles;
   const auto has_master = [&] {
@@ -251,7 +251,7 @@ std::unique_ptr<sql_channel> connect_sql_channel(
   const auto& present = roles.at(group);
   auto result = std::make_unique<socket_channel>(
     environment,
-    sql_linked_server{
+    linked_server{
       group, slave.value_or(*present.master), present.epoch, {}, false, environment.user},
     std::move(check_in));
   result->open();
@@ -261,10 +261,10 @@ std::unique_ptr<sql_channel> connect_sql_channel(
   return result;
 }
 
-std::unique_ptr<sql_link>
-connect_sql_link(const sql_link_environment& environment, const std::string& group) {
-  sql_require_group(*environment.roles, group);
-  auto result = std::unique_ptr<sql_link>{};
+std::unique_ptr<server_link>
+connect_sql_link(const link_environment& environment, const std::string& group) {
+  require_group(*environment.roles, group);
+  auto result = std::unique_ptr<server_link>{};
   const auto why = sql_attempt([&] {
     result = connect_sql_channel(environment, group, {}, {});
     result->run(std::string{link_settings}.append(
@@ -279,4 +279,4 @@ connect_sql_link(const sql_link_environment& environment, const std::string& gro
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

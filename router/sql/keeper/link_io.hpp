@@ -12,16 +12,16 @@
 
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_link_environment {
+struct link_environment {
   boost::asio::io_context* sockets = nullptr;
-  socket_poller* poller = nullptr;
+  actors::socket_poller* poller = nullptr;
   std::string user;
   std::string password;
-  std::shared_ptr<const sql_server_tls> tls; ///< Null: none.
-  const sql_world* world = nullptr;
-  const sql_all_roles* roles = nullptr;
+  std::shared_ptr<const server_tls> tls; ///< Null: none.
+  const sql::world* world = nullptr;
+  const all_roles* roles = nullptr;
 
   /// Returns a function that makes the calling task test its condition again.
   std::function<std::function<void()>()> waker;
@@ -31,14 +31,14 @@ struct sql_link_environment {
   std::function<bool(const std::function<bool()>&, duration)> wait;
 };
 
-/// As `sql_world::connect`.
+/// As `world::connect`.
 /// @pre `environment` outlives the link.
-[[nodiscard]] std::unique_ptr<sql_link>
-connect_sql_link(const sql_link_environment& environment, const std::string& group);
+[[nodiscard]] std::unique_ptr<server_link>
+connect_sql_link(const link_environment& environment, const std::string& group);
 
-/// As `sql_channel_opener`, with the same precondition. `check_in` may be empty.
-[[nodiscard]] std::unique_ptr<sql_channel> connect_sql_channel(
-  const sql_link_environment& environment, const std::string& group,
+/// As `channel_opener`, with the same precondition. `check_in` may be empty.
+[[nodiscard]] std::unique_ptr<channel> connect_sql_channel(
+  const link_environment& environment, const std::string& group,
   const std::optional<actors::address>& slave, std::function<void()> check_in);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -14,43 +14,43 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What a move or an adoption adds to the map's version, so that the jobs and attempts of an
 /// outdated catalog do not catch up with it.
-inline constexpr auto sql_version_leap = std::uint64_t{1} << 24;
+inline constexpr auto version_leap = std::uint64_t{1} << 24;
 
 /// During its pause, a move renames the tables at its source to this prefix and a number.
-inline constexpr auto sql_fence_prefix = std::string_view{"troupe_fence_"};
+inline constexpr auto fence_prefix = std::string_view{"troupe_fence_"};
 
-struct sql_mark {
+struct mark {
   std::uint64_t version = 0; ///< Of the map from which it was written.
   std::string group{};       ///< The name that its group has in `part`.
-  sql_map part{};            ///< See `sql_map::part_of`.
+  sharding_map part{};       ///< See `sharding_map::part_of`.
 };
 
-struct sql_group_facts {
-  std::string trouble{}; ///< Not empty: the rest is unknown.
+struct group_info {
+  std::string failure{}; ///< Not empty: the rest is unknown.
   std::vector<std::string> databases{};
-  std::map<std::string, sql_mark> marks{}; ///< By database.
+  std::map<std::string, mark> marks{}; ///< By database.
   bool is_mysql = false;
   bool keeps_case = true; ///< `lower_case_table_names` is 0.
 };
 
-using sql_survey = std::map<std::string, sql_group_facts>;
+using sql_survey = std::map<std::string, group_info>;
 
 /// Asks all groups side by side.
-[[nodiscard]] sql_survey survey_sql_groups(sql_world& world);
+[[nodiscard]] sql_survey survey_sql_groups(sql::world& world);
 
 /// The groups that have answered, and have this schema.
 [[nodiscard]] std::vector<std::string>
-sql_groups_with(const sql_survey& all, const std::string& schema);
+groups_with(const sql_survey& all, const std::string& schema);
 
 /// Brings the marks of a group up to the map, except those that are newer. That of `renewed` gets
 /// the map's version even if nothing else has changed.
-void write_sql_marks(sql_world& world, sql_link& link, std::string_view renewed = {});
+void write_sql_marks(sql::world& world, server_link& link, std::string_view renewed = {});
 
 /// Throws ec::wrong_state if the group has a newer mark for the database of `schema`.
-void check_sql_marks(sql_world& world, sql_link& link, const std::string& schema);
+void check_sql_marks(sql::world& world, server_link& link, const std::string& schema);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 #include <memory>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -16,7 +16,7 @@ using sql::v1::SqlNodesQuery;
 using sql::v1::SqlUsersQuery;
 
 void answer_for_node(
-  const parts::asked& in, const SqlNodeQuery& query,
+  const parts::rpc_context& in, const SqlNodeQuery& query,
   const parts::answer<SqlNodeQuery>& to) {
   in.ask(query.port(), [to](const expected<SqlUsersQuery::Reply>& port) {
     if (!port && port.error() != ec::not_found)
@@ -29,7 +29,7 @@ void answer_for_node(
 }
 
 void answer_for_nodes(
-  const parts::asked& in, const SqlNodesQuery& query,
+  const parts::rpc_context& in, const SqlNodesQuery& query,
   const parts::answer<SqlNodesQuery>& to) {
   const auto reply = std::make_shared<SqlNodesQuery::Reply>();
   cluster::ask_all<SqlNodeQuery>(
@@ -54,18 +54,18 @@ void answer_for_nodes(
 
 } // namespace
 
-parts::admin_request sql_nodes_request(duration deadline, const sql_id_wish& ids) {
+parts::admin_request nodes_request(duration deadline, const id_wish& ids) {
   auto query = SqlNodesQuery{};
-  *query.mutable_each()->mutable_port()->mutable_ids() = sql_ids_to_wire(ids);
+  *query.mutable_each()->mutable_port()->mutable_ids() = ids_to_wire(ids);
   return {
     parts::method_of(SqlNodesQuery::descriptor()), query.SerializeAsString(), deadline};
 }
 
-std::vector<sql_node_state> read_sql_nodes(const std::string& reply) {
+std::vector<node_state> read_sql_nodes(const std::string& reply) {
   auto all = SqlNodesQuery::Reply{};
   if (!parts::parse(reply, all))
     sql_throw(ec::malformed, "the reply does not parse");
-  auto result = std::vector<sql_node_state>{};
+  auto result = std::vector<node_state>{};
   for (const auto& x : all.nodes())
     result.push_back(
       {x.name(), x.trouble(), x.is_old(), x.port().has_port(), x.port().map_version(),
@@ -73,10 +73,10 @@ std::vector<sql_node_state> read_sql_nodes(const std::string& reply) {
   return result;
 }
 
-std::vector<parts::question> sql_node_questions() {
+std::vector<parts::rpc> node_rpcs() {
   return {
     parts::among_nodes(parts::answering(answer_for_node)),
     parts::among_nodes(parts::answering(answer_for_nodes))};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -3,14 +3,14 @@
 #include "router/sql/keeper/adoption.hpp"
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/keeper/fit.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -38,19 +38,19 @@ void check_not_system(const std::string& database) {
         fmt::format("each server has its own '{}'; name a database of yours", database));
 }
 
-sql_survey facts_of_all(sql_world& world, const std::string& database) {
+sql_survey info_of_all(sql::world& world, const std::string& database) {
   auto result = survey_sql_groups(world);
   if (result.empty())
     sql_throw(ec::not_found, "there is no group of database servers; see 'sql init'");
   for (const auto& x : result)
-    if (!x.second.trouble.empty())
-      sql_throw(ec::unreachable, x.second.trouble);
-  sql_require_adopted(world, result, database);
+    if (!x.second.failure.empty())
+      sql_throw(ec::unreachable, x.second.failure);
+  require_adopted(world, result, database);
   return result;
 }
 
 std::string owner_of(const sql_survey& all, const std::string& database) {
-  const auto found = sql_groups_with(all, database);
+  const auto found = groups_with(all, database);
   if (found.size() > 1)
     sql_throw(
       ec::already_exists,
@@ -77,32 +77,31 @@ void check_alike(
 }
 
 void check_accounts(
-  sql_world& world, const std::string& database, const std::string& home,
+  sql::world& world, const std::string& database, const std::string& home,
   const std::string& group) {
-  auto links = sql_links{world};
+  auto links = sql::links{world};
   const auto grants = read_sql_grants(links.to(home));
-  const auto none = sql_grants{};
-  auto copy
-    = sql_rights_copy{links.to(home), links.to(group), database, {}, grants, none};
+  const auto none = sql::grants{};
+  auto copy = rights_copy{links.to(home), links.to(group), database, {}, grants, none};
   static_cast<void>(copy.plan());
   if (!copy.conflicts.empty())
     sql_throw(ec::already_exists, copy.conflicts.front());
 }
 
 /// The home must have its mark. The other groups get theirs when they have a master.
-void await_map(sql_world& world, const std::string& database) {
-  const auto map = sql_current_map(world);
+void await_map(sql::world& world, const std::string& database) {
+  const auto map = current_map(world);
   for (const auto& [group, roles] : world.groups())
     if (group == map.group_of(database) || (roles.master && map.uses(database, group)))
       write_sql_marks(world, *world.connect(group));
-  sql_await_nodes(world, map.version, follow_deadline);
+  await_nodes(world, map.version, follow_deadline);
 }
 
 // -- sql shard
 
 /// The names of the schemas of `database` must be free.
 void check_prefix(
-  const sql_map& map, const std::string& database, const std::string& name) {
+  const sharding_map& map, const std::string& database, const std::string& name) {
   if (name.starts_with(database + "__"))
     sql_throw(
       ec::already_exists,
@@ -117,10 +116,10 @@ void check_prefix(
 }
 
 void write_slots(
-  sql_world& world, const std::string& database, std::uint32_t slots,
+  sql::world& world, const std::string& database, std::uint32_t slots,
   const std::vector<std::string>& groups) {
-  const auto all = facts_of_all(world, database);
-  const auto map = sql_current_map(world);
+  const auto all = info_of_all(world, database);
+  const auto map = current_map(world);
   if (map.find(database) != nullptr)
     return;
   check_prefix(map, database, {});
@@ -144,9 +143,8 @@ void write_slots(
     check_accounts(world, database, home, group);
   }
   if (owner.empty())
-    world.connect(home)->run(
-      "CREATE DATABASE IF NOT EXISTS " + sql_quoted_name(database));
-  sql_change_map(world, [&](sql_map& next) {
+    world.connect(home)->run("CREATE DATABASE IF NOT EXISTS " + quoted_name(database));
+  sql_change_map(world, [&](sharding_map& next) {
     if (next.find(database) != nullptr)
       return;
     if (next.group_of(database) != placed || next.held.contains(database))
@@ -156,23 +154,22 @@ void write_slots(
     next.sharded[database].slots = slots;
     next.groups[database] = home;
     for (auto i = std::uint32_t{0}; i < slots; ++i)
-      next.groups[sql_slot_schema(database, i, slots)]
-        = groups[i * groups.size() / slots];
+      next.groups[slot_schema(database, i, slots)] = groups[i * groups.size() / slots];
   });
   world.tell(database, fmt::format("it is sharded into {} slots", slots));
 }
 
 // -- sql table
 
-std::string text_of_layout(const sql_declaration& x) {
+std::string text_of_layout(const declaration& x) {
   if (!x.what)
     return "an ordinary table";
-  if (x.what == sql_table_layout::kind::split)
+  if (x.what == table_layout::kind::split)
     return fmt::format("split by '{}'", x.key);
-  return x.what == sql_table_layout::kind::global ? "global" : "in the group " + x.group;
+  return x.what == table_layout::kind::global ? "global" : "in the group " + x.group;
 }
 
-bool is_declared_so(const sql_spread& database, const sql_declaration& x) {
+bool is_declared_so(const spread& database, const declaration& x) {
   const auto* old = database.map.find(x.database, x.table);
   if (old == nullptr || !x.what)
     return old == nullptr && !x.what;
@@ -180,7 +177,7 @@ bool is_declared_so(const sql_spread& database, const sql_declaration& x) {
          && database.group_of(old->schema) == x.group;
 }
 
-std::string schema_apart(const sql_spread& database, const std::string& group) {
+std::string schema_apart(const spread& database, const std::string& group) {
   for (const auto& x : database.sharded().tables)
     if (!x.second.schema.empty() && database.group_of(x.second.schema) == group)
       return x.second.schema;
@@ -191,7 +188,7 @@ std::string schema_apart(const sql_spread& database, const std::string& group) {
 }
 
 /// Such code would see only the model.
-void check_users_of_table(sql_link& home, const sql_declaration& x) {
+void check_users_of_table(server_link& home, const declaration& x) {
   const auto refuse = [&x](std::string_view what, const std::vector<std::string>& row) {
     sql_throw(
       ec::wrong_state,
@@ -218,20 +215,19 @@ void check_users_of_table(sql_link& home, const sql_declaration& x) {
            fmt::format("SELECT {} WHERE {} NOT IN ('sys', 'mysql')", columns, schema)))
       if (
         row.at(0) == x.database
-          ? row.at(3) == x.table || sql_code_names(row[2], x.table)
-          : sql_code_names(row.at(2), x.table) && sql_code_names(row[2], x.database))
+          ? row.at(3) == x.table || code_names(row[2], x.table)
+          : code_names(row.at(2), x.table) && code_names(row[2], x.database))
         refuse(what, row);
   }
 }
 
-void check_children(
-  sql_link& home, const sql_spread& database, const sql_declaration& x) {
+void check_children(server_link& home, const spread& database, const declaration& x) {
   for (
     const auto& row : home.run(fmt::format(
       "SELECT CONSTRAINT_SCHEMA, TABLE_NAME, CONSTRAINT_NAME, REFERENCED_TABLE_NAME "
       "FROM information_schema.REFERENTIAL_CONSTRAINTS WHERE UNIQUE_CONSTRAINT_SCHEMA = "
       "{}",
-      sql_quoted_text(x.database))))
+      quoted_text(x.database))))
     if (
       row.at(3) == x.table && database.map.database_of(row[0]).empty()
       && (row[0] != x.database || (row[1] != x.table && !database.sharded().tables.contains(row[1]))))
@@ -243,9 +239,9 @@ void check_children(
           row[2], row[0], row[1], x.table));
 }
 
-std::optional<sql_table_job>
-job_for_table(sql_world& world, const sql_spread& database, const sql_declaration& x) {
-  auto job = sql_table_job{.what = sql_table_job::kind::declare, .tables = {x.table}};
+std::optional<table_job>
+job_for_table(sql::world& world, const spread& database, const declaration& x) {
+  auto job = table_job{.what = table_job::kind::declare, .tables = {x.table}};
   const auto* old = database.map.find(x.database, x.table);
   const auto is_repeated = is_declared_so(database, x);
   if (is_repeated && database.sharded().job == 0)
@@ -259,10 +255,10 @@ job_for_table(sql_world& world, const sql_spread& database, const sql_declaratio
         x.database, x.table));
   if (!x.what)
     return job;
-  job.layout = sql_table_layout{*x.what, x.key};
+  job.layout = table_layout{*x.what, x.key};
   job.group = x.group;
   if (!x.group.empty()) {
-    check_alike(facts_of_all(world, x.database), database.home, x.group);
+    check_alike(info_of_all(world, x.database), database.home, x.group);
     check_accounts(world, x.database, database.home, x.group);
     job.layout->schema = schema_apart(database, x.group);
   }
@@ -278,22 +274,22 @@ job_for_table(sql_world& world, const sql_spread& database, const sql_declaratio
 
 } // namespace
 
-std::string sql_owner_of(sql_world& world, const std::string& database) {
-  return owner_of(facts_of_all(world, database), database);
+std::string sql_owner_of(sql::world& world, const std::string& database) {
+  return owner_of(info_of_all(world, database), database);
 }
 
 std::string place_sql_database(
-  sql_world& world, const std::string& database, const std::string& group) {
+  sql::world& world, const std::string& database, const std::string& group) {
   check_name("placed database", database);
   check_not_system(database);
-  sql_require_group(world.groups(), group);
-  sql_require_new_nodes(world);
-  const auto map = sql_current_map(world);
+  require_group(world.groups(), group);
+  require_new_nodes(world);
+  const auto map = current_map(world);
   const auto placed = std::string{map.group_of(database)};
   if (placed != group) {
     const auto is_part
       = map.find(database) != nullptr || !map.database_of(database).empty();
-    const auto all = facts_of_all(world, database);
+    const auto all = info_of_all(world, database);
     const auto owner = is_part ? placed : owner_of(all, database);
     if (is_part && owner.empty())
       check_prefix(map, database, {});
@@ -302,7 +298,7 @@ std::string place_sql_database(
         ec::wrong_state,
         fmt::format(
           "the group {0} has '{1}'; use 'sql move {1} {2}'", owner, database, group));
-    sql_change_map(world, [&](sql_map& next) {
+    sql_change_map(world, [&](sharding_map& next) {
       if (
         next.group_of(database) != placed || next.held.contains(database)
         || next.find(database) != nullptr)
@@ -316,33 +312,33 @@ std::string place_sql_database(
 }
 
 std::string shard_sql_database(
-  sql_world& world, sql_job_keeper& jobs, const std::string& database,
+  sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups) {
   check_name("sharded database", database);
   check_not_system(database);
-  if (sql_exact_pattern(sql_trial_schema(database)).size() > name_bytes_max)
+  if (exact_pattern(trial_schema(database)).size() > name_bytes_max)
     sql_throw(
       ec::invalid_argument,
       fmt::format(
         "'{}' is too long for the names of its slots; use at most 57 characters, and count "
         "each '_' twice",
         database));
-  if (slots > sql_slots_max)
+  if (slots > slots_max)
     sql_throw(ec::invalid_argument, "a database has 1 to 256 slots");
   for (const auto& x : groups)
-    sql_require_group(world.groups(), x);
+    require_group(world.groups(), x);
   if (groups.empty())
     for (const auto& x : world.groups())
       groups.push_back(x.first);
   const auto distinct = std::set(groups.begin(), groups.end());
-  sql_require_new_nodes(world);
-  const auto was_sharded = sql_current_map(world).find(database) != nullptr;
+  require_new_nodes(world);
+  const auto was_sharded = current_map(world).find(database) != nullptr;
   if (!was_sharded)
     write_slots(
-      world, database, slots == 0 ? sql_default_slots : slots,
+      world, database, slots == 0 ? default_slots : slots,
       {distinct.begin(), distinct.end()});
   auto text = std::string{};
-  jobs.perform(world, database, [&](const sql_spread& x) {
+  jobs.perform(world, database, [&](const spread& x) {
     if (slots != 0 && slots != x.sharded().slots)
       sql_throw(
         ec::already_exists, fmt::format(
@@ -355,8 +351,8 @@ std::string shard_sql_database(
     // After DROP DATABASE, the map has a database that no server has.
     if (was_sharded)
       world.connect(x.home)->run(
-        "CREATE DATABASE IF NOT EXISTS " + sql_quoted_name(database));
-    return sql_table_job{.what = sql_table_job::kind::shard};
+        "CREATE DATABASE IF NOT EXISTS " + quoted_name(database));
+    return table_job{.what = table_job::kind::shard};
   });
   await_map(world, database);
   return was_sharded ? text + ". It was sharded before; 'sql rebalance' moves slots"
@@ -364,10 +360,10 @@ std::string shard_sql_database(
 }
 
 std::string unshard_sql_database(
-  sql_world& world, sql_job_keeper& jobs, const std::string& database) {
-  if (sql_current_map(world).find(database) != nullptr) {
-    jobs.perform(world, database, [&world](const sql_spread& x) {
-      auto links = sql_links{world};
+  sql::world& world, job_scheduler& jobs, const std::string& database) {
+  if (current_map(world).find(database) != nullptr) {
+    jobs.perform(world, database, [&world](const spread& x) {
+      auto links = sql::links{world};
       for (const auto& schema : x.map.schemas_of(x.name))
         for (const auto& table : sql_tables_in(links.to(x.group_of(schema)), schema))
           sql_throw(
@@ -375,7 +371,7 @@ std::string unshard_sql_database(
             fmt::format(
               "{} has the table '{}'; dump it through the port before you drop it",
               schema, table));
-      return sql_table_job{.what = sql_table_job::kind::unshard};
+      return table_job{.what = table_job::kind::unshard};
     });
     world.tell(database, "it is not sharded any more");
   }
@@ -384,18 +380,18 @@ std::string unshard_sql_database(
 }
 
 std::string
-order_sql_table(sql_world& world, sql_job_keeper& jobs, const sql_declaration& x) {
+order_sql_table(sql::world& world, job_scheduler& jobs, const declaration& x) {
   check_name("declared table", x.table);
-  if (x.what == sql_table_layout::kind::split)
+  if (x.what == table_layout::kind::split)
     check_name("key", x.key);
-  if (x.what == sql_table_layout::kind::apart)
-    sql_require_group(world.groups(), x.group);
-  static_cast<void>(sql_spread{sql_current_map(world), x.database});
-  jobs.perform(world, x.database, [&](const sql_spread& database) {
+  if (x.what == table_layout::kind::apart)
+    require_group(world.groups(), x.group);
+  static_cast<void>(spread{current_map(world), x.database});
+  jobs.perform(world, x.database, [&](const spread& database) {
     return job_for_table(world, database, x);
   });
   await_map(world, x.database);
   return fmt::format("{}.{} is {}", x.database, x.table, text_of_layout(x));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

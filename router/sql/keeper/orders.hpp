@@ -9,33 +9,32 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr auto sql_default_slots = std::uint32_t{32};
+inline constexpr auto default_slots = std::uint32_t{32};
 
 /// The only group that has a database which is not sharded. Empty if none has it.
-[[nodiscard]] std::string sql_owner_of(sql_world& world, const std::string& database);
+[[nodiscard]] std::string sql_owner_of(sql::world& world, const std::string& database);
 
 std::string place_sql_database(
-  sql_world& world, const std::string& database, const std::string& group);
+  sql::world& world, const std::string& database, const std::string& group);
 
 /// `slots` may be 0 and `groups` empty, for the defaults.
 std::string shard_sql_database(
-  sql_world& world, sql_job_keeper& jobs, const std::string& database,
+  sql::world& world, job_scheduler& jobs, const std::string& database,
   std::uint32_t slots, std::vector<std::string> groups);
 
 std::string
-unshard_sql_database(sql_world& world, sql_job_keeper& jobs, const std::string& database);
+unshard_sql_database(sql::world& world, job_scheduler& jobs, const std::string& database);
 
-struct sql_declaration {
+struct declaration {
   std::string database;
   std::string table;
-  std::optional<sql_table_layout::kind> what{}; ///< None: an ordinary table.
+  std::optional<table_layout::kind> what{}; ///< None: an ordinary table.
   std::string key{};
   std::string group{};
 };
 
-std::string
-order_sql_table(sql_world& world, sql_job_keeper& jobs, const sql_declaration& x);
+std::string order_sql_table(sql::world& world, job_scheduler& jobs, const declaration& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The keeper of the map of SQL databases.
 [[nodiscard]] parts::part sql_keeper_part();
 
-} // namespace troupe::router
+} // namespace troupe::sql

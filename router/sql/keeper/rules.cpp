@@ -1,16 +1,16 @@
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/map/refusal.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
-using layout_kind = sql_table_layout::kind;
+using layout_kind = table_layout::kind;
 using verdict = std::optional<sql_error>;
 
 constexpr auto by_a_dump
@@ -18,11 +18,11 @@ constexpr auto by_a_dump
 
 /// Calls `test` with the words, once for each way in which a session may have read them.
 bool any_reading(
-  std::string_view code, const std::function<bool(const std::vector<sql_word>&)>& test) {
+  std::string_view code, const std::function<bool(const std::vector<lexeme>&)>& test) {
   for (const auto has_escapes : {true, false}) {
-    auto words = sql_words{code, {has_escapes, true, sql_syntax::pairs::none, 999'999}};
-    auto all = std::vector<sql_word>{};
-    for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next())
+    auto words = lexer{code, {has_escapes, true, syntax::pairs::none, 999'999}};
+    auto all = std::vector<lexeme>{};
+    for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next())
       all.push_back(x);
     if (test(all))
       return true;
@@ -32,7 +32,7 @@ bool any_reading(
 
 /// The definitions do not show it if another column takes the name.
 bool drops_or_renames(std::string_view statement, std::string_view key) {
-  return any_reading(statement, [key](const std::vector<sql_word>& all) {
+  return any_reading(statement, [key](const std::vector<lexeme>& all) {
     for (auto i = std::size_t{0}; i < all.size(); ++i) {
       const auto is_change = all[i].is("change");
       const auto is_rename = all[i].is("rename");
@@ -54,19 +54,19 @@ bool drops_or_renames(std::string_view statement, std::string_view key) {
 }
 
 /// Whether each value keeps its bytes.
-bool keeps_values(const sql_defined_column& before, const sql_defined_column& after) {
+bool keeps_values(const defined_column& before, const defined_column& after) {
   const auto& x = before.routed;
   const auto& y = after.routed;
   if (x.what != y.what || y.size < x.size)
     return false;
-  if (x.what == sql_table_column::kind::integer)
+  if (x.what == table_column::kind::integer)
     return x.is_unsigned == y.is_unsigned || (x.is_unsigned && y.size > x.size);
   return before.charset == after.charset;
 }
 
 class table_judge {
 public:
-  table_judge(const sql_change_of_tables& change, const std::string& table)
+  table_judge(const change_of_tables& change, const std::string& table)
       : change_{change}, table_{table}, layout_{change.database.tables.at(table)},
         after_{change.after.at(table)} {
     if (change.before.contains(table))
@@ -117,7 +117,7 @@ public:
 private:
   [[nodiscard]] verdict key() const {
     const auto* x = after_.column(layout_.key);
-    if (x != nullptr && x->routed.what == sql_table_column::kind::other)
+    if (x != nullptr && x->routed.what == table_column::kind::other)
       return sql_refusal(
         fmt::format(
           "'{}', the key of '{}', would have a type in which equal values can differ in "
@@ -189,7 +189,7 @@ private:
     return std::nullopt;
   }
 
-  [[nodiscard]] bool may_refer_to(const sql_foreign_key& x) const {
+  [[nodiscard]] bool may_refer_to(const foreign_key& x) const {
     const auto found = change_.database.tables.find(x.parent);
     if (found == change_.database.tables.end())
       return false;
@@ -204,7 +204,7 @@ private:
   }
 
   /// @pre `may_refer_to(x)`.
-  [[nodiscard]] bool changes_key(const sql_foreign_key& x) const {
+  [[nodiscard]] bool changes_key(const foreign_key& x) const {
     const auto& parent = change_.database.tables.at(x.parent);
     return std::ranges::any_of(x.columns, [&](const auto& pair) {
       // The key of a split parent never changes.
@@ -215,15 +215,15 @@ private:
     });
   }
 
-  const sql_change_of_tables& change_;
+  const change_of_tables& change_;
   const std::string& table_;
-  const sql_table_layout& layout_;
-  const sql_definition& after_;
-  const sql_definition* before_ = nullptr; // Null: it is new.
+  const table_layout& layout_;
+  const definition& after_;
+  const definition* before_ = nullptr; // Null: it is new.
 };
 
 /// The same statement has to be right in each schema.
-verdict judge_tables_together(const sql_change_of_tables& x) {
+verdict judge_tables_together(const change_of_tables& x) {
   for (const auto& name : x.tables) {
     const auto& first = x.database.tables.at(x.tables.front());
     const auto& each = x.database.tables.at(name);
@@ -237,7 +237,7 @@ verdict judge_tables_together(const sql_change_of_tables& x) {
 
 } // namespace
 
-std::optional<sql_error> judge_sql_change(const sql_change_of_tables& x) {
+std::optional<sql_error> judge_sql_change(const change_of_tables& x) {
   if (auto why = judge_tables_together(x))
     return why;
   for (const auto& each : x.after)
@@ -256,11 +256,11 @@ std::optional<sql_error> judge_sql_change(const sql_change_of_tables& x) {
   return std::nullopt;
 }
 
-bool sql_code_names(std::string_view code, std::string_view name) {
-  return any_reading(code, [name](const std::vector<sql_word>& all) {
+bool code_names(std::string_view code, std::string_view name) {
+  return any_reading(code, [name](const std::vector<lexeme>& all) {
     return std::ranges::any_of(
-      all, [name](const sql_word& x) { return x.is_name() && x.inner == name; });
+      all, [name](const lexeme& x) { return x.is_name() && x.inner == name; });
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,9 +6,9 @@
 #include <iterator>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_tasks::task {
+struct tasks::task {
   static constexpr auto stack_bytes = std::size_t{512} << 10;
 
   explicit task(std::function<void()> body) : fiber{stack_bytes, std::move(body)} {}
@@ -17,15 +17,15 @@ struct sql_tasks::task {
   actors::fiber fiber;
 };
 
-sql_tasks::sql_tasks() = default;
+tasks::tasks() = default;
 
-sql_tasks::~sql_tasks() { clear(); }
+tasks::~tasks() { clear(); }
 
-void sql_tasks::add(std::function<void()> body) {
+void tasks::add(std::function<void()> body) {
   all_.emplace(++last_number_, std::make_unique<task>(std::move(body)));
 }
 
-time_point sql_tasks::run(time_point now) {
+time_point tasks::run(time_point now) {
   for (;;) {
     for (auto at = all_.begin(); at != all_.end();) {
       auto& x = *at->second;
@@ -43,25 +43,25 @@ time_point sql_tasks::run(time_point now) {
   }
 }
 
-void sql_tasks::wait(time_point deadline) {
+void tasks::wait(time_point deadline) {
   auto& x = *all_.at(current_);
   x.due = deadline;
   x.fiber.suspend();
 }
 
-void sql_tasks::wake(std::uint64_t number) {
+void tasks::wake(std::uint64_t number) {
   if (const auto found = all_.find(number); found != all_.end())
     found->second->due = time_point::min();
 }
 
-void sql_tasks::wake_all() {
+void tasks::wake_all() {
   for (const auto& x : all_)
     x.second->due = time_point::min();
 }
 
-void sql_tasks::clear() {
+void tasks::clear() {
   while (!all_.empty())
     static_cast<void>(all_.extract(std::prev(all_.end())));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

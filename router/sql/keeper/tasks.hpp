@@ -8,14 +8,14 @@
 #include <map>
 #include <memory>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_tasks {
+class tasks {
 public:
-  sql_tasks();
-  ~sql_tasks();
-  sql_tasks(const sql_tasks&) = delete;
-  sql_tasks& operator=(const sql_tasks&) = delete;
+  tasks();
+  ~tasks();
+  tasks(const tasks&) = delete;
+  tasks& operator=(const tasks&) = delete;
 
   /// It begins in the next `run`.
   /// @pre `body` throws nothing.
@@ -49,4 +49,4 @@ private:
   std::uint64_t current_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-sql_spread::sql_spread(sql_map all, std::string database)
+spread::spread(sharding_map all, std::string database)
     : map{std::move(all)}, name{std::move(database)}, home{map.group_of(name)} {
   if (map.find(name) == nullptr)
     sql_throw(
@@ -19,57 +19,55 @@ sql_spread::sql_spread(sql_map all, std::string database)
         name));
 }
 
-std::string sql_spread::group_of(const std::string& schema) const {
-  return schema == sql_trial_schema(name) ? home : std::string{map.group_of(schema)};
+std::string spread::group_of(const std::string& schema) const {
+  return schema == trial_schema(name) ? home : std::string{map.group_of(schema)};
 }
 
-std::vector<std::string> sql_spread::slots() const {
+std::vector<std::string> spread::slots() const {
   auto result = map.schemas_of(name);
   result.resize(sharded().slots);
   return result;
 }
 
-std::vector<std::string> sql_spread::schemas_of(const sql_table_layout& x) const {
-  return x.what == sql_table_layout::kind::apart ? std::vector{x.schema} : slots();
+std::vector<std::string> spread::schemas_of(const table_layout& x) const {
+  return x.what == table_layout::kind::apart ? std::vector{x.schema} : slots();
 }
 
-std::vector<std::string> sql_spread::tables() const {
+std::vector<std::string> spread::tables() const {
   auto result = std::vector<std::string>{};
   for (const auto& x : sharded().tables)
     result.push_back(x.first);
   return result;
 }
 
-std::vector<std::string> sql_spread::schemas() const {
+std::vector<std::string> spread::schemas() const {
   auto result = map.schemas_of(name);
-  result.push_back(sql_trial_schema(name));
+  result.push_back(trial_schema(name));
   return result;
 }
 
 std::map<std::string, std::vector<std::string>>
-sql_spread::by_group(const std::vector<std::string>& all) const {
+spread::by_group(const std::vector<std::string>& all) const {
   auto result = std::map<std::string, std::vector<std::string>>{};
   for (const auto& x : all)
     result[group_of(x)].push_back(x);
   return result;
 }
 
-bool sql_spread::is_held() const {
+bool spread::is_held() const {
   return std::ranges::any_of(
     map.held, [this](const auto& x) { return x == name || map.database_of(x) == name; });
 }
 
-sql_job_work::sql_job_work(sql_world& in, const std::string& name)
-    : world{in}, database{sql_current_map(in), name}, key_{
-                                                        std::string{sql_job_prefix}
-                                                        + name} {
+job_work::job_work(sql::world& in, const std::string& name)
+    : world{in}, database{current_map(in), name}, key_{std::string{job_prefix} + name} {
   const auto stored = world.read(key_);
   job = read_sql_job(stored.value);
   first_version_ = stored.version;
 }
 
 /// Returns the version of the entry, if this keeper may replace it.
-std::uint64_t sql_job_work::own_version() {
+std::uint64_t job_work::own_version() {
   const auto stored = world.read(key_);
   if (
     read_sql_job(stored.value).keeper != world.keeper()
@@ -78,11 +76,11 @@ std::uint64_t sql_job_work::own_version() {
   return stored.version;
 }
 
-void sql_job_work::save() {
+void job_work::save() {
   // The tasks of the groups write it too, one for each.
-  constexpr auto attempts = 2 * sql_slots_max;
+  constexpr auto attempts = 2 * slots_max;
   job.keeper = world.keeper();
-  while (job.outcomes.size() > 1 && print_sql_job(job).size() > sql_entry_bytes_max)
+  while (job.outcomes.size() > 1 && print_sql_job(job).size() > entry_bytes_max)
     job.outcomes.erase(job.outcomes.begin());
   for (auto i = 0U; i < attempts; ++i)
     if (const auto version = own_version();
@@ -91,18 +89,18 @@ void sql_job_work::save() {
   sql_throw(ec::busy, "the job cannot be written to the catalog");
 }
 
-void sql_job_work::change_map(
-  const std::function<void(sql_map&, sql_sharded_database&)>& change) {
-  auto next = sql_change_map(world, [&](sql_map& all) {
+void job_work::change_map(
+  const std::function<void(sharding_map&, sharded_database&)>& change) {
+  auto next = sql_change_map(world, [&](sharding_map& all) {
     const auto found = all.sharded.find(database.name);
     if (found == all.sharded.end() || found->second.job != job.number)
       sql_throw(ec::cancelled, "another node has ended the job");
     change(all, found->second);
   });
-  database = sql_spread{std::move(next), database.name};
+  database = spread{std::move(next), database.name};
 }
 
-std::unique_ptr<sql_link> sql_job_work::control(const std::string& group) {
+std::unique_ptr<server_link> job_work::control(const std::string& group) {
   auto result = world.connect(group);
   check_sql_marks(world, *result, database.name);
   static_cast<void>(own_version());
@@ -111,9 +109,9 @@ std::unique_ptr<sql_link> sql_job_work::control(const std::string& group) {
   return result;
 }
 
-void sql_job_work::in_groups(
+void job_work::in_groups(
   const std::vector<std::string>& schemas,
-  const std::function<void(sql_link&, const std::vector<std::string>&)>& each) {
+  const std::function<void(server_link&, const std::vector<std::string>&)>& each) {
   auto tasks = std::vector<std::function<void()>>{};
   for (const auto& x : database.by_group(schemas))
     tasks.emplace_back([this, x, &each] { each(*control(x.first), x.second); });
@@ -122,8 +120,8 @@ void sql_job_work::in_groups(
       throw known_failure{why};
 }
 
-sql_error sql_error_for(const error& why) {
+sql_error error_for(const error& why) {
   return {1105, "HY000", "troupe: " + sentence_of(why)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

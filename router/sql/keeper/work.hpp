@@ -13,23 +13,23 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A sharded database, as a version of the map has it.
-struct sql_spread {
+struct spread {
   /// Throws ec::not_found if it is not sharded.
-  sql_spread(sql_map all, std::string database);
+  spread(sharding_map all, std::string database);
 
-  sql_map map;
+  sharding_map map;
   std::string name;
   std::string home; ///< The group of the home schema.
 
-  [[nodiscard]] const sql_sharded_database& sharded() const { return *map.find(name); }
+  [[nodiscard]] const sharded_database& sharded() const { return *map.find(name); }
   [[nodiscard]] std::string group_of(const std::string& schema) const;
   [[nodiscard]] std::vector<std::string> slots() const;
 
   /// The schemas with rows of a table, without the home schema.
-  [[nodiscard]] std::vector<std::string> schemas_of(const sql_table_layout& x) const;
+  [[nodiscard]] std::vector<std::string> schemas_of(const table_layout& x) const;
 
   /// All that `sql table` has named.
   [[nodiscard]] std::vector<std::string> tables() const;
@@ -44,28 +44,28 @@ struct sql_spread {
 };
 
 /// A job in the hands of this keeper.
-class sql_job_work {
+class job_work {
 public:
   /// Reads the job and the map. The job belongs to this keeper from the first `save` on.
-  sql_job_work(sql_world& in, const std::string& name);
+  job_work(sql::world& in, const std::string& name);
 
-  sql_world& world;
-  sql_table_job job;
-  sql_spread database;
+  sql::world& world;
+  table_job job;
+  spread database;
 
   /// Writes `job`. Throws ec::cancelled if another keeper has taken it over.
   void save();
 
   /// Changes the map, if it still names this job.
-  void change_map(const std::function<void(sql_map&, sql_sharded_database&)>& change);
+  void change_map(const std::function<void(sharding_map&, sharded_database&)>& change);
 
   /// A connection on which the statements of former keepers have ended.
-  [[nodiscard]] std::unique_ptr<sql_link> control(const std::string& group);
+  [[nodiscard]] std::unique_ptr<server_link> control(const std::string& group);
 
   /// Calls `each` with the groups of `schemas` side by side, and throws the first failure.
   void in_groups(
     const std::vector<std::string>& schemas,
-    const std::function<void(sql_link&, const std::vector<std::string>&)>& each);
+    const std::function<void(server_link&, const std::vector<std::string>&)>& each);
 
 private:
   [[nodiscard]] std::uint64_t own_version();
@@ -75,62 +75,61 @@ private:
 };
 
 /// Error 1105 with the sentence of `why`.
-[[nodiscard]] sql_error sql_error_for(const error& why);
+[[nodiscard]] sql_error error_for(const error& why);
 
 // -- define.cpp
 
 /// Makes the trial schema a copy of the models, and sets `job.model`.
-void prepare_sql_trial(sql_job_work& x);
+void prepare_sql_trial(job_work& x);
 
-[[nodiscard]] sql_error sql_refusal_for_stopped(const sql_job_work& x);
+[[nodiscard]] sql_error refusal_for_stopped(const job_work& x);
 
 /// Returns a refusal, or fills `job.before`.
-[[nodiscard]] std::optional<sql_error> judge_sql_trial(sql_job_work& x);
+[[nodiscard]] std::optional<sql_error> judge_sql_trial(job_work& x);
 
 /// Executes the statement where it is missing. Returns the error of a server.
-[[nodiscard]] std::optional<sql_error> define_sql_tables(sql_job_work& x);
+[[nodiscard]] std::optional<sql_error> define_sql_tables(job_work& x);
 
 // -- layout.cpp
 
 /// Returns a refusal if the ordinary table of that name cannot get `layout`.
 [[nodiscard]] std::optional<sql_error> judge_sql_model(
-  sql_link& home, const sql_spread& database, const std::string& table,
-  const sql_table_layout& layout);
+  server_link& home, const spread& database, const std::string& table,
+  const table_layout& layout);
 
-void spread_sql_database(sql_job_work& x);
-[[nodiscard]] std::optional<sql_error> declare_sql_table(sql_job_work& x);
-[[nodiscard]] std::optional<sql_error> empty_sql_database(sql_job_work& x);
+void spread_sql_database(job_work& x);
+[[nodiscard]] std::optional<sql_error> declare_sql_table(job_work& x);
+[[nodiscard]] std::optional<sql_error> empty_sql_database(job_work& x);
 
 /// Drops the schemas, and removes the database from the map.
-void gather_sql_database(sql_job_work& x);
+void gather_sql_database(job_work& x);
 
 /// What to do about rows in the model of a table.
-[[nodiscard]] std::string
-sql_text_for_hidden_rows(const sql_spread& x, const std::string& table);
+[[nodiscard]] std::string text_for_hidden_rows(const spread& x, const std::string& table);
 
 /// Gives all schemas the rights of the home schema. Returns the conflicts of accounts.
-/// @param former see `sql_rights_copy`. Afterwards it is what was copied.
+/// @param former see `rights_copy`. Afterwards it is what was copied.
 /// @param is_beside another task runs the job, and must keep its connections.
 std::vector<std::string>
-copy_sql_rights(sql_job_work& x, sql_grants& former, bool is_beside = false);
+copy_sql_rights(job_work& x, grants& former, bool is_beside = false);
 
 // -- copies.cpp
 
 /// Returns the slots whose copies of a global table differ from the home schema, and makes
 /// them equal if `mends`. Writers of the table wait meanwhile.
 std::vector<std::string> compare_sql_copies(
-  sql_world& world, const sql_spread& x, const std::string& table, bool mends);
+  sql::world& world, const spread& x, const std::string& table, bool mends);
 
 // -- ids.cpp
 
 /// Raises the counter to `above`, reserves `count` ids, and returns the first.
 /// @param former gets the counter as it was before.
 std::uint64_t take_sql_ids(
-  sql_world& world, const std::string& database, const std::string& table,
+  sql::world& world, const std::string& database, const std::string& table,
   std::uint64_t count, std::uint64_t above, std::uint64_t* former = nullptr);
 
 /// The name of a unique index that no server can enforce, because it has only the id. Or empty.
 [[nodiscard]] std::string
-sql_index_across_slots(sql_links& links, const sql_spread& x, const std::string& table);
+index_across_slots(sql::links& links, const spread& x, const std::string& table);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -25,9 +25,9 @@ constexpr auto take_over_attempts = 60;
 
 /// Empty if the node is ready.
 std::string
-reason_to_wait(const sql_node_state& x, std::uint64_t version, bool until_unused) {
-  if (!x.trouble.empty())
-    return fmt::format("the node {} does not answer: {}", x.name, x.trouble);
+reason_to_wait(const node_state& x, std::uint64_t version, bool until_unused) {
+  if (!x.failure.empty())
+    return fmt::format("the node {} does not answer: {}", x.name, x.failure);
   if (x.has_port && x.map_version < version)
     return fmt::format("the node {} does not follow the new map yet", x.name);
   if (until_unused && x.users > 0)
@@ -37,7 +37,7 @@ reason_to_wait(const sql_node_state& x, std::uint64_t version, bool until_unused
 
 } // namespace
 
-sql_texts sql_link::run(std::string_view statement, duration deadline) {
+sql_texts server_link::run(std::string_view statement, duration deadline) {
   auto answer = execute(statement, deadline);
   if (answer.failure)
     throw known_failure{fail(
@@ -53,26 +53,26 @@ sql_texts sql_link::run(std::string_view statement, duration deadline) {
   return result;
 }
 
-std::string sql_link::value(std::string_view query, duration deadline) {
+std::string server_link::value(std::string_view query, duration deadline) {
   const auto rows = run(query, deadline);
   return rows.empty() ? std::string{} : rows.front().at(0);
 }
 
-void sql_link::throw_error(const sql_error& x) const {
+void server_link::throw_error(const sql_error& x) const {
   sql_throw(
     ec::wrong_state,
     fmt::format(
       "the master of {} answers with error {}: {}", server().group, x.code, x.text));
 }
 
-void sql_link::take_over(std::string_view name) {
-  const auto lock = sql_quoted_text(name);
+void server_link::take_over(std::string_view name) {
+  const auto lock = quoted_text(name);
   for (auto i = 0; i < take_over_attempts; ++i) {
     if (value(fmt::format("SELECT GET_LOCK({}, 1)", lock)) == "1")
       return;
     // It may have ended meanwhile, so KILL may fail.
-    if (const auto owner = sql_count_in(value("SELECT IS_USED_LOCK(" + lock + ")")))
-      execute(fmt::format("KILL {}", owner), sql_statement_deadline);
+    if (const auto owner = count_in(value("SELECT IS_USED_LOCK(" + lock + ")")))
+      execute(fmt::format("KILL {}", owner), statement_deadline);
   }
   sql_throw(
     ec::busy,
@@ -92,37 +92,38 @@ error sql_attempt(const std::function<void()>& what) {
   return {};
 }
 
-std::string sql_quoted_text(std::string_view text) {
+std::string quoted_text(std::string_view text) {
   auto result = std::string{"'"};
   for (const auto x : text)
     result.append(x == '\'' || x == '\\' ? 2 : 1, x);
   return result + "'";
 }
 
-std::uint64_t sql_count_in(std::string_view text) {
+std::uint64_t count_in(std::string_view text) {
   auto result = std::uint64_t{0};
   std::from_chars(text.data(), text.data() + text.size(), result);
   return result;
 }
 
-void sql_set_entry(
-  sql_world& world, const std::string& key, std::optional<std::string> value) {
+void set_entry(
+  sql::world& world, const std::string& key, std::optional<std::string> value) {
   static_cast<void>(world.write(key, std::move(value), world.read(key).version));
 }
 
-void sql_require_group(const sql_all_roles& all, const std::string& group) {
+void require_group(const all_roles& all, const std::string& group) {
   if (!all.contains(group))
     sql_throw(
       ec::not_found,
       fmt::format("no group '{}' of database servers; 'sql status' lists them", group));
 }
 
-sql_map sql_current_map(sql_world& world) {
-  return sql_value_of(read_sql_map(world.read(std::string{sql_map_key}).value));
+sharding_map current_map(sql::world& world) {
+  return sql_value_of(read_sql_map(world.read(std::string{map_key}).value));
 }
 
-sql_map sql_change_map(sql_world& world, const std::function<void(sql_map&)>& change) {
-  const auto key = std::string{sql_map_key};
+sharding_map
+sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& change) {
+  const auto key = std::string{map_key};
   for (auto i = 0; i < map_attempts; ++i) {
     const auto stored = world.read(key);
     const auto before = sql_value_of(read_sql_map(stored.value));
@@ -143,8 +144,8 @@ sql_map sql_change_map(sql_world& world, const std::function<void(sql_map&)>& ch
   sql_throw(ec::busy, "others change the map of SQL databases; try again");
 }
 
-void sql_await_nodes(
-  sql_world& world, std::uint64_t version, duration deadline, bool until_unused) {
+void await_nodes(
+  sql::world& world, std::uint64_t version, duration deadline, bool until_unused) {
   const auto end = world.now() + deadline;
   for (auto pause = duration{5ms};; pause = std::min(2 * pause, duration{100ms})) {
     auto reason = std::string{};
@@ -160,7 +161,7 @@ void sql_await_nodes(
   }
 }
 
-void sql_require_new_nodes(sql_world& world) {
+void require_new_nodes(sql::world& world) {
   for (const auto& x : world.ask_nodes(3s, {}))
     if (x.is_old)
       sql_throw(
@@ -169,21 +170,21 @@ void sql_require_new_nodes(sql_world& world) {
           "the node {} has a release that does not know the map of SQL databases; upgrade "
           "it first",
           x.name));
-    else if (!x.trouble.empty())
+    else if (!x.failure.empty())
       sql_throw(
         ec::unreachable, fmt::format(
                            "the node {} does not answer, so its release is unknown: {}",
-                           x.name, x.trouble));
+                           x.name, x.failure));
 }
 
-sql_link& sql_links::to(std::string_view group) {
+server_link& links::to(std::string_view group) {
   if (const auto found = links_.find(group); found != links_.end())
     return *found->second;
   auto link = world_.connect(std::string{group});
   return *links_.emplace(group, std::move(link)).first->second;
 }
 
-std::vector<std::string> sql_databases_at(sql_link& link) {
+std::vector<std::string> databases_at(server_link& link) {
   auto result = std::vector<std::string>{};
   for (auto& row : link.run("SHOW DATABASES"))
     if (auto& x = row.at(0); !is_sql_server_database(x) && !x.starts_with("#mysql50#"))
@@ -191,7 +192,7 @@ std::vector<std::string> sql_databases_at(sql_link& link) {
   return result;
 }
 
-std::string sql_shown_line(std::string_view text, std::size_t characters_max) {
+std::string shown_line(std::string_view text, std::size_t characters_max) {
   auto result = std::string{};
   for (text = without_spaces(text); !text.empty(); --characters_max) {
     if (characters_max == 0)
@@ -208,4 +209,4 @@ std::string sql_shown_line(std::string_view text, std::size_t characters_max) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

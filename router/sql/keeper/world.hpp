@@ -1,7 +1,7 @@
 /// What a *task* of the keeper can use: the catalog, the masters of the groups, the nodes.
 ///
 /// A task is a plain function that runs at the catalog's master, on a stack of its own. A
-/// call of `sql_world` or `sql_link` returns when its result is there. Other tasks run
+/// call of `world` or `server_link` returns when its result is there. Other tasks run
 /// meanwhile, and only then, so tasks need no mutex. Tests pass a model.
 ///
 /// - A call that fails throws `known_failure`. `sql_attempt` turns that into a value.
@@ -29,14 +29,14 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr auto sql_statement_deadline = duration{std::chrono::seconds{30}};
+inline constexpr auto statement_deadline = duration{std::chrono::seconds{30}};
 
 /// Rows in which NULL is an empty text.
 using sql_texts = std::vector<std::vector<std::string>>;
 
-struct sql_linked_server {
+struct linked_server {
   std::string group{};
   actors::address address{};
   std::uint64_t epoch = 0; ///< Of the group's roles.
@@ -47,26 +47,26 @@ struct sql_linked_server {
 
 /// A connection with troupe's own account to the master of a group. Its session has utf8mb4,
 /// an empty `sql_mode`, UTC and autocommit. It is closed when the object is destroyed.
-class sql_link {
+class server_link {
 public:
-  sql_link() = default;
-  sql_link(const sql_link&) = delete;
-  sql_link& operator=(const sql_link&) = delete;
-  virtual ~sql_link() = default;
+  server_link() = default;
+  server_link(const server_link&) = delete;
+  server_link& operator=(const server_link&) = delete;
+  virtual ~server_link() = default;
 
-  [[nodiscard]] virtual const sql_linked_server& server() const = 0;
+  [[nodiscard]] virtual const linked_server& server() const = 0;
 
   /// Executes one statement. An error of the server is in the result.
   ///
   /// Throws ec::link_lost if the connection ends, if the server is not the master any more,
   /// or after `deadline`. The outcome is then unknown, and all later calls throw too.
-  virtual sql_result execute(std::string_view statement, duration deadline) = 0;
+  virtual query_result execute(std::string_view statement, duration deadline) = 0;
 
   /// The same, but an error of the server throws ec::wrong_state.
-  sql_texts run(std::string_view statement, duration deadline = sql_statement_deadline);
+  sql_texts run(std::string_view statement, duration deadline = statement_deadline);
 
   /// The first value of the first row. Empty if there is none.
-  std::string value(std::string_view query, duration deadline = sql_statement_deadline);
+  std::string value(std::string_view query, duration deadline = statement_deadline);
 
   /// Takes the server's lock `name`. Ends the connection that has it, and waits until the
   /// last statement of that connection has ended. To exclude a former keeper, call this, and
@@ -84,10 +84,10 @@ struct sql_stored {
 };
 
 /// The answer of a node to `SqlUsersQuery`.
-struct sql_node_state {
+struct node_state {
   std::string name{};
-  std::string trouble{}; ///< Not empty: it has not answered.
-  bool is_old = false;   ///< Its release does not know the map. It has a `trouble` too.
+  std::string failure{}; ///< Not empty: it has not answered.
+  bool is_old = false;   ///< Its release does not know the map. It has a `failure` too.
   bool has_port = false;
   std::uint64_t map_version = 0;
   std::uint32_t users = 0;
@@ -95,19 +95,19 @@ struct sql_node_state {
   bool contests_ids = false;
 };
 
-struct sql_alert_kind {
+struct alert_kind {
   const char* condition = "";
   bool is_critical = false; ///< Otherwise a warning.
 };
 
-using sql_all_roles = std::map<std::string, sql_published_roles, std::less<>>;
+using all_roles = std::map<std::string, published_roles, std::less<>>;
 
-class sql_world {
+class world {
 public:
-  sql_world() = default;
-  sql_world(const sql_world&) = delete;
-  sql_world& operator=(const sql_world&) = delete;
-  virtual ~sql_world() = default;
+  world() = default;
+  world(const world&) = delete;
+  world& operator=(const world&) = delete;
+  virtual ~world() = default;
 
   [[nodiscard]] virtual time_point now() const = 0;
   [[nodiscard]] virtual wall_point wall_time() const = 0;
@@ -125,11 +125,12 @@ public:
   // -- servers
 
   /// The present roles of all groups.
-  [[nodiscard]] virtual sql_all_roles groups() const = 0;
+  [[nodiscard]] virtual all_roles groups() const = 0;
 
   /// Waits some seconds for a master. Throws ec::not_found if there is no such group, and
   /// ec::unreachable if it has no master that lets troupe in.
-  [[nodiscard]] virtual std::unique_ptr<sql_link> connect(const std::string& group) = 0;
+  [[nodiscard]] virtual std::unique_ptr<server_link> connect(const std::string& group)
+    = 0;
 
   // -- the catalog. A value has at most 48 KiB.
 
@@ -153,15 +154,15 @@ public:
 
   /// Asks each node that is alive or suspect once, for at most `deadline`.
   /// @param ids as in `SqlUsersQuery`. May be empty.
-  [[nodiscard]] virtual std::vector<sql_node_state>
-  ask_nodes(duration deadline, const sql_id_wish& ids) = 0;
+  [[nodiscard]] virtual std::vector<node_state>
+  ask_nodes(duration deadline, const id_wish& ids) = 0;
 
   /// Increases when a node dies, leaves or restarts.
   [[nodiscard]] virtual std::uint64_t departures() const = 0;
 
   /// Raises an alert, or ends it if `text` is empty. It also ends with this keeper.
   virtual void
-  alert(const sql_alert_kind& kind, const std::string& subject, const std::string& text)
+  alert(const alert_kind& kind, const std::string& subject, const std::string& text)
     = 0;
 
   /// Writes to the log and the journal.
@@ -181,25 +182,25 @@ T sql_value_of(expected<T> x) {
 /// Returns the failure that `what` throws, or none.
 [[nodiscard]] error sql_attempt(const std::function<void()>& what);
 
-/// A text as a literal, for the session of a `sql_link`.
-[[nodiscard]] std::string sql_quoted_text(std::string_view text);
+/// A text as a literal, for the session of a `server_link`.
+[[nodiscard]] std::string quoted_text(std::string_view text);
 
 /// Makes any bytes one line of UTF-8. After `characters_max`, it ends with "...".
-[[nodiscard]] std::string sql_shown_line(
-  std::string_view text, std::size_t characters_max = std::string_view::npos);
+[[nodiscard]] std::string
+shown_line(std::string_view text, std::size_t characters_max = std::string_view::npos);
 
 /// 0 if the text is no number.
-[[nodiscard]] std::uint64_t sql_count_in(std::string_view text);
+[[nodiscard]] std::uint64_t count_in(std::string_view text);
 
 /// Replaces or deletes an entry of the catalog, unless another task does so at the same time.
-void sql_set_entry(
-  sql_world& world, const std::string& key, std::optional<std::string> value);
+void set_entry(
+  sql::world& world, const std::string& key, std::optional<std::string> value);
 
 /// Throws ec::not_found if there is no such group.
-void sql_require_group(const sql_all_roles& all, const std::string& group);
+void require_group(const all_roles& all, const std::string& group);
 
 /// The map as the catalog has it now.
-[[nodiscard]] sql_map sql_current_map(sql_world& world);
+[[nodiscard]] sharding_map current_map(sql::world& world);
 
 /// Reads the map, lets `change` alter it, and writes it with a higher `version` unless it is
 /// unchanged or another one was written meanwhile. In that case it begins again. Returns the
@@ -207,29 +208,30 @@ void sql_require_group(const sql_all_roles& all, const std::string& group);
 ///
 /// `change` must check its preconditions in the map that it gets, and throw if they do not
 /// hold. So a former keeper cannot undo anything.
-sql_map sql_change_map(sql_world& world, const std::function<void(sql_map&)>& change);
+sharding_map
+sql_change_map(sql::world& world, const std::function<void(sharding_map&)>& change);
 
 /// Asks the nodes until all ports follow at least `version` of the map and, with
 /// `until_unused`, have no users of held schemas. After `deadline`, throws
 /// ec::deadline_exceeded and names a node.
-void sql_await_nodes(
-  sql_world& world, std::uint64_t version, duration deadline, bool until_unused = false);
+void await_nodes(
+  sql::world& world, std::uint64_t version, duration deadline, bool until_unused = false);
 
 /// Throws ec::version_mismatch if a node has a release that does not know the map.
-void sql_require_new_nodes(sql_world& world);
+void require_new_nodes(sql::world& world);
 
 /// Connections to the masters, made when they are first needed.
-class sql_links {
+class links {
 public:
-  explicit sql_links(sql_world& world) : world_{world} {}
-  [[nodiscard]] sql_link& to(std::string_view group);
+  explicit links(sql::world& world) : world_{world} {}
+  [[nodiscard]] server_link& to(std::string_view group);
 
 private:
-  sql_world& world_;
-  std::map<std::string, std::unique_ptr<sql_link>, std::less<>> links_;
+  sql::world& world_;
+  std::map<std::string, std::unique_ptr<server_link>, std::less<>> links_;
 };
 
 /// The databases of a server, without those of the system.
-[[nodiscard]] std::vector<std::string> sql_databases_at(sql_link& link);
+[[nodiscard]] std::vector<std::string> databases_at(server_link& link);
 
-} // namespace troupe::router
+} // namespace troupe::sql

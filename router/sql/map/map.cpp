@@ -1,33 +1,33 @@
 #include "router/sql/map/map.hpp"
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 #include <zlib.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-const sql_table_column* sql_table_layout::column(std::string_view name) const {
-  const auto found = std::ranges::find_if(columns, [name](const sql_table_column& x) {
+const table_column* table_layout::column(std::string_view name) const {
+  const auto found = std::ranges::find_if(columns, [name](const table_column& x) {
     return x.name.size() == name.size() && sql_id(x.name) == sql_id(name);
   });
   return found == columns.end() ? nullptr : &*found;
 }
 
-const sql_table_column* sql_table_layout::id_column() const {
-  const auto found = std::ranges::find(columns, true, &sql_table_column::is_id);
+const table_column* table_layout::id_column() const {
+  const auto found = std::ranges::find(columns, true, &table_column::is_id);
   return found == columns.end() ? nullptr : &*found;
 }
 
-const sql_sharded_database* sql_map::find(std::string_view database) const {
+const sharded_database* sharding_map::find(std::string_view database) const {
   const auto found = sharded.find(database);
   return found == sharded.end() ? nullptr : &found->second;
 }
 
-const sql_table_layout*
-sql_map::find(std::string_view database, std::string_view table) const {
+const table_layout*
+sharding_map::find(std::string_view database, std::string_view table) const {
   const auto* all = find(database);
   if (all == nullptr)
     return nullptr;
@@ -35,32 +35,32 @@ sql_map::find(std::string_view database, std::string_view table) const {
   return found == all->tables.end() ? nullptr : &found->second;
 }
 
-std::string_view sql_map::group_of(std::string_view schema) const {
+std::string_view sharding_map::group_of(std::string_view schema) const {
   const auto found = groups.find(schema);
   return found == groups.end() ? std::string_view{} : found->second;
 }
 
-std::string_view sql_map::database_of(std::string_view schema) const {
+std::string_view sharding_map::database_of(std::string_view schema) const {
   for (auto at = schema.find("__"); at != schema.npos; at = schema.find("__", at + 1))
     if (const auto found = sharded.find(schema.substr(0, at)); found != sharded.end())
       return found->first;
   return {};
 }
 
-std::vector<std::string> sql_map::schemas_of(std::string_view database) const {
+std::vector<std::string> sharding_map::schemas_of(std::string_view database) const {
   auto result = std::vector<std::string>{};
   const auto* all = find(database);
   if (all == nullptr)
     return result;
   for (std::uint32_t i = 0; i < all->slots; ++i)
-    result.push_back(sql_slot_schema(database, i, all->slots));
+    result.push_back(slot_schema(database, i, all->slots));
   for (const auto& x : all->tables)
     if (!x.second.schema.empty() && std::ranges::count(result, x.second.schema) == 0)
       result.push_back(x.second.schema);
   return result;
 }
 
-std::vector<std::string> sql_map::databases() const {
+std::vector<std::string> sharding_map::databases() const {
   auto result = std::vector<std::string>{};
   for (const auto& x : groups)
     if (database_of(x.first).empty())
@@ -68,7 +68,7 @@ std::vector<std::string> sql_map::databases() const {
   return result;
 }
 
-bool sql_map::uses(std::string_view database, std::string_view group) const {
+bool sharding_map::uses(std::string_view database, std::string_view group) const {
   if (group_of(database) == group)
     return true;
   if (find(database) == nullptr)
@@ -81,8 +81,8 @@ bool sql_map::uses(std::string_view database, std::string_view group) const {
   return false;
 }
 
-sql_map sql_map::part_of(const std::string& database) const {
-  auto result = sql_map{};
+sharding_map sharding_map::part_of(const std::string& database) const {
+  auto result = sharding_map{};
   result.groups[database] = group_of(database);
   for (const auto& x : schemas_of(database))
     result.groups[x] = group_of(x);
@@ -91,13 +91,13 @@ sql_map sql_map::part_of(const std::string& database) const {
   return result;
 }
 
-bool sql_map::lags(
+bool sharding_map::lags(
   std::string_view database, std::uint64_t marked, std::string_view group) const {
   return !groups.contains(database)
          || (marked > version && (group.empty() || uses(database, group)));
 }
 
-std::string sql_text_for_outdated(std::string_view database) {
+std::string text_for_outdated(std::string_view database) {
   return fmt::format(
     "the servers have a newer map of '{}' than this node. If that lasts, and no other cluster "
     "uses them, use 'sql adopt' in the troupe shell",
@@ -105,7 +105,7 @@ std::string sql_text_for_outdated(std::string_view database) {
 }
 
 std::string
-sql_slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots) {
+slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots) {
   auto result = std::string{database}.append("__");
   if (slots > 100)
     result += static_cast<char>('0' + slot / 100);
@@ -121,7 +121,7 @@ bool is_named_as_sql_slot(std::string_view schema, std::string_view database) {
          && schema.find_first_not_of("0123456789", number) == schema.npos;
 }
 
-std::string sql_trial_schema(std::string_view database) {
+std::string trial_schema(std::string_view database) {
   return fmt::format("{}__try", database);
 }
 
@@ -130,11 +130,11 @@ std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots) {
   return static_cast<std::uint32_t>(::crc32_z(0, bytes, key.size()) % slots);
 }
 
-std::string sql_quoted_name(std::string_view name) {
+std::string quoted_name(std::string_view name) {
   auto result = std::string{'`'};
   for (const auto x : name)
     result.append(x == '`' ? 2 : 1, x);
   return result + '`';
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

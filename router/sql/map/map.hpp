@@ -11,16 +11,16 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr std::uint32_t sql_slots_max = 256;
+inline constexpr std::uint32_t slots_max = 256;
 
-/// The ids that a program has given to new rows, and their slots: `sql_slots_max` if unknown.
+/// The ids that a program has given to new rows, and their slots: `slots_max` if unknown.
 /// A negative id is in two's complement.
 using sql_given_ids = std::map<std::uint64_t, std::uint32_t>;
 
 /// A column, as far as routing depends on it.
-struct sql_table_column {
+struct table_column {
   enum class kind : std::uint8_t {
     other,
     integer,
@@ -38,11 +38,11 @@ struct sql_table_column {
   /// Its default or ON UPDATE may give another value each time, as UUID() does. The present
   /// time does not count.
   bool has_varying_default = false;
-  bool operator==(const sql_table_column&) const = default;
+  bool operator==(const table_column&) const = default;
 };
 
 /// A table that `sql table` has named. All others are ordinary tables of the home schema.
-struct sql_table_layout {
+struct table_layout {
   enum class kind : std::uint8_t {
     split,  ///< Each slot has the rows of its keys.
     global, ///< The home schema and each slot have all rows.
@@ -52,27 +52,27 @@ struct sql_table_layout {
   kind what = kind::split;
   std::string key{};    ///< The name of a column, which the table may lack so far.
   std::string schema{}; ///< For `apart`.
-  std::vector<sql_table_column> columns{}; ///< Empty: the table does not exist.
+  std::vector<table_column> columns{}; ///< Empty: the table does not exist.
 
   /// Names of columns have no letter case. Null if there is none.
-  [[nodiscard]] const sql_table_column* column(std::string_view name) const;
-  [[nodiscard]] const sql_table_column* id_column() const;
-  bool operator==(const sql_table_layout&) const = default;
+  [[nodiscard]] const table_column* column(std::string_view name) const;
+  [[nodiscard]] const table_column* id_column() const;
+  bool operator==(const table_layout&) const = default;
 };
 
-struct sql_sharded_database {
+struct sharded_database {
   std::uint32_t slots = 0;
-  std::map<std::string, sql_table_layout, std::less<>> tables{};
+  std::map<std::string, table_layout, std::less<>> tables{};
 
   /// The job that changes its tables. 0: none. Meanwhile none of its schemas may be held.
   std::uint64_t job = 0;
 
   /// Increases when a job begins. A move that has begun before has to begin again.
   std::uint64_t jobs_begun = 0;
-  bool operator==(const sql_sharded_database&) const = default;
+  bool operator==(const sharded_database&) const = default;
 };
 
-struct sql_map {
+struct sharding_map {
   std::uint64_t version = 0; ///< Increases with each change.
 
   /// The group of each schema of a sharded database, and of each database that was placed or
@@ -80,16 +80,16 @@ struct sql_map {
   std::map<std::string, std::string, std::less<>> groups{};
 
   /// By their names, which are ASCII, as those of their tables and keys.
-  std::map<std::string, sql_sharded_database, std::less<>> sharded{};
+  std::map<std::string, sharded_database, std::less<>> sharded{};
 
   /// Schemas whose move is about to be decided. New statements for them wait.
   std::set<std::string, std::less<>> held{};
 
   /// Null if it is not sharded.
-  [[nodiscard]] const sql_sharded_database* find(std::string_view database) const;
+  [[nodiscard]] const sharded_database* find(std::string_view database) const;
 
   /// Null for an ordinary table.
-  [[nodiscard]] const sql_table_layout*
+  [[nodiscard]] const table_layout*
   find(std::string_view database, std::string_view table) const;
 
   /// Empty if the map does not say.
@@ -108,22 +108,22 @@ struct sql_map {
   [[nodiscard]] bool uses(std::string_view database, std::string_view group) const;
 
   /// The schemas and tables of one database, without version, job and holds.
-  [[nodiscard]] sql_map part_of(const std::string& database) const;
+  [[nodiscard]] sharding_map part_of(const std::string& database) const;
 
   /// Whether a mark of that version (keeper/marks.hpp) outdates this map. One in a `group` that
   /// the database does not use does not, because those servers may come from another cluster.
   [[nodiscard]] bool lags(
     std::string_view database, std::uint64_t marked, std::string_view group = {}) const;
 
-  bool operator==(const sql_map&) const = default;
+  bool operator==(const sharding_map&) const = default;
 };
 
 /// "shop__07". All slots of a database have as many digits: two, or three.
 [[nodiscard]] std::string
-sql_slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots);
+slot_schema(std::string_view database, std::uint32_t slot, std::uint32_t slots);
 
 /// The schema in which a job's statement is tried first: "shop__try".
-[[nodiscard]] std::string sql_trial_schema(std::string_view database);
+[[nodiscard]] std::string trial_schema(std::string_view database);
 
 /// Whether a schema has the name that a slot of the database would have.
 [[nodiscard]] bool
@@ -133,9 +133,9 @@ is_named_as_sql_slot(std::string_view schema, std::string_view database);
 [[nodiscard]] std::uint32_t sql_slot_of(std::string_view key, std::uint32_t slots);
 
 /// Why a database for which the map `lags` is not used.
-[[nodiscard]] std::string sql_text_for_outdated(std::string_view database);
+[[nodiscard]] std::string text_for_outdated(std::string_view database);
 
 /// A name in backticks.
-[[nodiscard]] std::string sql_quoted_name(std::string_view name);
+[[nodiscard]] std::string quoted_name(std::string_view name);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -5,7 +5,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -16,18 +16,18 @@ bool is_known_layout(const sql::v1::TableLayout& x) {
   return sql::v1::TableLayout::Kind_IsValid(x.kind());
 }
 
-sql_table_layout layout_from_wire(const sql::v1::TableLayout& x) {
-  auto result = sql_table_layout{
-    static_cast<sql_table_layout::kind>(x.kind()), x.key(), x.schema()};
+table_layout layout_from_wire(const sql::v1::TableLayout& x) {
+  auto result
+    = table_layout{static_cast<table_layout::kind>(x.kind()), x.key(), x.schema()};
   for (const auto& each : x.columns())
     result.columns.push_back(
-      {each.name(), static_cast<sql_table_column::kind>(each.kind()), each.size(),
+      {each.name(), static_cast<table_column::kind>(each.kind()), each.size(),
        each.is_unsigned(), each.is_id(), each.is_invisible(),
        each.has_varying_default()});
   return result;
 }
 
-void layout_to_wire(const sql_table_layout& x, sql::v1::TableLayout& to) {
+void layout_to_wire(const table_layout& x, sql::v1::TableLayout& to) {
   to.set_kind(static_cast<sql::v1::TableLayout::Kind>(x.what));
   to.set_key(x.key);
   to.set_schema(x.schema);
@@ -45,18 +45,18 @@ void layout_to_wire(const sql_table_layout& x, sql::v1::TableLayout& to) {
 
 } // namespace
 
-expected<sql_map> read_sql_map(std::string_view value) {
+expected<sharding_map> read_sql_map(std::string_view value) {
   const auto malformed
     = [] { return fail(ec::malformed, "the map of SQL databases cannot be read"); };
   auto record = sql::v1::MapRecord{};
   if (!record.ParseFromArray(value.data(), static_cast<int>(value.size())))
     return malformed();
-  auto result = sql_map{.version = record.version()};
+  auto result = sharding_map{.version = record.version()};
   for (const auto& x : record.groups())
     result.groups.emplace(x.first, x.second);
   result.held.insert(record.held().begin(), record.held().end());
   for (const auto& x : record.sharded()) {
-    if (x.second.slots() == 0 || x.second.slots() > sql_slots_max)
+    if (x.second.slots() == 0 || x.second.slots() > slots_max)
       return malformed();
     auto& database = result.sharded[x.first];
     database = {x.second.slots(), {}, x.second.job(), x.second.jobs_begun()};
@@ -69,7 +69,7 @@ expected<sql_map> read_sql_map(std::string_view value) {
   return result;
 }
 
-std::string print_sql_map(const sql_map& x) {
+std::string print_sql_map(const sharding_map& x) {
   auto record = sql::v1::MapRecord{};
   record.set_version(x.version);
   for (const auto& [schema, group] : x.groups)
@@ -94,4 +94,4 @@ std::string print_sql_map(const sql_map& x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

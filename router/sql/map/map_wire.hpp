@@ -7,14 +7,14 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr auto sql_map_key = std::string_view{"sql-map"};
+inline constexpr auto map_key = std::string_view{"sql-map"};
 
 /// Fails with ec::malformed.
-[[nodiscard]] expected<sql_map> read_sql_map(std::string_view value);
+[[nodiscard]] expected<sharding_map> read_sql_map(std::string_view value);
 
 /// Equal maps give equal bytes.
-[[nodiscard]] std::string print_sql_map(const sql_map& x);
+[[nodiscard]] std::string print_sql_map(const sharding_map& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

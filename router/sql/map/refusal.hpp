@@ -7,14 +7,14 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr auto sql_not_supported = std::uint16_t{1235};
+inline constexpr auto not_supported = std::uint16_t{1235};
 
 /// Both parts are sentences without a full stop.
 [[nodiscard]] inline sql_error
 sql_refusal(std::string_view reason, std::string_view remedy) {
-  return {sql_not_supported, "42000", std::string{reason}.append(". ").append(remedy)};
+  return {not_supported, "42000", std::string{reason}.append(". ").append(remedy)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,21 +2,20 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-sql_slot_text::sql_slot_text(
-  std::string text, std::string_view schema, const sql_syntax& syntax)
+slot_text::slot_text(std::string text, std::string_view schema, const sql::syntax& syntax)
     : text_{std::move(text)}, name_bytes_{schema.size()} {
-  auto words = sql_words{text_, syntax};
-  auto before = sql_word{};
-  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next()) {
-    if (x.is(".") && before.what == sql_word::kind::quoted && before.inner == schema)
+  auto words = lexer{text_, syntax};
+  auto before = lexeme{};
+  for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next()) {
+    if (x.is(".") && before.what == lexeme::kind::quoted && before.inner == schema)
       names_.push_back(static_cast<std::size_t>(before.inner.data() - text_.data()));
     before = x;
   }
 }
 
-std::string sql_slot_text::in(std::string_view schema) const {
+std::string slot_text::in(std::string_view schema) const {
   auto result = std::string{};
   auto done = std::size_t{0};
   for (const auto at : names_) {
@@ -26,4 +25,4 @@ std::string sql_slot_text::in(std::string_view schema) const {
   return result.append(text_, done);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

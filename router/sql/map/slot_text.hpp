@@ -1,21 +1,21 @@
 /// A statement that is the same in each slot, but for the name of the schema.
 #pragma once
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_slot_text {
+class slot_text {
 public:
-  sql_slot_text() = default;
+  slot_text() = default;
 
   /// @param text names `schema` in backticks, and with a dot behind it.
-  sql_slot_text(std::string text, std::string_view schema, const sql_syntax& syntax);
+  slot_text(std::string text, std::string_view schema, const sql::syntax& syntax);
 
   [[nodiscard]] std::string in(std::string_view schema) const;
 
@@ -25,4 +25,4 @@ private:
   std::size_t name_bytes_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

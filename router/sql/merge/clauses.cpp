@@ -11,18 +11,18 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
-using planning::sql_block;
-using planning::sql_range;
-using planning::sql_tokens;
+using planning::block;
+using planning::range;
+using planning::token_list;
 
 /// Whether the statement has only the clauses that a merge handles, once and in their order.
-bool has_only_known_clauses(const sql_tokens& words, const sql_block& x) {
+bool has_only_known_clauses(const token_list& words, const block& x) {
   auto at = x.list.end;
-  const auto follows = [&at](sql_range clause, std::size_t keywords) {
+  const auto follows = [&at](range clause, std::size_t keywords) {
     return clause.empty() || std::exchange(at, clause.end) + keywords == clause.first;
   };
   return words.is(0, "select") && !x.from.empty() && follows(x.from, 1)
@@ -31,18 +31,18 @@ bool has_only_known_clauses(const sql_tokens& words, const sql_block& x) {
          && at == words.size();
 }
 
-std::string optimizer_hints(const sql_tokens& words) {
+std::string optimizer_hints(const token_list& words) {
   auto gap = words.text().substr(words[0].end, words[1].begin - words[0].end);
   gap.remove_prefix(std::min(gap.size(), gap.find_first_not_of(" \t\r\n")));
   const auto has_hints = words.syntax().is_mysql && gap.starts_with("/*+");
   return has_hints ? fmt::format("{} ", gap.substr(0, gap.find("*/") + 2)) : "";
 }
 
-std::optional<row_limit> read_limit(const sql_tokens& words, const sql_block& x) {
+std::optional<row_limit> read_limit(const token_list& words, const block& x) {
   auto result = row_limit{.is_written = x.has_limit};
   auto at = x.limit.first;
   auto is_valid = true;
-  const auto take = [&](std::initializer_list<planning::sql_keyword> any) {
+  const auto take = [&](std::initializer_list<planning::keyword> any) {
     const auto is_there = words.is(at, any);
     at += is_there ? 1 : 0;
     return is_there;
@@ -79,11 +79,11 @@ std::optional<row_limit> read_limit(const sql_tokens& words, const sql_block& x)
   return is_valid && at == x.limit.end ? std::optional{result} : std::nullopt;
 }
 
-source source_of(const planning::sql_source& x, const sql_sharded_database& database) {
+source source_of(const planning::sql_source& x, const sharded_database& database) {
   auto result = source{.alias = lower_case(x.alias)};
   if (const auto found = database.tables.find(x.table.name);
       found != database.tables.end()) {
-    if (found->second.what == sql_table_layout::kind::split)
+    if (found->second.what == table_layout::kind::split)
       result.key = lower_case(found->second.key);
     for (const auto& column : found->second.columns)
       result.columns.push_back(lower_case(column.name));
@@ -91,16 +91,16 @@ source source_of(const planning::sql_source& x, const sql_sharded_database& data
   return result;
 }
 
-void take_expressions(clauses& to, const sql_block& block) {
+void take_expressions(clauses& to, const planning::block& block) {
   const auto& words = to.words;
   to.all = tokens_of(words);
   const auto part
-    = [&to](sql_range x) { return std::span{to.all}.subspan(x.first, x.size()); };
-  const auto expression = [&part](sql_range x) {
+    = [&to](range x) { return std::span{to.all}.subspan(x.first, x.size()); };
+  const auto expression = [&part](range x) {
     mark_roles(part(x));
     return part(x);
   };
-  const auto terms = [&](sql_range list) {
+  const auto terms = [&](range list) {
     auto result = std::vector<sort_term>{};
     for (auto x : words.split(list)) {
       x.end -= x.size() > 1 && words.is(x.end - 1, {"asc", "desc"}) ? 1 : 0;
@@ -146,15 +146,15 @@ std::string clauses::with_limit(std::uint64_t count) const {
     offset_of(last) + last.raw.size(), fmt::format(" LIMIT {} ", count));
 }
 
-std::variant<sql_error, std::unique_ptr<clauses>> read_clauses(const sql_merge_query& x) {
+std::variant<sql_error, std::unique_ptr<clauses>> read_clauses(const merge_query& x) {
   auto result = std::make_unique<clauses>(x);
   const auto& words = result->words;
-  const auto tree = planning::read_sql_query({words, sql_map{}}, {0, words.size()});
+  const auto tree = planning::read_sql_query({words, sharding_map{}}, {0, words.size()});
   if (
     !tree || words.is_shortened() || !has_only_known_clauses(words, tree->blocks.front()))
     return cannot_merge("a SELECT of this form", "Check its syntax");
   const auto& block = tree->blocks.front();
-  const auto has = [&words](sql_range range, planning::sql_keyword word) {
+  const auto has = [&words](planning::range range, planning::keyword word) {
     return words.find(range, {word}) != range.end;
   };
   if (has(block.group, "with") || has(block.order, "with"))
@@ -184,4 +184,4 @@ sql_error cannot_merge(std::string_view what, std::string_view remedy) {
                    : fmt::format("{}, or give the key one value in WHERE", remedy));
 }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

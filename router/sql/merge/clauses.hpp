@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 inline constexpr auto all_rows = std::numeric_limits<std::uint64_t>::max();
 
@@ -52,8 +52,7 @@ struct row_limit {
 
 /// Its members point into each other, so it stays in its place.
 struct clauses {
-  explicit clauses(const sql_merge_query& x)
-      : text{x.text}, words{text, x.syntax, false} {}
+  explicit clauses(const merge_query& x) : text{x.text}, words{text, x.syntax, false} {}
   clauses(const clauses&) = delete;
   clauses& operator=(const clauses&) = delete;
 
@@ -62,7 +61,7 @@ struct clauses {
   [[nodiscard]] std::string with_limit(std::uint64_t count) const;
 
   std::string text;
-  planning::sql_tokens words;
+  planning::token_list words;
   std::vector<token> all;
 
   std::string options; ///< Optimizer hints and STRAIGHT_JOIN, with a final blank.
@@ -70,7 +69,7 @@ struct clauses {
   bool counts_all = false; ///< SQL_CALC_FOUND_ROWS
   std::vector<select_item> items;
   std::vector<source> sources;
-  tokens from; ///< This one and the next five are as in `sql_block`.
+  tokens from; ///< This one and the next five are as in `block`.
   tokens where;
   tokens grouping;
   tokens having;
@@ -83,9 +82,9 @@ struct clauses {
 
 /// Returns a refusal for what no merge can answer, such as ROLLUP.
 [[nodiscard]] std::variant<sql_error, std::unique_ptr<clauses>>
-read_clauses(const sql_merge_query& x);
+read_clauses(const merge_query& x);
 
 /// The refusal of `what`, which a statement may have if it goes to one slot.
 [[nodiscard]] sql_error cannot_merge(std::string_view what, std::string_view remedy = {});
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

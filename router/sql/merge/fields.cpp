@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
@@ -19,7 +19,7 @@ constexpr std::uint16_t enum_or_set_flags = 0x900;
 // Fewer decimals than these are fixed.
 constexpr std::uint8_t floating_decimals = 31;
 
-value_type::kind kind_of(const sql_column_definition& x) {
+value_type::kind kind_of(const column_definition& x) {
   using enum value_type::kind;
   switch (x.type) {
     case 1:  // TINY
@@ -137,7 +137,7 @@ std::optional<std::string> declared_type(const field& x, bool is_mysql) {
 
 } // namespace
 
-value_type type_of(const sql_column_definition& x) {
+value_type type_of(const column_definition& x) {
   const auto is_fixed = x.decimals < floating_decimals;
   const auto what = kind_of(x);
   return {
@@ -175,7 +175,7 @@ std::optional<std::string> encode(field::form how, std::string_view value) {
     case field::form::real:
       return encode_real(value);
     case field::form::hex:
-      return sql_hex_digits(value);
+      return hex_digits(value);
     case field::form::moment:
     case field::form::address:
       break;
@@ -232,4 +232,4 @@ json_table(const std::vector<field>& fields, std::string_view rows, bool is_mysq
   return result;
 }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 inline constexpr std::size_t decimal_digits_max = 65;
 
@@ -48,7 +48,7 @@ struct value_type {
   }
 };
 
-[[nodiscard]] value_type type_of(const sql_column_definition& x);
+[[nodiscard]] value_type type_of(const column_definition& x);
 
 /// "latin1" for "latin1_bin".
 [[nodiscard]] std::string_view charset_of(std::string_view collation);
@@ -92,4 +92,4 @@ write_rows(std::vector<field>& fields, const std::vector<sql_values>& rows);
 [[nodiscard]] std::optional<std::string>
 json_table(const std::vector<field>& fields, std::string_view rows, bool is_mysql);
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
@@ -403,7 +403,7 @@ bool is_shown_as_key(const merge_task& task, const value_type& x) {
 /// Replaces the keys in one column of `result` by what the slots have sent for them.
 bool restore_choices(
   const field& key, std::size_t item, const std::vector<sql_values>& rows,
-  sql_result& result, std::size_t column) {
+  query_result& result, std::size_t column) {
   auto shown = std::unordered_map<std::string, const std::optional<std::string>*>{};
   for (const auto& row : rows)
     if (row[key.column])
@@ -421,7 +421,7 @@ bool restore_choices(
 
 /// The sum of DOUBLE(10,2) has two decimals, which no column of the final query could have
 /// without rounding the sums of the slots.
-void fix_scale(sql_result& result, std::size_t column, std::size_t scale) {
+void fix_scale(query_result& result, std::size_t column, std::size_t scale) {
   for (auto& row : result.rows)
     if (
       const auto number
@@ -439,7 +439,7 @@ std::variant<sql_error, final_query> make_final_query(
 
 std::variant<sql_error, std::vector<sql_values>> read_final_result(
   const merge_task& task, const final_query& query, std::vector<sql_values> rows,
-  sql_result result, const std::vector<sql_column_definition>& columns) {
+  query_result result, const std::vector<column_definition>& columns) {
   const auto& outputs = task.form.outputs;
   auto places
     = std::vector<std::size_t>(outputs.size()); // In the result. 0: it is not there.
@@ -485,4 +485,4 @@ sql_error unexpected_result() {
     "character_set_results");
 }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -14,7 +14,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 struct final_query {
   std::string text{};
@@ -31,9 +31,9 @@ struct final_query {
 /// Makes the rows of the answer, with the types of `columns`, from the result of the query.
 [[nodiscard]] std::variant<sql_error, std::vector<sql_values>> read_final_result(
   const merge_task& task, const final_query& query, std::vector<sql_values> rows,
-  sql_result result, const std::vector<sql_column_definition>& columns);
+  query_result result, const std::vector<column_definition>& columns);
 
 /// For a result that does not fit its query, as after a concurrent ALTER TABLE.
 [[nodiscard]] sql_error unexpected_result();
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -16,7 +16,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace merging {
 
@@ -33,7 +33,7 @@ constexpr std::size_t least_row_bytes = sql_header_bytes + 1;
 
 constexpr auto end_of_star = std::string_view{"troupe_end_of_star"};
 
-dialect dialect_of(const sql_merge_query& x) {
+dialect dialect_of(const merge_query& x) {
   const auto names = x.settings.names();
   const auto mode = x.settings.get("sql_mode");
   const auto is_known = std::ranges::find(names, "sql_mode") != names.end();
@@ -48,7 +48,7 @@ dialect dialect_of(const sql_merge_query& x) {
   };
 }
 
-std::string in_backticks(std::string_view name, sql_syntax::pairs charset) {
+std::string in_backticks(std::string_view name, syntax::pairs charset) {
   auto result = std::string{"`"};
   while (!name.empty()) {
     const auto character = name.substr(0, sql_character_bytes(name, charset));
@@ -72,9 +72,9 @@ enum class step : std::uint8_t {
   done,
 };
 
-class slot_merge final : public sql_merge {
+class slot_merge final : public merge {
 public:
-  slot_merge(const sql_merge_query& x, std::unique_ptr<clauses> select)
+  slot_merge(const merge_query& x, std::unique_ptr<clauses> select)
       : schema_{x.schema}, syntax_{x.syntax}, bytes_max_{x.bytes_max},
         needs_all_bits_{x.needs_all_bits}, outer_{x.outer}, select_{std::move(select)},
         items_{select_->items} {
@@ -113,7 +113,7 @@ public:
            && !select_->counts_all && !outer_;
   }
 
-  [[nodiscard]] std::optional<sql_merge_round> next() override {
+  [[nodiscard]] std::optional<merge_round> next() override {
     // Only `take` can fail, so it would have to know which result of the slots is the last one.
     // A refusal that their rows cause waits for the next round instead.
     if (is_gathering_) {
@@ -145,7 +145,7 @@ public:
     return std::nullopt;
   }
 
-  [[nodiscard]] std::optional<sql_error> take(sql_result x) override {
+  [[nodiscard]] std::optional<sql_error> take(query_result x) override {
     const auto fits
       = [&x](const sql_values& row) { return row.size() == x.columns.size(); };
     if (step_ == step::fault)
@@ -175,7 +175,7 @@ public:
     }
   }
 
-  [[nodiscard]] sql_result answer() override { return std::move(answer_); }
+  [[nodiscard]] query_result answer() override { return std::move(answer_); }
   [[nodiscard]] std::uint64_t found_rows() const override { return found_rows_; }
 
   [[nodiscard]] std::vector<std::string> outline() const override {
@@ -219,16 +219,15 @@ private:
     return bytes_max_ / least_row_bytes + 1;
   }
 
-  [[nodiscard]] sql_merge_round
-  in_one_slot(std::string text, std::size_t bytes = 0) const {
+  [[nodiscard]] merge_round in_one_slot(std::string text, std::size_t bytes = 0) const {
     return {
-      sql_merge_round::where::one_slot, sql_slot_text{std::move(text), schema_, syntax_},
+      merge_round::where::one_slot, slot_text{std::move(text), schema_, syntax_},
       bytes + definitions_bytes_max};
   }
 
-  sql_merge_round in_all_slots(const std::string& text, std::size_t bytes) {
+  merge_round in_all_slots(const std::string& text, std::size_t bytes) {
     is_gathering_ = true;
-    return {sql_merge_round::where::slots, sql_slot_text{text, schema_, syntax_}, bytes};
+    return {merge_round::where::slots, slot_text{text, schema_, syntax_}, bytes};
   }
 
   std::optional<sql_error> divide() {
@@ -257,7 +256,7 @@ private:
     return fmt::format("SELECT {} FROM {} LIMIT 0", list, print(select_->from));
   }
 
-  std::optional<sql_error> take_columns(sql_result x) {
+  std::optional<sql_error> take_columns(query_result x) {
     answer_.columns = std::move(x.columns);
     if (task_.limit.count == 0 && !select_->counts_all) {
       finish({});
@@ -270,7 +269,7 @@ private:
     return replace_stars({});
   }
 
-  std::optional<sql_error> take_names(const sql_result& x) {
+  std::optional<sql_error> take_names(const query_result& x) {
     auto widths = std::vector<std::size_t>{0};
     for (const auto& column : x.columns) {
       if (column.name == end_of_star) {
@@ -315,7 +314,7 @@ private:
     return find_types();
   }
 
-  bool add_column_item(const sql_column_definition& x, tokens written) {
+  bool add_column_item(const column_definition& x, tokens written) {
     auto& text = column_texts_.emplace_back();
     if (!x.table.empty())
       text = in_backticks(x.table, syntax_.charset) + '.';
@@ -341,7 +340,7 @@ private:
     return step_ == step::types ? std::nullopt : use_types();
   }
 
-  std::optional<sql_error> take_types(const sql_result& x) {
+  std::optional<sql_error> take_types(const query_result& x) {
     const auto count = task_.types.size();
     if (x.rows.size() != 1 || x.columns.size() != 2 * count + 1)
       return unexpected_result();
@@ -388,7 +387,7 @@ private:
       = select_->with_limit(partial_.is_limited ? task_.limit.end() : rows_max());
   }
 
-  std::optional<sql_error> take_rows(sql_result x) {
+  std::optional<sql_error> take_rows(query_result x) {
     if (answer_.columns.empty()) {
       partial_.width = x.columns.size();
       answer_.columns = std::move(x.columns);
@@ -396,7 +395,7 @@ private:
       return unexpected_result();
     }
     if (x.rows.size() >= rows_max())
-      return sql_merge_too_large(bytes_max_);
+      return merge_too_large(bytes_max_);
     answer_.warnings = std::max(answer_.warnings, x.warnings);
     if (auto failure = take_definitions(x))
       return failure;
@@ -410,7 +409,7 @@ private:
 
   /// A temporary table changes the definitions of columns, and LIMIT 0 does not use any. So
   /// those of the slot with the most rows are closest to what one server would send.
-  std::optional<sql_error> take_definitions(const sql_result& x) {
+  std::optional<sql_error> take_definitions(const query_result& x) {
     const auto is_largest = x.rows.size() >= most_rows_;
     if (task_.form.is_streamed())
       return std::nullopt;
@@ -435,7 +434,7 @@ private:
     return std::nullopt;
   }
 
-  std::optional<sql_error> take_count(const sql_result& x) {
+  std::optional<sql_error> take_count(const query_result& x) {
     const auto count
       = x.rows.size() == 1 ? parse_sql_number(x.rows[0][0].value_or("")) : std::nullopt;
     if (!count)
@@ -476,7 +475,7 @@ private:
     step_ = failure_ ? step::fault : step::merged;
   }
 
-  std::optional<sql_error> take_merged(sql_result x) {
+  std::optional<sql_error> take_merged(query_result x) {
     answer_.warnings = std::max(answer_.warnings, x.warnings);
     auto rows
       = read_final_result(task_, final_, std::move(rows_), std::move(x), answer_.columns);
@@ -496,7 +495,7 @@ private:
              : fmt::format("SELECT 1 FROM DUAL WHERE {}", answer_.rows.size());
   }
 
-  std::optional<sql_error> take_outer(sql_result x) {
+  std::optional<sql_error> take_outer(query_result x) {
     if (outer_->counts && !x.rows.empty()) {
       if (x.rows[0] != sql_values{"0"})
         return unexpected_result();
@@ -525,15 +524,15 @@ private:
   }
 
   std::string schema_;
-  sql_syntax syntax_;
+  sql::syntax syntax_;
   std::size_t bytes_max_;
   bool needs_all_bits_;
-  std::optional<sql_outer_query> outer_;
+  std::optional<outer_query> outer_;
   std::unique_ptr<clauses> select_;
   known_columns known_;
   std::vector<select_item> items_;
   std::deque<std::string> column_texts_; // Of the items that replace stars.
-  std::deque<planning::sql_tokens> column_words_;
+  std::deque<planning::token_list> column_words_;
   std::deque<std::vector<token>> column_tokens_;
   merge_task task_;
 
@@ -546,7 +545,7 @@ private:
   std::vector<sql_values> rows_;
   std::optional<std::uint64_t> counted_;
   final_query final_;
-  sql_result answer_;
+  query_result answer_;
   std::uint64_t found_rows_ = 0;
 };
 
@@ -554,22 +553,21 @@ private:
 
 } // namespace merging
 
-std::variant<sql_error, std::unique_ptr<sql_merge>>
-plan_sql_merge(const sql_merge_query& x) {
+std::variant<sql_error, std::unique_ptr<merge>> plan_sql_merge(const merge_query& x) {
   auto select = merging::read_clauses(x);
   if (auto* failure = std::get_if<sql_error>(&select))
     return std::move(*failure);
   auto result = std::make_unique<merging::slot_merge>(x, std::get<1>(std::move(select)));
   if (auto failure = result->start())
     return std::move(*failure);
-  return std::unique_ptr<sql_merge>{result->only_appends() ? nullptr : std::move(result)};
+  return std::unique_ptr<merge>{result->only_appends() ? nullptr : std::move(result)};
 }
 
-sql_error sql_merge_too_large(std::size_t bytes_max) {
+sql_error merge_too_large(std::size_t bytes_max) {
   return sql_refusal(
     fmt::format("The slots have more than {} bytes of rows to merge", bytes_max),
     "Select fewer rows or columns, add a LIMIT, give the key one value in WHERE, or raise "
     "sql.merge_max");
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,10 +7,10 @@
 
 #include "router/sql/map/map.hpp"
 #include "router/sql/map/slot_text.hpp"
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/result.hpp"
 #include "router/sql/protocol/settings.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,10 +21,10 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A query around the merged one that depends only on the number of its rows.
-struct sql_outer_query {
+struct outer_query {
   std::string before{}; ///< The text up to the opening bracket.
   std::string behind{};
   bool counts = false; ///< It selects COUNT(*) from the rows. Otherwise it has EXISTS.
@@ -32,45 +32,44 @@ struct sql_outer_query {
 
 /// One SELECT, without UNION or WITH. Its subqueries and joins stay within a slot. The planner
 /// has refused windows, variables and whatever else depends on the rows of other slots.
-struct sql_merge_query {
-  std::string_view text;   ///< Names its tables in `schema`, as for `sql_slot_text`.
+struct merge_query {
+  std::string_view text;   ///< Names its tables in `schema`, as for `slot_text`.
   std::string_view schema; ///< One of the slots.
-  const sql_sharded_database& database;
-  sql_syntax syntax{};
-  sql_settings settings{};     ///< Of the session. May be empty.
+  const sharded_database& database;
+  sql::syntax syntax{};
+  sql::settings settings{};    ///< Of the session. May be empty.
   std::size_t bytes_max = 0;   ///< Of the partial results together.
   bool needs_all_bits = false; ///< Of FLOAT and DOUBLE(M, D), whose texts are rounded.
-  std::optional<sql_outer_query> outer{};
+  std::optional<outer_query> outer{};
 };
 
-struct sql_merge_round {
+struct merge_round {
   enum class where : std::uint8_t {
     slots,    ///< Each slot of the statement. The results come in any order.
     one_slot, ///< Any of them.
   };
   where at = where::slots;
-  sql_slot_text text;
-  std::size_t bytes_max
-    = 0; ///< Of the answers together. Beyond it: `sql_merge_too_large`.
+  slot_text text;
+  std::size_t bytes_max = 0; ///< Of the answers together. Beyond it: `merge_too_large`.
 };
 
-class sql_merge {
+class merge {
 public:
-  sql_merge() = default;
-  sql_merge(const sql_merge&) = delete;
-  sql_merge& operator=(const sql_merge&) = delete;
-  virtual ~sql_merge() = default;
+  merge() = default;
+  merge(const merge&) = delete;
+  merge& operator=(const merge&) = delete;
+  virtual ~merge() = default;
 
   /// None: `answer` is ready.
   /// @pre all results of the former round have been taken.
-  [[nodiscard]] virtual std::optional<sql_merge_round> next() = 0;
+  [[nodiscard]] virtual std::optional<merge_round> next() = 0;
 
   /// An error ends the merge, and is the client's answer.
   /// @pre `x` is no error.
-  [[nodiscard]] virtual std::optional<sql_error> take(sql_result x) = 0;
+  [[nodiscard]] virtual std::optional<sql_error> take(query_result x) = 0;
 
   /// The columns and rows that a single server would send. Call it once.
-  [[nodiscard]] virtual sql_result answer() = 0;
+  [[nodiscard]] virtual query_result answer() = 0;
 
   /// What FOUND_ROWS() gives afterwards.
   [[nodiscard]] virtual std::uint64_t found_rows() const = 0;
@@ -81,9 +80,9 @@ public:
 
 /// Returns a refusal, a merge, or null if the rows of the slots only have to be appended.
 /// The merge keeps nothing of `x` by reference.
-[[nodiscard]] std::variant<sql_error, std::unique_ptr<sql_merge>>
-plan_sql_merge(const sql_merge_query& x);
+[[nodiscard]] std::variant<sql_error, std::unique_ptr<merge>>
+plan_sql_merge(const merge_query& x);
 
-[[nodiscard]] sql_error sql_merge_too_large(std::size_t bytes_max);
+[[nodiscard]] sql_error merge_too_large(std::size_t bytes_max);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t added_bytes_max = std::size_t{1} << 20;
 
 token bracket_token(std::string_view sign) {
-  return token{{sql_word::kind::sign, sign, sign, sql_id(sign)}};
+  return token{{lexeme::kind::sign, sign, sign, sql_id(sign)}};
 }
 
 } // namespace
@@ -160,4 +160,4 @@ tokens name_resolver::order_term(tokens xs) {
 
 tokens name_resolver::condition(tokens xs) { return replace_names(xs, true); }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

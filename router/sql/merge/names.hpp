@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 /// The columns of the tables in FROM, in lower case.
 struct known_columns {
@@ -66,4 +66,4 @@ private:
   std::optional<sql_error> failure_;
 };
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

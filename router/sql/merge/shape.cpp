@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
@@ -268,7 +268,7 @@ private:
     if (
       arguments[0].size + 2 == arguments.size() && to.pieces.size() > 1
       && arguments[arguments.size() - 2].is(",")
-      && arguments.back().what == sql_word::kind::number)
+      && arguments.back().what == lexeme::kind::number)
       to.pieces[to.pieces.size() - 2].is_rounded = true;
   }
 
@@ -394,4 +394,4 @@ std::variant<sql_error, shape> make_shape(
   return shape_maker{select, items, columns}.run();
 }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 /// Added to a quotient, it makes a server show the digits that it has computed.
 inline constexpr auto wide_zero = std::string_view{"0.000000000000000000000000000000"};
@@ -112,4 +112,4 @@ struct shape {
   const clauses& select, const std::vector<select_item>& items,
   const known_columns& columns);
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
@@ -274,4 +274,4 @@ std::string limit_clause(std::uint64_t count, bool has_ties) {
                   : fmt::format("LIMIT {}", count);
 }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 /// What the queries of a merge depend on in the client's session.
 struct dialect {
@@ -71,4 +71,4 @@ make_partial_query(const merge_task& task, std::uint64_t rows_max);
 /// "LIMIT 5", or the form that includes ties.
 [[nodiscard]] std::string limit_clause(std::uint64_t count, bool has_ties);
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <initializer_list>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
-bool is_one_of(const sql_word& x, std::initializer_list<std::string_view> words) {
+bool is_one_of(const lexeme& x, std::initializer_list<std::string_view> words) {
   return std::ranges::any_of(words, [&x](std::string_view word) { return x.is(word); });
 }
 
@@ -21,7 +21,7 @@ public:
 
   void run() {
     while (at_ < xs_.size()) {
-      if (xs_[at_].what == sql_word::kind::sign)
+      if (xs_[at_].what == lexeme::kind::sign)
         take_sign();
       else if (wants_operand_)
         take_operand();
@@ -113,13 +113,13 @@ private:
   [[nodiscard]] bool is_prefix() const {
     const auto& x = xs_[at_];
     const auto& next = ahead(1);
-    if (x.what != sql_word::kind::name)
+    if (x.what != lexeme::kind::name)
       return false;
-    if (x.raw.starts_with('_') && next.what == sql_word::kind::number)
+    if (x.raw.starts_with('_') && next.what == lexeme::kind::number)
       return true;
     if (x.raw.starts_with('_') && is_one_of(next, {"x", "b"}))
-      return ahead(2).what == sql_word::kind::text;
-    return next.what == sql_word::kind::text
+      return ahead(2).what == lexeme::kind::text;
+    return next.what == lexeme::kind::text
            && (x.raw.starts_with('_') || is_one_of(x, {"date", "time", "timestamp"})
                || (!next.is_spaced && is_one_of(x, {"x", "b", "n"})));
   }
@@ -160,7 +160,7 @@ private:
 
 } // namespace
 
-std::vector<token> tokens_of(const planning::sql_tokens& words) {
+std::vector<token> tokens_of(const planning::token_list& words) {
   auto result = std::vector<token>{};
   for (auto i = std::size_t{0}; i < words.size(); ++i)
     result.push_back(
@@ -226,6 +226,6 @@ bool is_column(tokens xs) {
          && xs.front().size == xs.size();
 }
 
-std::string name_of(const sql_word& x) { return lower_case(x.inner); }
+std::string name_of(const lexeme& x) { return lower_case(x.inner); }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
-struct token : sql_word {
+struct token : lexeme {
   enum class use : std::uint8_t {
     other,
     column,    ///< Begins a name such as `t.a`.
@@ -33,7 +33,7 @@ using tokens = std::span<const token>;
 
 /// Has the indexes of `words`.
 /// @pre they are sound, and outlive the result.
-[[nodiscard]] std::vector<token> tokens_of(const planning::sql_tokens& words);
+[[nodiscard]] std::vector<token> tokens_of(const planning::token_list& words);
 
 /// Gives their roles to the tokens of one expression, but not to those of its subqueries.
 /// @pre its brackets are balanced.
@@ -58,6 +58,6 @@ void mark_roles(std::span<token> xs);
 [[nodiscard]] bool is_column(tokens xs);
 
 /// What a name or an alias stands for, in lower case.
-[[nodiscard]] std::string name_of(const sql_word& x);
+[[nodiscard]] std::string name_of(const lexeme& x);
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 namespace {
 
@@ -81,7 +81,7 @@ bool is_stored_value(tokens xs) {
 } // namespace
 
 std::variant<sql_error, std::vector<std::size_t>> find_rounded_items(
-  const merge_task& task, const std::vector<sql_column_definition>& columns) {
+  const merge_task& task, const std::vector<column_definition>& columns) {
   auto result = std::vector<std::size_t>{};
   for (auto i = std::size_t{0}; i < columns.size(); ++i) {
     if (!is_rounded_as_text(type_of(columns[i])))
@@ -100,7 +100,7 @@ std::variant<sql_error, std::vector<std::size_t>> find_rounded_items(
 }
 
 std::optional<sql_error>
-check_types(const merge_task& task, const std::vector<sql_column_definition>& columns) {
+check_types(const merge_task& task, const std::vector<column_definition>& columns) {
   const auto& form = task.form;
   for (auto i = std::size_t{0}; i < form.operands.size(); ++i) {
     const auto& x = form.operands[i];
@@ -141,4 +141,4 @@ sql_error cannot_compute(std::string_view what) {
     "Select its parts and compute it in the program");
 }
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -10,21 +10,21 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router::merging {
+namespace troupe::sql::merging {
 
 /// @param columns those of the answer.
 [[nodiscard]] std::optional<sql_error>
-check_types(const merge_task& task, const std::vector<sql_column_definition>& columns);
+check_types(const merge_task& task, const std::vector<column_definition>& columns);
 
 /// A prepared statement gets all bits of a FLOAT or a DOUBLE(M, D), but the texts of the slots
 /// are rounded. Returns the items that they must send again, as a DOUBLE. Refuses one whose bits
 /// depend on whether a server uses a temporary table, which rounds.
-[[nodiscard]] std::variant<sql_error, std::vector<std::size_t>> find_rounded_items(
-  const merge_task& task, const std::vector<sql_column_definition>& columns);
+[[nodiscard]] std::variant<sql_error, std::vector<std::size_t>>
+find_rounded_items(const merge_task& task, const std::vector<column_definition>& columns);
 
 /// Whether the values of a DOUBLE of fixed scale are rounded to that scale.
 [[nodiscard]] bool keeps_scale(const operand& x);
 
 [[nodiscard]] sql_error cannot_compute(std::string_view what);
 
-} // namespace troupe::router::merging
+} // namespace troupe::sql::merging

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -26,21 +26,22 @@ constexpr auto pauses_max = 20;
 // The attempt fails if its rounds have not become shorter for so long.
 constexpr auto approach_deadline = duration{10min};
 
-const sql_sharded_database* database_with(const sql_map& map, const std::string& schema) {
+const sharded_database*
+database_with(const sharding_map& map, const std::string& schema) {
   const auto* home = map.find(schema);
   return home != nullptr ? home : map.find(map.database_of(schema));
 }
 
 } // namespace
 
-sql_move_attempt::sql_move_attempt(
-  sql_world& world, const sql_move_config& config, const sql_move_servers_maker& make,
+move_attempt::move_attempt(
+  sql::world& world, const move_config& config, const move_servers_maker& make,
   std::uint64_t id)
-    : world_{world}, config_{config}, move_{sql_change_move(
+    : world_{world}, config_{config}, move_{change_move(
                                         world, id, [](sql_move& x) { ++x.claim; })},
       servers_{make(move_, [this] { check_in(); })}, saved_at_{world.now()} {}
 
-void sql_move_attempt::run() {
+void move_attempt::run() {
   if (move_.has_ended())
     return;
   if (settle())
@@ -52,7 +53,7 @@ void sql_move_attempt::run() {
   finish();
 }
 
-void sql_move_attempt::recover(const error& why) {
+void move_attempt::recover(const error& why) {
   if (move_.has_ended())
     return;
   const auto is_decided = settle();
@@ -60,7 +61,7 @@ void sql_move_attempt::recover(const error& why) {
   if (!is_decided && why == ec::invalid_argument)
     move_.is_refused = true;
   if (why == ec::invalid_argument || (why != ec::cancelled && !move_.is_refused))
-    move_.failure = sql_shown_line(sentence_of(why), failure_characters_max);
+    move_.failure = shown_line(sentence_of(why), failure_characters_max);
   save();
   if (move_.has_begun && !is_decided)
     servers_->take_source(); // A long query may go on there, and block DDL.
@@ -69,29 +70,29 @@ void sql_move_attempt::recover(const error& why) {
 // -- steps
 
 /// Returns whether the map names the target. Otherwise the source serves the schema now.
-bool sql_move_attempt::settle() {
+bool move_attempt::settle() {
   if (move_.now_in == move_phase::cleaning)
     return true;
   if (!move_.has_begun)
     return false;
-  const auto map = change_map([](sql_map& x) { ++x.version; });
+  const auto map = change_map([](sharding_map& x) { ++x.version; });
   if (map.group_of(move_.schema) == move_.to)
     return true;
   if (map.held.contains(move_.schema)) {
     servers_->take_source();
     confirm();
     servers_->unfence();
-    change_map([this](sql_map& x) { x.held.erase(move_.schema); });
+    change_map([this](sharding_map& x) { x.held.erase(move_.schema); });
   }
   return false;
 }
 
-void sql_move_attempt::begin() {
+void move_attempt::begin() {
   ++move_.attempts;
   move_.rows = move_.bytes = move_.behind_bytes = 0;
   save();
-  sql_require_new_nodes(world_);
-  const auto before = sql_current_map(world_);
+  require_new_nodes(world_);
+  const auto before = current_map(world_);
   if (const auto* database = database_with(before, move_.schema))
     jobs_begun_ = database->jobs_begun;
   check_jobs(before);
@@ -103,18 +104,18 @@ void sql_move_attempt::begin() {
   move_.has_begun = true;
   enter(move_phase::copying);
   // A port refuses a database that two groups have, unless the map names one of them.
-  const auto map = change_map([this](sql_map& x) {
+  const auto map = change_map([this](sharding_map& x) {
     x.groups.try_emplace(move_.schema, move_.from);
     check_jobs(x);
   });
-  sql_await_nodes(world_, map.version, nodes_deadline);
+  await_nodes(world_, map.version, nodes_deadline);
   servers_->prepare(map);
 }
 
-void sql_move_attempt::transfer() {
-  const auto patience = config_.move_pause_max / 4;
-  const auto take_snapshot = [this, patience] {
-    const auto step = [this, patience] { return servers_->take_snapshot(patience); };
+void move_attempt::transfer() {
+  const auto timeout = config_.move_pause_max / 4;
+  const auto take_snapshot = [this, timeout] {
+    const auto step = [this, timeout] { return servers_->take_snapshot(timeout); };
     if (servers_->snapshot_stops_writes())
       with_pause(step);
     else if (!step())
@@ -127,17 +128,17 @@ void sql_move_attempt::transfer() {
   enter(move_phase::comparing);
   take_snapshot();
   servers_->compare();
-  servers_->get_ready(sql_current_map(world_));
+  servers_->get_ready(current_map(world_));
   enter(move_phase::switching);
-  with_pause([this, patience] {
-    if (!servers_->fence(patience))
+  with_pause([this, timeout] {
+    if (!servers_->fence(timeout))
       return false;
     servers_->drain();
-    change_map([this](sql_map& x) {
+    change_map([this](sharding_map& x) {
       check_in(); // The longer the fence stands, the likelier is a stray table.
       check_jobs(x);
       x.groups[move_.schema] = move_.to;
-      x.version += sql_version_leap;
+      x.version += version_leap;
       x.held.erase(move_.schema);
     });
     is_transferring_ = false;
@@ -146,7 +147,7 @@ void sql_move_attempt::transfer() {
 }
 
 /// Follows the source until little is left for a pause.
-void sql_move_attempt::approach() {
+void move_attempt::approach() {
   auto shortest = duration::max();
   for (auto gained_at = world_.now(); world_.now() - gained_at < approach_deadline;
        check_in()) {
@@ -164,7 +165,7 @@ void sql_move_attempt::approach() {
 }
 
 /// Repeats `step`, each time in a pause of its own, until it returns true.
-void sql_move_attempt::with_pause(const std::function<bool()>& step) {
+void move_attempt::with_pause(const std::function<bool()>& step) {
   auto rest = duration{0};
   for (auto i = 0; i < pauses_max; ++i) {
     if (move_.now_in == move_phase::switching)
@@ -180,28 +181,28 @@ void sql_move_attempt::with_pause(const std::function<bool()>& step) {
   sql_throw(ec::busy, move_.failure);
 }
 
-bool sql_move_attempt::try_pause(duration patience, const std::function<bool()>& step) {
+bool move_attempt::try_pause(duration timeout, const std::function<bool()>& step) {
   held_since_ = world_.now();
-  const auto map = change_map([this](sql_map& x) {
+  const auto map = change_map([this](sharding_map& x) {
     check_jobs(x);
     x.held.insert(move_.schema);
   });
   const auto users
-    = sql_attempt([&] { sql_await_nodes(world_, map.version, patience, true); });
+    = sql_attempt([&] { await_nodes(world_, map.version, timeout, true); });
   const auto has_succeeded = !users && step();
   if (is_transferring_)
-    change_map([this](sql_map& x) { x.held.erase(move_.schema); });
+    change_map([this](sharding_map& x) { x.held.erase(move_.schema); });
   move_.pause = std::max(move_.pause, world_.now() - *held_since_);
   held_since_.reset();
   if (!has_succeeded)
-    move_.failure = sql_shown_line(
+    move_.failure = shown_line(
       "it waits for a moment without long transactions: "
         + (users ? sentence_of(users) : "a connection to the source uses the tables"),
       failure_characters_max);
   return has_succeeded;
 }
 
-void sql_move_attempt::finish() {
+void move_attempt::finish() {
   move_.behind_bytes = 0;
   enter(move_phase::cleaning);
   servers_->take_source();
@@ -209,14 +210,14 @@ void sql_move_attempt::finish() {
   confirm();
   // A port with an older map repeats a statement whose table is missing, but not one whose
   // routine is. A node that does not answer must not keep the events from running.
-  const auto version = sql_current_map(world_).version;
-  static_cast<void>(sql_attempt([&] { sql_await_nodes(world_, version, 2s); }));
+  const auto version = current_map(world_).version;
+  static_cast<void>(sql_attempt([&] { await_nodes(world_, version, 2s); }));
   // Somebody may have dropped the schema meanwhile, and made a new one at the source.
-  auto map = sql_current_map(world_);
+  auto map = current_map(world_);
   const auto is_back = [&] { return map.group_of(move_.schema) == move_.from; };
   if (!is_back()) {
     servers_->pass_events();
-    map = sql_current_map(world_);
+    map = current_map(world_);
   }
   if (!is_back())
     servers_->retire(map);
@@ -231,13 +232,13 @@ void sql_move_attempt::finish() {
     fmt::format("it has moved from {0} to {1}; {0} {2}", move_.from, move_.to, rest));
 }
 
-void sql_move_attempt::give_up() {
+void move_attempt::give_up() {
   if (move_.has_begun) {
     // A frozen mover's snapshot blocks DDL there. A source that is down is no obstacle.
     static_cast<void>(sql_attempt([this] { servers_->take_source(); }));
     servers_->take_target();
     confirm();
-    servers_->discard(sql_current_map(world_));
+    servers_->discard(current_map(world_));
   }
   move_.ended = world_.wall_time();
   enter(move_.is_refused ? move_phase::refused : move_phase::cancelled);
@@ -249,19 +250,19 @@ void sql_move_attempt::give_up() {
 
 // -- the catalog
 
-void sql_move_attempt::check_in() {
+void move_attempt::check_in() {
   if (held_since_) {
     if (world_.now() - *held_since_ > config_.move_pause_max)
       sql_throw(
         ec::deadline_exceeded, "the switch has taken longer than sql.move_pause_max");
   } else if (is_transferring_ && world_.now() - saved_at_ >= progress_interval) {
     save();
-    check_jobs(sql_current_map(world_));
+    check_jobs(current_map(world_));
   }
 }
 
 /// Also checks that the schema is still at the source.
-void sql_move_attempt::check_jobs(const sql_map& map) const {
+void move_attempt::check_jobs(const sharding_map& map) const {
   const auto group = map.group_of(move_.schema);
   if (!group.empty() && group != move_.from)
     sql_throw(ec::invalid_argument, fmt::format("{} is in {} now", move_.schema, group));
@@ -272,24 +273,24 @@ void sql_move_attempt::check_jobs(const sql_map& map) const {
     sql_throw(ec::busy, "a job has changed the tables of the database");
 }
 
-void sql_move_attempt::check_claim(const sql_move& stored) const {
+void move_attempt::check_claim(const sql_move& stored) const {
   if (stored.claim != move_.claim)
     sql_throw(ec::in_use, "another mover has taken the move over");
   if (stored.is_cancelled && is_transferring_)
     sql_throw(ec::cancelled, "the move is cancelled");
 }
 
-void sql_move_attempt::confirm() {
-  sql_change_move(world_, move_.id, [this](const sql_move& x) { check_claim(x); });
+void move_attempt::confirm() {
+  change_move(world_, move_.id, [this](const sql_move& x) { check_claim(x); });
 }
 
-void sql_move_attempt::enter(move_phase next) {
+void move_attempt::enter(move_phase next) {
   move_.now_in = next;
   save();
 }
 
-void sql_move_attempt::save() {
-  sql_change_move(world_, move_.id, [this](sql_move& x) {
+void move_attempt::save() {
+  change_move(world_, move_.id, [this](sql_move& x) {
     check_claim(x);
     move_.is_cancelled = x.is_cancelled;
     x = move_;
@@ -297,11 +298,11 @@ void sql_move_attempt::save() {
   saved_at_ = world_.now();
 }
 
-sql_map sql_move_attempt::change_map(const std::function<void(sql_map&)>& change) {
-  return sql_change_map(world_, [&](sql_map& x) {
+sharding_map move_attempt::change_map(const std::function<void(sharding_map&)>& change) {
+  return sql_change_map(world_, [&](sharding_map& x) {
     confirm();
     change(x);
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -23,18 +23,18 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Calls throw `known_failure`: ec::in_use if another mover has claimed the move,
 /// ec::cancelled if somebody has cancelled it, and ec::invalid_argument if it is impossible.
-class sql_move_attempt {
+class move_attempt {
 public:
   /// Claims the move.
-  sql_move_attempt(
-    sql_world& world, const sql_move_config& config, const sql_move_servers_maker& make,
+  move_attempt(
+    sql::world& world, const move_config& config, const move_servers_maker& make,
     std::uint64_t id);
-  sql_move_attempt(const sql_move_attempt&) = delete;
-  sql_move_attempt& operator=(const sql_move_attempt&) = delete;
+  move_attempt(const move_attempt&) = delete;
+  move_attempt& operator=(const move_attempt&) = delete;
 
   /// Takes the move to its end.
   void run();
@@ -48,26 +48,26 @@ private:
   void transfer();
   void approach();
   void with_pause(const std::function<bool()>& step);
-  [[nodiscard]] bool try_pause(duration patience, const std::function<bool()>& step);
+  [[nodiscard]] bool try_pause(duration timeout, const std::function<bool()>& step);
   void finish();
   void give_up();
 
   void check_in();
-  void check_jobs(const sql_map& map) const;
+  void check_jobs(const sharding_map& map) const;
   void check_claim(const sql_move& stored) const;
   void confirm();
   void enter(sql_move::phase next);
   void save();
-  sql_map change_map(const std::function<void(sql_map&)>& change);
+  sharding_map change_map(const std::function<void(sharding_map&)>& change);
 
-  sql_world& world_;
-  sql_move_config config_;
+  sql::world& world_;
+  move_config config_;
   sql_move move_;
-  std::unique_ptr<sql_move_servers> servers_;
+  std::unique_ptr<move_servers> servers_;
   std::optional<std::uint64_t> jobs_begun_; // None: the schema's database is not sharded.
   bool is_transferring_ = false;            // It can be cancelled, and jobs disturb it.
   std::optional<time_point> held_since_;
   time_point saved_at_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

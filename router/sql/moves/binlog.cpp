@@ -13,7 +13,7 @@
 #include <fmt/format.h>
 #include <zlib.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -56,7 +56,7 @@ enum log_event : std::uint8_t {
 };
 
 std::uint64_t field_of(std::string_view x, std::size_t at, std::size_t size) {
-  return sql_reader{x.substr(std::min(at, x.size()))}.integer(size);
+  return reader{x.substr(std::min(at, x.size()))}.integer(size);
 }
 
 void set_field(std::string& x, std::size_t at, std::uint64_t value) {
@@ -75,11 +75,11 @@ error malformed_event() {
 
 /// MariaDB's `[0x80 | n][size in n bytes, big-endian][zlib]`.
 std::optional<std::string> inflated(std::string_view x) {
-  auto in = sql_reader{x};
+  auto in = reader{x};
   auto size = uLongf{0};
   for (auto i = in.integer(1) & 7U; i > 0; --i)
     size = size << 8U | in.integer(1);
-  if (in.failed() || size > sql_move_packet_max)
+  if (in.failed() || size > move_packet_max)
     return std::nullopt;
   auto result = std::string(size, '\0');
   const auto status = uncompress(
@@ -93,7 +93,7 @@ std::optional<std::string> inflated(std::string_view x) {
 /// A `BINLOG` statement takes no compressed events.
 std::optional<std::string> inflated_rows(std::string_view event) {
   const auto which = field_of(event, type_at, 1) - compressed_write_event;
-  auto in = sql_reader{event};
+  auto in = reader{event};
   in.bytes(row_flags_at + 2);
   const auto mask_bytes = (in.length().value_or(0) + 7) / 8;
   in.bytes(which == 1 ? 2 * mask_bytes : mask_bytes);
@@ -154,7 +154,7 @@ error logged_as_statement() {
 
 } // namespace
 
-std::uint64_t sql_log_number(std::string_view file) {
+std::uint64_t log_number(std::string_view file) {
   file.remove_prefix(file.rfind('.') + 1);
   auto result = std::uint64_t{0};
   std::from_chars(file.data(), file.data() + file.size(), result);
@@ -162,7 +162,7 @@ std::uint64_t sql_log_number(std::string_view file) {
 }
 
 sql_binlog_filter::sql_binlog_filter(
-  std::string schema, sql_log_place from, bool has_checksums)
+  std::string schema, log_place from, bool has_checksums)
     : schema_{std::move(schema)}, place_{from}, has_checksums_{has_checksums} {}
 
 error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
@@ -196,7 +196,7 @@ error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
     case rotate_event:
       if (body.size() <= 8)
         return malformed_event();
-      place_ = {sql_log_number(body.substr(8)), field_of(body, 0, 8)};
+      place_ = {log_number(body.substr(8)), field_of(body, 0, 8)};
       return {};
     case table_event:
       return take_table(event);
@@ -225,8 +225,8 @@ error sql_binlog_filter::take(std::string_view event, std::uint32_t seconds) {
   }
 }
 
-std::vector<sql_log_statement> sql_binlog_filter::take_statements() {
-  auto result = std::vector<sql_log_statement>{};
+std::vector<log_statement> sql_binlog_filter::take_statements() {
+  auto result = std::vector<log_statement>{};
   for (auto& x : std::exchange(pending_, {}))
     result.push_back(
       {x.what == piece::kind::statement ? std::move(x.bytes) : binlog_statement(x.bytes),
@@ -255,7 +255,7 @@ void sql_binlog_filter::take_format(std::string_view event) {
 }
 
 error sql_binlog_filter::take_table(std::string_view event) {
-  auto in = sql_reader{event.substr(event_header_bytes)};
+  auto in = reader{event.substr(event_header_bytes)};
   const auto id = in.integer(table_id_bytes);
   in.integer(2);
   const auto size = in.integer(1);
@@ -299,7 +299,7 @@ error sql_binlog_filter::take_rows(std::string_view event, std::uint32_t seconds
 }
 
 error sql_binlog_filter::take_query(std::string_view event, bool is_compressed) {
-  auto in = sql_reader{event};
+  auto in = reader{event};
   in.bytes(8);
   const auto name_bytes = in.integer(1);
   in.integer(2);
@@ -450,4 +450,4 @@ void sql_binlog_filter::add_event(
       crc_bytes);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -16,18 +16,18 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_log_place {
+struct log_place {
   std::uint64_t file = 0; ///< The number at the end of its name.
   std::uint64_t offset = 0;
-  auto operator<=>(const sql_log_place&) const = default; // NOLINT(modernize-use-nullptr)
+  auto operator<=>(const log_place&) const = default; // NOLINT(modernize-use-nullptr)
 };
 
 /// 7 for "binlog.000007".
-[[nodiscard]] std::uint64_t sql_log_number(std::string_view file);
+[[nodiscard]] std::uint64_t log_number(std::string_view file);
 
-struct sql_log_statement {
+struct log_statement {
   std::string text{};
 
   /// It describes the events that follow. It must run outside a transaction, and again on
@@ -39,18 +39,18 @@ class sql_binlog_filter {
 public:
   /// @param from where the events begin, between two transactions.
   /// @param has_checksums whether the first event has one.
-  sql_binlog_filter(std::string schema, sql_log_place from, bool has_checksums);
+  sql_binlog_filter(std::string schema, log_place from, bool has_checksums);
 
   /// Fails if the statements cannot keep the copy equal, as after DDL.
   /// @param seconds since 1970. With the source's time, the target's slaves would seem late.
   [[nodiscard]] error take(std::string_view event, std::uint32_t seconds);
 
   /// The end of the last event.
-  [[nodiscard]] const sql_log_place& place() const { return place_; }
+  [[nodiscard]] const log_place& place() const { return place_; }
 
   /// The size of what `take_statements` would return, roughly.
   [[nodiscard]] std::size_t pending_bytes() const { return pending_bytes_; }
-  [[nodiscard]] std::vector<sql_log_statement> take_statements();
+  [[nodiscard]] std::vector<log_statement> take_statements();
 
   /// Later statements may roll back to a savepoint, so a commit must wait.
   [[nodiscard]] bool has_savepoints() const { return set_savepoints_ > 0; }
@@ -82,7 +82,7 @@ private:
   [[nodiscard]] bool names_schema(std::string_view text) const;
 
   std::string schema_;
-  sql_log_place place_;
+  log_place place_;
   bool has_checksums_;
   bool is_strict_ = false;
   std::string expected_;
@@ -104,4 +104,4 @@ private:
   std::size_t xa_bytes_ = 0;                                        // In it and `xa_`.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,11 +2,11 @@
 
 #include "actors/base/config_value.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
-const std::vector<config_key>& sql_move_config::keys() {
+const std::vector<config_key>& move_config::keys() {
   using namespace std::chrono_literals;
-  using c = sql_move_config;
+  using c = move_config;
   constexpr auto key = config_section<c>{"sql"};
   static const auto result = std::vector{
     key(
@@ -21,6 +21,6 @@ const std::vector<config_key>& sql_move_config::keys() {
   return result;
 }
 
-error sql_move_config::validate() const { return check_ranges(keys(), *this); }
+error move_config::validate() const { return check_ranges(keys(), *this); }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,9 +8,9 @@
 #include <chrono>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_move_config {
+struct move_config {
   std::chrono::milliseconds move_pause_max{2'000};
   std::chrono::milliseconds keep_moved{86'400'000};
 
@@ -18,4 +18,4 @@ struct sql_move_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

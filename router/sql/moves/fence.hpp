@@ -12,35 +12,34 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Of the table with this index.
-[[nodiscard]] std::string sql_fenced_name(std::size_t table);
+[[nodiscard]] std::string fenced_name(std::size_t table);
 
 /// Empty if there are no tables.
-[[nodiscard]] std::string sql_fence_statement(
-  const std::string& schema, const std::vector<sql_moved_table>& tables,
-  bool lifts = false);
+[[nodiscard]] std::string fence_statement(
+  const std::string& schema, const std::vector<moved_table>& tables, bool lifts = false);
 
 /// Creates `mysql.troupe_fences` if it is missing.
-void sql_prepare_fences(sql_link& link);
+void prepare_fences(server_link& link);
 
 /// Call it before the fence.
-void sql_store_names(
-  sql_link& link, const std::string& schema, const std::vector<sql_moved_table>& tables);
+void store_names(
+  server_link& link, const std::string& schema, const std::vector<moved_table>& tables);
 
 /// Commits a write. Afterwards every later master has all that this one has logged, also a
 /// statement that was killed while it waited for a slave.
-void sql_await_slave(sql_link& link);
+void await_slave(server_link& link);
 
 /// Gives fenced tables their names back, if there are any. Returns the full names of the
 /// *stray* tables: those that somebody has created behind the fence, and that it has renamed.
 [[nodiscard]] std::vector<std::string>
-sql_lift_fence(sql_link& link, const std::string& schema);
+lift_fence(server_link& link, const std::string& schema);
 
 /// Puts all tables into the database `archive`, under their real names. Returns the strays.
 /// @pre the schema has no triggers.
 [[nodiscard]] std::vector<std::string>
-sql_archive_tables(sql_link& link, const std::string& schema, const std::string& archive);
+archive_tables(server_link& link, const std::string& schema, const std::string& archive);
 
-} // namespace troupe::router
+} // namespace troupe::sql

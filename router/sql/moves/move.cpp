@@ -2,10 +2,10 @@
 
 #include <array>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 std::string sql_move::archive() const {
-  return std::string{sql_archive_prefix} + std::to_string(id);
+  return std::string{archive_prefix} + std::to_string(id);
 }
 
 std::string_view to_string(sql_move::phase x) {
@@ -15,4 +15,4 @@ std::string_view to_string(sql_move::phase x) {
   return names.at(static_cast<std::size_t>(x));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

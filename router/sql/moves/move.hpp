@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 struct sql_move {
   enum class phase : std::uint8_t {
@@ -53,8 +53,8 @@ struct sql_move {
   bool operator==(const sql_move&) const = default;
 };
 
-inline constexpr auto sql_archive_prefix = std::string_view{"troupe_moved_"};
+inline constexpr auto archive_prefix = std::string_view{"troupe_moved_"};
 
 [[nodiscard]] std::string_view to_string(sql_move::phase x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

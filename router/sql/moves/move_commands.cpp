@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -17,10 +17,10 @@ using move_receiver = parts::receiver<parts::shown>;
 constexpr auto move_groups_flag = std::string_view{"--groups"};
 
 template <class Query>
-void ask_for_text(const parts::asked& in, const Query& x, const move_receiver& to) {
+void ask_for_text(const parts::rpc_context& in, const Query& x, const move_receiver& to) {
   in.ask(x, [to](const expected<typename Query::Reply>& reply) {
     if (reply)
-      to(sql_shown_text(reply->text()));
+      to(shown_text(reply->text()));
     else
       to(reply.error());
   });
@@ -28,7 +28,7 @@ void ask_for_text(const parts::asked& in, const Query& x, const move_receiver& t
 
 template <class Query>
 void ask_with_dead_nodes(
-  const parts::asked& in, const Query& x, const move_receiver& to) {
+  const parts::rpc_context& in, const Query& x, const move_receiver& to) {
   using cluster::v1::MembersQuery;
   in.ask(MembersQuery{}, [in, x, to](const expected<MembersQuery::Reply>& reply) {
     if (!reply)
@@ -42,7 +42,7 @@ void ask_with_dead_nodes(
 }
 
 error run_move(
-  const parts::asked& in, const parts::invocation& x, const move_receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
   if (x.arguments.size() != 3)
     return fail(ec::invalid_argument, "use 'sql move DATABASE GROUP'");
   auto question = sql::v1::MoveSqlSchema{};
@@ -53,8 +53,8 @@ error run_move(
 }
 
 error run_rebalance(
-  const parts::asked& in, const parts::invocation& x, const move_receiver& to) {
-  const auto groups = sql_names_in(x.value_of(move_groups_flag));
+  const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
+  const auto groups = names_in(x.value_of(move_groups_flag));
   if (x.arguments.size() != 2 || (x.has_flag(move_groups_flag) && groups.empty()))
     return fail(ec::invalid_argument, "use 'sql rebalance DATABASE [--groups G1,G2]'");
   auto question = sql::v1::RebalanceSqlSlots{};
@@ -65,7 +65,7 @@ error run_rebalance(
 }
 
 error run_cancel(
-  const parts::asked& in, const parts::invocation& x, const move_receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
   if (x.arguments.size() != 2)
     return fail(ec::invalid_argument, "use 'sql cancel DATABASE'");
   auto question = sql::v1::CancelSqlMoves{};
@@ -115,7 +115,7 @@ parts::shown view_moves(const sql::v1::SqlMovesQuery::Reply& reply) {
 }
 
 error run_moves(
-  const parts::asked& in, const parts::invocation& x, const move_receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const move_receiver& to) {
   using sql::v1::SqlMovesQuery;
   if (x.arguments.size() != 1)
     return fail(ec::invalid_argument, "use 'sql moves'");
@@ -130,7 +130,7 @@ error run_moves(
 
 } // namespace
 
-std::vector<sql_action> sql_move_actions() {
+std::vector<action> move_actions() {
   return {
     {"move", "DATABASE GROUP", "moves a database, or one slot, to another group",
      run_move},
@@ -144,4 +144,4 @@ std::vector<sql_action> sql_move_actions() {
      run_cancel}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

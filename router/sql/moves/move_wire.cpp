@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -23,7 +23,7 @@ sql_move move_in(const sql_stored& x) {
 
 } // namespace
 
-std::string sql_move_key(std::uint64_t id) {
+std::string move_key(std::uint64_t id) {
   return fmt::format("{}{:020}", move_key_prefix, id);
 }
 
@@ -77,16 +77,16 @@ std::string print_sql_move(const sql_move& x) {
   return to.SerializeAsString();
 }
 
-std::vector<sql_move> sql_all_moves(sql_world& world) {
+std::vector<sql_move> all_moves(sql::world& world) {
   auto result = std::vector<sql_move>{};
   for (const auto& x : world.list(move_key_prefix))
     result.push_back(move_in(x.second));
   return result;
 }
 
-sql_move sql_change_move(
-  sql_world& world, std::uint64_t id, const std::function<void(sql_move&)>& change) {
-  const auto key = sql_move_key(id);
+sql_move change_move(
+  sql::world& world, std::uint64_t id, const std::function<void(sql_move&)>& change) {
+  const auto key = move_key(id);
   for (auto i = 0; i < move_writes_max; ++i) {
     const auto stored = world.read(key);
     if (stored.version == 0)
@@ -100,8 +100,8 @@ sql_move sql_change_move(
   sql_throw(ec::busy, "others change the entry of the move all the time");
 }
 
-void sql_forget_move(sql_world& world, std::uint64_t id) {
-  sql_set_entry(world, sql_move_key(id), std::nullopt);
+void forget_move(sql::world& world, std::uint64_t id) {
+  set_entry(world, move_key(id), std::nullopt);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,22 +10,22 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto move_alert = sql_alert_kind{"sql_move_fails"};
+constexpr auto move_alert = alert_kind{"sql_move_fails"};
 constexpr auto failures_for_alert = 3;
 constexpr auto urgent_cleanings_max = 6; // The rests between them outlast a failover.
 constexpr auto mover_interval = duration{100ms};
 
 } // namespace
 
-void sql_mover::run() {
+void mover::run() {
   for (;;) {
-    const auto moves = sql_all_moves(world_);
+    const auto moves = all_moves(world_);
     std::erase_if(retries_, [&](const auto& x) {
       const auto is_gone = std::ranges::count(moves, x.first, &sql_move::id) == 0;
       if (is_gone)
@@ -47,7 +47,7 @@ void sql_mover::run() {
 /// A schema that is held comes first, and while it is held no other one begins to move. The
 /// same holds for the first tries of a clean-up, for which events wait. Old tables make room
 /// before their schema returns.
-const sql_move* sql_mover::next_of(const std::vector<sql_move>& moves) {
+const sql_move* mover::next_of(const std::vector<sql_move>& moves) {
   const auto find = [&](const auto& is_wanted, bool is_held = false) -> const sql_move* {
     const auto found = std::ranges::find_if(
       moves, [&](const sql_move& x) { return is_wanted(x) && is_rested(x, is_held); });
@@ -55,7 +55,7 @@ const sql_move* sql_mover::next_of(const std::vector<sql_move>& moves) {
   };
   const auto is_active = [](const sql_move& x) { return !x.has_ended(); };
   if (std::ranges::any_of(moves, is_active)) {
-    const auto map = sql_current_map(world_);
+    const auto map = current_map(world_);
     const auto is_held
       = [&](const sql_move& x) { return is_active(x) && map.held.contains(x.schema); };
     if (std::ranges::any_of(moves, is_held))
@@ -80,7 +80,7 @@ const sql_move* sql_mover::next_of(const std::vector<sql_move>& moves) {
   });
 }
 
-bool sql_mover::is_rested(const sql_move& x, bool is_held) const {
+bool mover::is_rested(const sql_move& x, bool is_held) const {
   const auto found = retries_.find(x.id);
   if (found == retries_.end())
     return true;
@@ -93,30 +93,28 @@ bool sql_mover::is_rested(const sql_move& x, bool is_held) const {
   return world_.now() - found->second.failed_at >= rest;
 }
 
-void sql_mover::advance(const sql_move& x) {
-  const auto why = sql_attempt([&] {
-    sql_move_attempt{world_, config_, make_, x.id}.run();
-  });
+void mover::advance(const sql_move& x) {
+  const auto why = sql_attempt([&] { move_attempt{world_, config_, make_, x.id}.run(); });
   // If this fails too, the next attempt begins with the same steps.
   if (why && why != ec::in_use)
     static_cast<void>(sql_attempt([&] {
-      sql_move_attempt{world_, config_, make_, x.id}.recover(why);
+      move_attempt{world_, config_, make_, x.id}.recover(why);
     }));
   note(x, why == ec::cancelled ? error{} : why);
 }
 
-void sql_mover::forget(const sql_move& x) {
+void mover::forget(const sql_move& x) {
   note(x, sql_attempt([&] {
          auto copy = x;
          if (x.now_in == sql_move::phase::done && world_.groups().contains(x.from)) {
            make_(copy, [] {})->drop_archive();
            world_.tell(x.schema, fmt::format("{} has dropped its old tables", x.from));
          }
-         sql_forget_move(world_, x.id);
+         forget_move(world_, x.id);
        }));
 }
 
-void sql_mover::note(const sql_move& x, const error& why) {
+void mover::note(const sql_move& x, const error& why) {
   if (!why) {
     if (retries_.erase(x.id) > 0)
       world_.alert(move_alert, x.schema, {});
@@ -134,19 +132,19 @@ void sql_mover::note(const sql_move& x, const error& why) {
     world_.alert(move_alert, entry.subject, text);
 }
 
-void watch_sql_archives(sql_world& world) {
+void watch_sql_archives(sql::world& world) {
   for (;; world.sleep(20s)) {
-    const auto before = sql_all_moves(world);
+    const auto before = all_moves(world);
     auto all = survey_sql_groups(world);
-    const auto after = sql_all_moves(world);
-    for (auto& [group, facts] : all) {
-      auto& names = facts.databases;
+    const auto after = all_moves(world);
+    for (auto& [group, info] : all) {
+      auto& names = info.databases;
       std::erase_if(names, [&](const std::string& x) {
-        return !x.starts_with(sql_archive_prefix)
+        return !x.starts_with(archive_prefix)
                || std::ranges::count(before, x, &sql_move::archive) > 0
                || std::ranges::count(after, x, &sql_move::archive) > 0;
       });
-      if (facts.trouble.empty())
+      if (info.failure.empty())
         world.alert(
           {"sql_old_tables"}, group,
           names.empty()
@@ -159,4 +157,4 @@ void watch_sql_archives(sql_world& world) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_mover {
+class mover {
 public:
-  sql_mover(sql_world& world, const sql_move_config& config, sql_move_servers_maker make)
+  mover(sql::world& world, const move_config& config, move_servers_maker make)
       : world_{world}, config_{config}, make_{std::move(make)} {}
 
   /// Returns when nothing is left to do. Throws if it cannot read the catalog.
@@ -37,14 +37,14 @@ private:
   void forget(const sql_move& x);
   void note(const sql_move& x, const error& why);
 
-  sql_world& world_;
-  sql_move_config config_;
-  sql_move_servers_maker make_;
+  sql::world& world_;
+  move_config config_;
+  move_servers_maker make_;
   std::map<std::uint64_t, retry> retries_; // By the ids of the moves that have failed.
 };
 
 /// A duty that raises an alert for old tables whose move the catalog has forgotten, as after a
 /// restore. It does not drop them, because nothing proves that their move has succeeded.
-[[noreturn]] void watch_sql_archives(sql_world& world);
+[[noreturn]] void watch_sql_archives(sql::world& world);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,56 +11,55 @@
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 void prepare_moves(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no database servers.
     return;
-  add_sql_duty(*in.board, watch_sql_archives);
-  add_sql_duty(*in.board, [config = in.config_of<sql_move_config>()](sql_world& world) {
-    sql_mover{world, config, sql_transfers(world, config, open_sql_channel)}.run();
+  add_sql_duty(*in.locator, watch_sql_archives);
+  add_sql_duty(*in.locator, [config = in.config_of<move_config>()](sql::world& world) {
+    mover{world, config, transfers(world, config, open_sql_channel)}.run();
   });
 }
 
 /// `handler` returns the text of the reply.
 template <class Query>
-parts::question move_question(std::string (*handler)(sql_move_requests&, const Query&)) {
-  const auto with = [handler](const sql_move_config& config) {
-    return sql_task_question<Query>([handler, config](sql_world& world, const Query& x) {
-      auto requests
-        = sql_move_requests{world, sql_transfers(world, config, open_sql_channel)};
+parts::rpc move_query(std::string (*handler)(move_requests&, const Query&)) {
+  const auto with = [handler](const move_config& config) {
+    return task_query<Query>([handler, config](sql::world& world, const Query& x) {
+      auto requests = move_requests{world, transfers(world, config, open_sql_channel)};
       auto reply = typename Query::Reply{};
       reply.set_text(handler(requests, x));
       return reply;
     });
   };
   auto result = with({});
-  result.run = [with](const parts::asked& in, const std::string& body, auto done) {
-    with(in.node->config_of<sql_move_config>()).run(in, body, std::move(done));
+  result.run = [with](const parts::rpc_context& in, const std::string& body, auto done) {
+    with(in.node->config_of<move_config>()).run(in, body, std::move(done));
   };
   return result;
 }
 
-std::string answer_move(sql_move_requests& in, const sql::v1::MoveSqlSchema& x) {
+std::string answer_move(move_requests& in, const sql::v1::MoveSqlSchema& x) {
   in.dead_nodes.assign(x.dead_nodes().begin(), x.dead_nodes().end());
   return in.move(x.schema(), x.group());
 }
 
-std::string answer_rebalance(sql_move_requests& in, const sql::v1::RebalanceSqlSlots& x) {
+std::string answer_rebalance(move_requests& in, const sql::v1::RebalanceSqlSlots& x) {
   in.dead_nodes.assign(x.dead_nodes().begin(), x.dead_nodes().end());
   return in.rebalance(x.database(), {x.groups().begin(), x.groups().end()});
 }
 
-std::string answer_cancel(sql_move_requests& in, const sql::v1::CancelSqlMoves& x) {
+std::string answer_cancel(move_requests& in, const sql::v1::CancelSqlMoves& x) {
   return in.cancel(x.database());
 }
 
 sql::v1::SqlMovesQuery::Reply
-list_moves(sql_world& world, const sql::v1::SqlMovesQuery&) {
+list_moves(sql::world& world, const sql::v1::SqlMovesQuery&) {
   auto result = sql::v1::SqlMovesQuery::Reply{};
-  for (const auto& x : sql_all_moves(world)) {
+  for (const auto& x : all_moves(world)) {
     const auto gives_up
       = (x.is_cancelled || x.is_refused) && x.now_in < sql_move::phase::cleaning;
     auto& row = *result.add_moves();
@@ -87,11 +86,11 @@ parts::part sql_moves_part() {
     .name = "sql-moves",
     .stage = parts::part_stage::member,
     .needs = {"sql-keeper"},
-    .config = {schema_of<sql_move_config>()},
+    .config = {schema_of<move_config>()},
     .prepare = prepare_moves,
-    .questions
-    = {move_question(answer_move), move_question(answer_rebalance), move_question(answer_cancel), parts::seeing(sql_task_question<sql::v1::SqlMovesQuery>(list_moves))},
+    .rpcs
+    = {move_query(answer_move), move_query(answer_rebalance), move_query(answer_cancel), parts::for_viewers(task_query<sql::v1::SqlMovesQuery>(list_moves))},
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -26,7 +26,7 @@ struct program_text {
   std::string collation{}; // That its database had then. Empty: it does not matter.
 };
 
-std::vector<stored_program> programs_in(sql_link& link, const std::string& query) {
+std::vector<stored_program> programs_in(server_link& link, const std::string& query) {
   auto result = std::vector<stored_program>{};
   for (auto& x : link.run(query))
     result.push_back({std::move(x.at(0)), std::move(x.at(1))});
@@ -34,39 +34,37 @@ std::vector<stored_program> programs_in(sql_link& link, const std::string& query
 }
 
 /// A package precedes its body.
-std::vector<stored_program> routines_in(sql_link& link, const std::string& schema) {
+std::vector<stored_program> routines_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT routine_type, routine_name FROM information_schema.routines WHERE "
             + sql_is_named("routine_schema", schema)
             + " ORDER BY CHAR_LENGTH(routine_type), routine_name");
 }
 
-std::vector<stored_program> views_in(sql_link& link, const std::string& schema) {
+std::vector<stored_program> views_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT 'VIEW', table_name FROM information_schema.tables WHERE "
             + sql_is_named("table_schema", schema)
             + " AND table_type = 'VIEW' ORDER BY table_name");
 }
 
-std::vector<stored_program> triggers_in(sql_link& link, const std::string& schema) {
+std::vector<stored_program> triggers_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT 'TRIGGER', trigger_name FROM information_schema.triggers WHERE "
             + sql_is_named("event_object_schema", schema) + " ORDER BY action_order");
 }
 
 std::vector<stored_program> events_in(
-  sql_link& link, const std::string& schema, std::string_view condition = "TRUE") {
+  server_link& link, const std::string& schema, std::string_view condition = "TRUE") {
   return programs_in(
     link, fmt::format(
             "SELECT 'EVENT', event_name FROM information_schema.events WHERE {} AND {}",
             sql_is_named("event_schema", schema), condition));
 }
 
-program_text
-text_of(sql_channel& from, const std::string& schema, const stored_program& x) {
-  from.send_query(
-    fmt::format("SHOW CREATE {} {}", x.kind, sql_qualified(schema, x.name)));
-  const auto shown = from.receive_well(sql_statement_deadline);
+program_text text_of(channel& from, const std::string& schema, const stored_program& x) {
+  from.send_query(fmt::format("SHOW CREATE {} {}", x.kind, qualified(schema, x.name)));
+  const auto shown = from.receive_well(statement_deadline);
   auto result = program_text{.settings = "foreign_key_checks = 0"};
   for (auto i = std::size_t{0}; i < shown.columns.size() && !shown.rows.empty(); ++i) {
     const auto& column = shown.columns[i].name;
@@ -78,7 +76,7 @@ text_of(sql_channel& from, const std::string& schema, const stored_program& x) {
     else if (
       column == "sql_mode" || column == "time_zone" || column == "character_set_client"
       || column == "collation_connection")
-      result.settings += fmt::format(", {} = {}", column, sql_quoted_text(value));
+      result.settings += fmt::format(", {} = {}", column, quoted_text(value));
   }
   if (!result.text.starts_with(create_word))
     sql_throw(
@@ -88,18 +86,17 @@ text_of(sql_channel& from, const std::string& schema, const stored_program& x) {
 
 /// Returns the server's error.
 std::optional<sql_error>
-define_program(sql_channel& at, const std::string& schema, const program_text& x) {
+define_program(channel& at, const std::string& schema, const program_text& x) {
   const auto alter = [&](const std::string& collation) {
     at.run(fmt::format(
-      "ALTER DATABASE {} COLLATE {}", sql_quoted_name(schema),
-      sql_quoted_name(collation)));
+      "ALTER DATABASE {} COLLATE {}", quoted_name(schema), quoted_name(collation)));
   };
   const auto usual = at.value("SELECT @@collation_database");
   const auto differs = !x.collation.empty() && x.collation != usual;
   if (differs)
     alter(x.collation);
   at.run("SET " + x.settings);
-  auto failure = at.execute(x.text, sql_statement_deadline).failure;
+  auto failure = at.execute(x.text, statement_deadline).failure;
   at.reset_settings();
   if (differs)
     alter(usual);
@@ -107,7 +104,7 @@ define_program(sql_channel& at, const std::string& schema, const program_text& x
 }
 
 [[noreturn]] void
-throw_undefined(const sql_channel& at, const stored_program& x, const sql_error& why) {
+throw_undefined(const channel& at, const stored_program& x, const sql_error& why) {
   sql_throw(
     ec::wrong_state, fmt::format(
                        "the master of {} refuses the {} {} with error {}: {}",
@@ -115,7 +112,7 @@ throw_undefined(const sql_channel& at, const stored_program& x, const sql_error&
 }
 
 /// A view can be created after the views that it names.
-void copy_views(sql_channel& from, sql_channel& to, const std::string& schema) {
+void copy_views(channel& from, channel& to, const std::string& schema) {
   for (auto left = views_in(from, schema); !left.empty();) {
     auto failed = std::vector<stored_program>{};
     auto why = sql_error{};
@@ -146,15 +143,15 @@ std::size_t find_unquoted(std::string_view text, std::string_view wanted) {
 }
 
 void drop_all(
-  sql_link& link, const std::string& schema,
+  server_link& link, const std::string& schema,
   const std::vector<stored_program>& programs) {
   for (const auto& x : programs)
     link.run(
-      fmt::format("DROP {} IF EXISTS {}", x.kind, sql_qualified(schema, x.name)),
-      sql_long_deadline);
+      fmt::format("DROP {} IF EXISTS {}", x.kind, qualified(schema, x.name)),
+      long_deadline);
 }
 
-std::vector<stored_program> tables_in(sql_link& link, const std::string& schema) {
+std::vector<stored_program> tables_in(server_link& link, const std::string& schema) {
   return programs_in(
     link, "SELECT 'TABLE', table_name FROM information_schema.tables WHERE "
             + sql_is_named("table_schema", schema) + " AND table_type <> 'VIEW'");
@@ -162,7 +159,7 @@ std::vector<stored_program> tables_in(sql_link& link, const std::string& schema)
 
 /// DEFAULT() would need a row of the table. A temporary table is not logged.
 std::string
-default_of(sql_link& link, const std::string& table, const std::string& column) {
+default_of(server_link& link, const std::string& table, const std::string& column) {
   link.run(fmt::format(
     "CREATE TEMPORARY TABLE mysql.troupe_default SELECT {} AS x FROM {} LIMIT 0", column,
     table));
@@ -174,31 +171,31 @@ default_of(sql_link& link, const std::string& table, const std::string& column) 
 
 } // namespace
 
-bool sql_has_schema(sql_link& link, const std::string& schema) {
-  return std::ranges::count(sql_databases_at(link), schema) > 0;
+bool sql_has_schema(server_link& link, const std::string& schema) {
+  return std::ranges::count(databases_at(link), schema) > 0;
 }
 
-bool sql_is_empty(sql_link& link, const std::string& schema) {
+bool sql_is_empty(server_link& link, const std::string& schema) {
   return tables_in(link, schema).empty() && views_in(link, schema).empty()
          && routines_in(link, schema).empty() && events_in(link, schema).empty();
 }
 
-void sql_copy_schema(sql_channel& from, sql_channel& to, const std::string& schema) {
-  const auto name = sql_quoted_name(schema);
+void copy_schema(channel& from, channel& to, const std::string& schema) {
+  const auto name = quoted_name(schema);
   auto text = from.run("SHOW CREATE DATABASE " + name).at(0).at(1);
   if (sql_has_schema(to, schema))
     text.replace(0, create_word.size(), "ALTER");
   to.run(text);
 }
 
-void sql_copy_tables(
-  sql_channel& from, sql_channel& to, const std::string& schema,
-  const std::vector<sql_moved_table>& tables) {
-  to.run("USE " + sql_quoted_name(schema));
+void copy_tables(
+  channel& from, channel& to, const std::string& schema,
+  const std::vector<moved_table>& tables) {
+  to.run("USE " + quoted_name(schema));
   for (const auto& x : tables) {
     const auto program = stored_program{x.is_sequence ? "SEQUENCE" : "TABLE", x.name};
     const auto text = text_of(from, schema, program).text;
-    if (const auto failure = to.execute(text, sql_long_deadline).failure)
+    if (const auto failure = to.execute(text, long_deadline).failure)
       throw_undefined(to, program, *failure);
   }
   const auto made = sql_read_tables(to, schema);
@@ -209,34 +206,33 @@ void sql_copy_tables(
         fmt::format("the table {} has got other columns at the target", tables[i].name));
 }
 
-void sql_copy_defaults(sql_link& from, sql_link& to, const std::string& schema) {
+void copy_defaults(server_link& from, server_link& to, const std::string& schema) {
   for (const auto& x : from.run(
          "SELECT table_name, column_name FROM information_schema.columns WHERE "
            + sql_is_named("table_schema", schema)
            + " AND data_type LIKE '%char' AND column_default LIKE '''%?%'''",
-         sql_long_deadline)) {
-    const auto table = sql_qualified(schema, x.at(0));
-    const auto column = sql_quoted_name(x.at(1));
+         long_deadline)) {
+    const auto table = qualified(schema, x.at(0));
+    const auto column = quoted_name(x.at(1));
     const auto wanted = default_of(from, table, column);
     if (wanted != default_of(to, table, column))
       to.run(fmt::format(
-        "ALTER TABLE {} ALTER {} SET DEFAULT {}", table, column,
-        sql_quoted_text(wanted)));
+        "ALTER TABLE {} ALTER {} SET DEFAULT {}", table, column, quoted_text(wanted)));
   }
 }
 
 std::vector<std::string>
-sql_copy_programs(sql_channel& from, sql_channel& to, const std::string& schema) {
+copy_programs(channel& from, channel& to, const std::string& schema) {
   const auto copy_all = [&](const std::vector<stored_program>& programs) {
     for (const auto& x : programs) {
       auto program = text_of(from, schema, x);
       if (x.kind == "EVENT")
-        program.text = sql_disabled_event(program.text).value_or("");
+        program.text = disabled_event(program.text).value_or("");
       if (const auto failure = define_program(to, schema, program))
         throw_undefined(to, x, *failure);
     }
   };
-  to.run("USE " + sql_quoted_name(schema));
+  to.run("USE " + quoted_name(schema));
   copy_all(routines_in(from, schema));
   copy_views(from, to, schema);
   copy_all(triggers_in(from, schema));
@@ -248,8 +244,8 @@ sql_copy_programs(sql_channel& from, sql_channel& to, const std::string& schema)
 }
 
 /// ALTER EVENT takes the definer and the character set from its session.
-void sql_enable_events(
-  sql_channel& at, const std::string& schema, const std::vector<std::string>& names) {
+void enable_events(
+  channel& at, const std::string& schema, const std::vector<std::string>& names) {
   for (const auto& x : events_in(at, schema, "status <> 'ENABLED'")) {
     if (std::ranges::count(names, x.name) == 0)
       continue;
@@ -258,18 +254,18 @@ void sql_enable_events(
                      .replace(0, create_word.size(), "ALTER")
                      .append(" ENABLE");
     program.collation.clear(); // Clients use the schema already.
-    at.run("USE " + sql_quoted_name(schema));
+    at.run("USE " + quoted_name(schema));
     if (const auto failure = define_program(at, schema, program))
       throw_undefined(at, x, *failure);
   }
 }
 
-void sql_drop_events(sql_link& link, const std::string& schema) {
+void drop_events(server_link& link, const std::string& schema) {
   drop_all(link, schema, events_in(link, schema));
 }
 
-void sql_drop_programs(sql_link& link, const std::string& schema) {
-  sql_drop_events(link, schema);
+void drop_programs(server_link& link, const std::string& schema) {
+  drop_events(link, schema);
   drop_all(link, schema, triggers_in(link, schema));
   drop_all(link, schema, views_in(link, schema));
   for (const auto& x : routines_in(link, schema)) {
@@ -282,11 +278,11 @@ void sql_drop_programs(sql_link& link, const std::string& schema) {
   }
 }
 
-void sql_drop_tables(sql_link& link, const std::string& schema) {
+void drop_tables(server_link& link, const std::string& schema) {
   drop_all(link, schema, tables_in(link, schema));
 }
 
-std::optional<std::string> sql_disabled_event(std::string_view definition) {
+std::optional<std::string> disabled_event(std::string_view definition) {
   constexpr auto before = std::string_view{" PRESERVE "};
   constexpr auto enabled = std::string_view{"ENABLE"};
   const auto at = find_unquoted(definition, before);
@@ -298,4 +294,4 @@ std::optional<std::string> sql_disabled_event(std::string_view definition) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,8 +4,8 @@
 #include "router/sql/keeper/definitions.hpp"
 #include "router/sql/moves/fence.hpp"
 #include "router/sql/moves/objects.hpp"
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/preconditions.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -48,13 +48,13 @@ std::string take_name(std::string_view& text) {
   return first == '\'' ? std::string{} : result;
 }
 
-sql_wrong_settings wrong_settings_at(sql_link& link) {
+sql_wrong_settings wrong_settings_at(server_link& link) {
   const auto dialect = link.server().is_mysql ? sql_dialect::mysql : sql_dialect::mariadb;
   auto values = sql_row{};
   for (const auto& query :
-       {"SELECT " + sql_precondition_columns(dialect),
-        sql_binlog_query(dialect, link.server().version)}) {
-    const auto found = link.execute(query, sql_statement_deadline);
+       {"SELECT " + precondition_columns(dialect),
+        binlog_query(dialect, link.server().version)}) {
+    const auto found = link.execute(query, statement_deadline);
     if (found.failure)
       sql_throw(ec::wrong_state, found.failure->text);
     for (auto i = std::size_t{0}; i < found.columns.size() && !found.rows.empty(); ++i)
@@ -63,7 +63,7 @@ sql_wrong_settings wrong_settings_at(sql_link& link) {
   return wrong_settings_in(dialect, {values});
 }
 
-void check_servers(sql_link& source, sql_link& target, obstacle_list& to) {
+void check_servers(server_link& source, server_link& target, obstacle_list& to) {
   const auto& from = source.server();
   if (from.is_mysql != target.server().is_mysql)
     to.emplace_back("one group has MySQL and the other MariaDB; use a dump instead");
@@ -86,15 +86,15 @@ void check_servers(sql_link& source, sql_link& target, obstacle_list& to) {
       fmt::format("{} needs binlog_transaction_compression = OFF", from.group));
 }
 
-void check_tables(sql_link& source, const std::string& schema, obstacle_list& to) {
+void check_tables(server_link& source, const std::string& schema, obstacle_list& to) {
   for (const auto& x : source.run(
          "SELECT table_name, table_type, engine FROM information_schema.tables WHERE "
            + sql_is_named("table_schema", schema),
-         sql_long_deadline)) {
+         long_deadline)) {
     const auto& name = x.at(0);
     if (x.at(1) == "VIEW") {
-      const auto query = "SHOW COLUMNS FROM " + sql_qualified(schema, name);
-      if (source.execute(query, sql_statement_deadline).failure)
+      const auto query = "SHOW COLUMNS FROM " + qualified(schema, name);
+      if (source.execute(query, statement_deadline).failure)
         to.push_back(fmt::format("the view {} is broken; mend or drop it", name));
     } else if (x.at(1) == "SYSTEM VERSIONED") {
       to.push_back(fmt::format("the table {} has system versioning", name));
@@ -102,11 +102,11 @@ void check_tables(sql_link& source, const std::string& schema, obstacle_list& to
       to.push_back(fmt::format(
         "the table {} has the engine {}; use ALTER TABLE ... ENGINE = InnoDB", name,
         x.at(2)));
-    } else if (name.starts_with(sql_fence_prefix)) {
+    } else if (name.starts_with(fence_prefix)) {
       to.push_back(fmt::format("the table {} has a name that troupe needs", name));
     }
   }
-  const auto name = sql_quoted_text(schema);
+  const auto name = quoted_text(schema);
   for (
     const auto& x : source.run(
       fmt::format(
@@ -115,7 +115,7 @@ void check_tables(sql_link& source, const std::string& schema, obstacle_list& to
         "(CAST(constraint_schema AS BINARY) = {0}) <> "
         "(CAST(unique_constraint_schema AS BINARY) = {0})",
         name),
-      sql_long_deadline))
+      long_deadline))
     to.push_back(fmt::format(
       "the foreign key {} of {}.{} leads to the database {}", x.at(2), x.at(0), x.at(1),
       x.at(3)));
@@ -124,7 +124,7 @@ void check_tables(sql_link& source, const std::string& schema, obstacle_list& to
            + sql_is_named("table_schema", schema)
            + " AND data_type IN ('enum', 'set') AND INSTR(column_type, '?') AND "
              "character_set_name IN ('utf8mb4', 'utf16', 'utf16le', 'utf32')",
-         sql_long_deadline))
+         long_deadline))
     to.push_back(fmt::format(
       "the column {}.{} has a label with '?', which is also how the server shows an emoji; "
       "make it a VARCHAR",
@@ -132,34 +132,33 @@ void check_tables(sql_link& source, const std::string& schema, obstacle_list& to
   const auto event_bytes = source.value(
     "SELECT SUM(LENGTH(event_name) + 4) FROM information_schema.events WHERE "
     + sql_is_named("event_schema", schema));
-  if (sql_count_in(event_bytes) > event_name_bytes_max)
+  if (count_in(event_bytes) > event_name_bytes_max)
     to.emplace_back("it has too many events");
 }
 
 /// Otherwise the pair is a table or an alias, and a column.
-bool is_object(sql_link& link, const std::string& schema, const std::string& name) {
+bool is_object(server_link& link, const std::string& schema, const std::string& name) {
   return !link
             .run(fmt::format(
               "SELECT 1 FROM information_schema.tables WHERE {} AND table_name = {} UNION "
               "SELECT 1 FROM information_schema.routines WHERE {} AND routine_name = {}",
-              sql_is_named("table_schema", schema), sql_quoted_text(name),
-              sql_is_named("routine_schema", schema), sql_quoted_text(name)))
+              sql_is_named("table_schema", schema), quoted_text(name),
+              sql_is_named("routine_schema", schema), quoted_text(name)))
             .empty();
 }
 
 /// Views and triggers that would be parted from their tables, in either direction.
-void check_references(sql_link& source, const std::string& schema, obstacle_list& to) {
-  const auto databases = sql_databases_at(source);
+void check_references(server_link& source, const std::string& schema, obstacle_list& to) {
+  const auto databases = databases_at(source);
   const auto is_database
     = [&databases](const std::string& x) { return std::ranges::count(databases, x) > 0; };
   const auto check = [&](std::string_view kind, std::string_view columns) {
     const auto query = fmt::format(
       "SELECT * FROM (SELECT {}) x WHERE CAST(db AS BINARY) = {} OR "
       "INSTR(CAST(body AS BINARY), {})",
-      columns, sql_quoted_text(schema),
-      sql_quoted_text(schema.substr(0, schema.find('`'))));
-    for (const auto& x : source.run(query, sql_long_deadline))
-      for (const auto& [database, name] : sql_dotted_names(x.at(2)))
+      columns, quoted_text(schema), quoted_text(schema.substr(0, schema.find('`'))));
+    for (const auto& x : source.run(query, long_deadline))
+      for (const auto& [database, name] : dotted_names(x.at(2)))
         if (
           (x.at(0) == schema) != (database == schema) && is_database(x.at(0))
           && is_database(database) && is_object(source, database, name))
@@ -176,7 +175,7 @@ void check_references(sql_link& source, const std::string& schema, obstacle_list
 
 /// Each group with a slot has an empty database with the name of the home schema.
 void check_names(
-  sql_link& target, const sql_map& map, const sql_move& x, obstacle_list& to) {
+  server_link& target, const sharding_map& map, const sql_move& x, obstacle_list& to) {
   if (
     !x.has_begun && sql_has_schema(target, x.schema)
     && (map.find(x.schema) == nullptr || !sql_is_empty(target, x.schema)))
@@ -194,8 +193,8 @@ void check_names(
 
 } // namespace
 
-void sql_check_move(
-  sql_link& source, sql_link& target, const sql_map& map, const sql_move& x) {
+void check_move(
+  server_link& source, server_link& target, const sharding_map& map, const sql_move& x) {
   auto found = obstacle_list{};
   if (!sql_has_schema(source, x.schema))
     found.push_back(fmt::format("{} has no such database", x.from));
@@ -217,7 +216,7 @@ void sql_check_move(
     fmt::format("{} cannot move: {}", x.schema, fmt::join(found, ". ")));
 }
 
-std::set<std::pair<std::string, std::string>> sql_dotted_names(std::string_view text) {
+std::set<std::pair<std::string, std::string>> dotted_names(std::string_view text) {
   auto result = std::set<std::pair<std::string, std::string>>{};
   while (!text.empty()) {
     const auto first = take_name(text);
@@ -231,4 +230,4 @@ std::set<std::pair<std::string, std::string>> sql_dotted_names(std::string_view 
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,14 +9,14 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Throws ec::invalid_argument with the names of what is in the way.
-void sql_check_move(
-  sql_link& source, sql_link& target, const sql_map& map, const sql_move& x);
+void check_move(
+  server_link& source, server_link& target, const sharding_map& map, const sql_move& x);
 
 /// The first two parts of each name with dots in a statement, outside its literals.
 [[nodiscard]] std::set<std::pair<std::string, std::string>>
-sql_dotted_names(std::string_view text);
+dotted_names(std::string_view text);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,11 +6,11 @@
 
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Moves of schemas between groups of database servers.
 [[nodiscard]] parts::part sql_moves_part();
 
-[[nodiscard]] std::vector<sql_action> sql_move_actions();
+[[nodiscard]] std::vector<action> move_actions();
 
-} // namespace troupe::router
+} // namespace troupe::sql

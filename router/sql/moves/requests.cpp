@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -18,7 +18,7 @@ namespace {
 constexpr auto stored_moves_max = std::size_t{1024};
 
 std::string
-present_group(sql_world& world, const sql_map& map, const std::string& schema) {
+present_group(sql::world& world, const sharding_map& map, const std::string& schema) {
   if (const auto group = map.group_of(schema); !group.empty())
     return std::string{group};
   auto found = sql_owner_of(world, schema);
@@ -54,11 +54,11 @@ void check_former_moves(
 
 /// The slots of a database are alike, so one of them is checked for each pair of groups.
 void enqueue_moves(
-  const sql_move_requests& in, const sql_map& map, std::vector<sql_move> moves) {
+  const move_requests& in, const sharding_map& map, std::vector<sql_move> moves) {
   auto& world = in.world;
-  sql_require_new_nodes(world);
+  require_new_nodes(world);
   auto checked = std::set<std::pair<std::string, std::string>>{};
-  const auto former = sql_all_moves(world);
+  const auto former = all_moves(world);
   if (former.size() + moves.size() > stored_moves_max)
     sql_throw(ec::busy, "there are too many moves; wait, or shorten sql.keep_moved");
   for (const auto& x : moves)
@@ -70,28 +70,28 @@ void enqueue_moves(
   auto id = static_cast<std::uint64_t>(
     std::chrono::floor<std::chrono::milliseconds>(world.wall_time().time_since_epoch())
       .count());
-  const auto present = sql_all_moves(world);
+  const auto present = all_moves(world);
   if (!present.empty())
     id = std::max(id, present.back().id + 1);
   for (auto& x : moves) {
     check_former_moves(x, present, in.dead_nodes);
     x.id = id++;
-    if (!world.write(sql_move_key(x.id), print_sql_move(x), 0))
+    if (!world.write(move_key(x.id), print_sql_move(x), 0))
       sql_throw(ec::busy, "somebody else has asked for a move just now; try again");
     for (const auto& other : present)
       if (other.schema == x.schema && other.now_in > sql_move::phase::done)
-        sql_forget_move(world, other.id);
+        forget_move(world, other.id);
     world.tell(x.schema, fmt::format("it is to move from {} to {}", x.from, x.to));
   }
 }
 
-bool belongs_to(const sql_map& map, const sql_move& x, const std::string& name) {
+bool belongs_to(const sharding_map& map, const sql_move& x, const std::string& name) {
   return x.schema == name || map.database_of(x.schema) == name;
 }
 
 /// Names the schemas other than slots that keep a group from being empty.
 std::string schemas_outside(
-  const sql_map& map, const std::string& database,
+  const sharding_map& map, const std::string& database,
   const std::vector<std::string>& groups) {
   auto schemas = map.schemas_of(database);
   schemas.erase(schemas.begin(), schemas.begin() + map.find(database)->slots);
@@ -108,12 +108,12 @@ std::string schemas_outside(
 } // namespace
 
 std::string
-sql_move_requests::move(const std::string& schema, const std::string& group) const {
-  sql_require_group(world.groups(), group);
-  const auto map = sql_current_map(world);
+move_requests::move(const std::string& schema, const std::string& group) const {
+  require_group(world.groups(), group);
+  const auto map = current_map(world);
   const auto database = map.database_of(schema);
   if (
-    schema.starts_with(sql_archive_prefix)
+    schema.starts_with(archive_prefix)
     || (!database.empty() && std::ranges::count(map.schemas_of(database), schema) == 0))
     sql_throw(
       ec::invalid_argument,
@@ -121,7 +121,7 @@ sql_move_requests::move(const std::string& schema, const std::string& group) con
   const auto x
     = sql_move{.schema = schema, .from = present_group(world, map, schema), .to = group};
   if (x.from == group) {
-    check_former_moves(x, sql_all_moves(world), {});
+    check_former_moves(x, all_moves(world), {});
     return fmt::format("{} is in {} already", schema, group);
   }
   enqueue_moves(*this, map, {x});
@@ -130,18 +130,18 @@ sql_move_requests::move(const std::string& schema, const std::string& group) con
     map.find(schema) != nullptr ? ", without its slots" : "");
 }
 
-std::string sql_move_requests::rebalance(
+std::string move_requests::rebalance(
   const std::string& database, std::vector<std::string> groups) const {
   if (groups.empty())
     for (const auto& x : world.groups())
       groups.push_back(x.first);
   for (const auto& x : groups) {
-    sql_require_group(world.groups(), x);
+    require_group(world.groups(), x);
     if (std::ranges::count(groups, x) > 1)
       sql_throw(ec::invalid_argument, fmt::format("the group {} is named twice", x));
   }
-  const auto former = sql_all_moves(world);
-  const auto map = sql_current_map(world);
+  const auto former = all_moves(world);
+  const auto map = current_map(world);
   const auto* sharded = map.find(database);
   if (sharded == nullptr || groups.empty())
     sql_throw(
@@ -155,11 +155,11 @@ std::string sql_move_requests::rebalance(
           "{} is moving; wait for that, or use 'sql cancel {}'", x.schema, database));
   auto slots = std::vector<std::string>{};
   for (auto i = std::uint32_t{0}; i < sharded->slots; ++i)
-    slots.emplace_back(map.group_of(sql_slot_schema(database, i, sharded->slots)));
+    slots.emplace_back(map.group_of(slot_schema(database, i, sharded->slots)));
   auto moves = std::vector<sql_move>{};
-  for (const auto& [slot, group] : sql_even_out(slots, groups))
+  for (const auto& [slot, group] : even_out(slots, groups))
     moves.push_back(
-      {.schema = sql_slot_schema(database, slot, sharded->slots),
+      {.schema = slot_schema(database, slot, sharded->slots),
        .from = slots[slot],
        .to = group});
   const auto rest = schemas_outside(map, database, groups);
@@ -171,15 +171,15 @@ std::string sql_move_requests::rebalance(
     sharded->slots, database, rest);
 }
 
-std::string sql_move_requests::cancel(const std::string& name) const {
-  const auto map = sql_current_map(world);
-  auto moves = sql_all_moves(world);
+std::string move_requests::cancel(const std::string& name) const {
+  const auto map = current_map(world);
+  auto moves = all_moves(world);
   auto count = 0;
   std::ranges::reverse(moves); // Otherwise the mover would begin the next one.
   for (const auto& each : moves) {
     if (each.now_in >= sql_move::phase::cleaning || !belongs_to(map, each, name))
       continue;
-    sql_change_move(world, each.id, [](sql_move& x) { x.is_cancelled = true; });
+    change_move(world, each.id, [](sql_move& x) { x.is_cancelled = true; });
     ++count;
   }
   if (count == 0)
@@ -191,7 +191,7 @@ std::string sql_move_requests::cancel(const std::string& name) const {
 }
 
 std::map<std::uint32_t, std::string>
-sql_even_out(const std::vector<std::string>& slots, std::vector<std::string> groups) {
+even_out(const std::vector<std::string>& slots, std::vector<std::string> groups) {
   auto counts = std::map<std::string, std::size_t>{};
   for (const auto& x : slots)
     ++counts[x];
@@ -217,4 +217,4 @@ sql_even_out(const std::vector<std::string>& slots, std::vector<std::string> gro
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

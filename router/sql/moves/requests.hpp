@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_move_requests {
-  sql_world& world;
-  sql_move_servers_maker make;
+struct move_requests {
+  sql::world& world;
+  move_servers_maker make;
   std::vector<std::string> dead_nodes{};
 
   [[nodiscard]] std::string
@@ -33,6 +33,6 @@ struct sql_move_requests {
 /// @param slots the present group of each.
 /// @pre `groups` is not empty, and has no name twice.
 [[nodiscard]] std::map<std::uint32_t, std::string>
-sql_even_out(const std::vector<std::string>& slots, std::vector<std::string> groups);
+even_out(const std::vector<std::string>& slots, std::vector<std::string> groups);
 
-} // namespace troupe::router
+} // namespace troupe::sql

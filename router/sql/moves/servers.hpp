@@ -10,20 +10,20 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Keeps its connections. So after `take_source` or `take_target`, every call for that group
 /// fails once the group has another master, or another mover has taken it. Calls throw
 /// `known_failure`, and the object is useless then.
-class sql_move_servers {
+class move_servers {
 public:
-  sql_move_servers() = default;
-  sql_move_servers(const sql_move_servers&) = delete;
-  sql_move_servers& operator=(const sql_move_servers&) = delete;
-  virtual ~sql_move_servers() = default;
+  move_servers() = default;
+  move_servers(const move_servers&) = delete;
+  move_servers& operator=(const move_servers&) = delete;
+  virtual ~move_servers() = default;
 
   /// Throws ec::invalid_argument if the schema cannot move. Changes nothing.
-  virtual void check(const sql_map& map) = 0;
+  virtual void check(const sharding_map& map) = 0;
 
   /// End the connections of other movers, and wait until their statements have ended.
   virtual void take_source() = 0;
@@ -32,13 +32,13 @@ public:
   // -- the steps of an attempt, in their order
 
   /// Makes the schema at the target empty, and gives it the accounts and rights.
-  virtual void prepare(const sql_map& map) = 0;
+  virtual void prepare(const sharding_map& map) = 0;
 
   /// Whether `take_snapshot` locks the tables.
   [[nodiscard]] virtual bool snapshot_stops_writes() const = 0;
 
-  /// Returns false if it has not got the locks within `patience`.
-  [[nodiscard]] virtual bool take_snapshot(duration patience) = 0;
+  /// Returns false if it has not got the locks within `timeout`.
+  [[nodiscard]] virtual bool take_snapshot(duration timeout) = 0;
 
   /// Copies the snapshot, and ends it. Events are disabled at the target.
   virtual void copy() = 0;
@@ -50,11 +50,11 @@ public:
   virtual void compare() = 0;
 
   /// Does beforehand what would prolong the pause.
-  virtual void get_ready(const sql_map& map) = 0;
+  virtual void get_ready(const sharding_map& map) = 0;
 
   /// Makes all tables of the source unusable, for good. Returns false, and has changed
-  /// nothing, if somebody uses them for longer than `patience`.
-  [[nodiscard]] virtual bool fence(duration patience) = 0;
+  /// nothing, if somebody uses them for longer than `timeout`.
+  [[nodiscard]] virtual bool fence(duration timeout) = 0;
 
   /// Gives the target all that the fenced source has.
   virtual void drain() = 0;
@@ -65,20 +65,20 @@ public:
   virtual void unfence() = 0;
 
   /// Removes the copy from the target.
-  virtual void discard(const sql_map& map) = 0;
+  virtual void discard(const sharding_map& map) = 0;
 
   /// Removes the events from the source, and then enables them at the target.
   virtual void pass_events() = 0;
 
   /// Puts the old tables into the archive, and drops the rest of the schema at the source.
-  virtual void retire(const sql_map& map) = 0;
+  virtual void retire(const sharding_map& map) = 0;
 
   virtual void drop_archive() = 0;
 };
 
 /// The servers write their progress and the events into `move`, which outlives them. They call
 /// `check_in` often while they wait, and it may throw.
-using sql_move_servers_maker = std::function<std::unique_ptr<sql_move_servers>(
+using move_servers_maker = std::function<std::unique_ptr<move_servers>(
   sql_move& move, std::function<void()> check_in)>;
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,38 +10,38 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
-bool has_type(const sql_moved_column& x, std::initializer_list<std::string_view> ends) {
+bool has_type(const moved_column& x, std::initializer_list<std::string_view> ends) {
   return std::ranges::any_of(ends, [&x](auto end) { return x.type.ends_with(end); });
 }
 
 /// The labels of these may be ambiguous.
-bool is_copied_as_number(const sql_moved_column& x) {
+bool is_copied_as_number(const moved_column& x) {
   return has_type(x, {"enum", "set", "bit"});
 }
 
-bool is_geometry(const sql_moved_column& x) {
+bool is_geometry(const moved_column& x) {
   return has_type(x, {"geometry", "point", "linestring", "polygon", "collection"});
 }
 
 /// Others would take a binary literal for their inner form, as INET6 does, or refuse it.
-bool is_copied_as_bytes(const sql_moved_column& x) {
+bool is_copied_as_bytes(const moved_column& x) {
   return is_geometry(x) || has_type(x, {"char", "text", "binary", "blob", "vector"});
 }
 
 /// A FLOAT is shown with six digits, and as a DOUBLE with all.
-std::string exact_value(const sql_moved_column& x) {
-  return sql_quoted_name(x.name) + (has_type(x, {"float", "double"}) ? " * 1e0" : "");
+std::string exact_value(const moved_column& x) {
+  return quoted_name(x.name) + (has_type(x, {"float", "double"}) ? " * 1e0" : "");
 }
 
 } // namespace
 
-std::vector<sql_moved_table> sql_read_tables(sql_link& link, const std::string& schema) {
+std::vector<moved_table> sql_read_tables(server_link& link, const std::string& schema) {
   const auto condition = sql_is_named("table_schema", schema);
-  auto tables = std::map<std::string, sql_moved_table>{};
+  auto tables = std::map<std::string, moved_table>{};
   for (const auto& x : link.run(
          "SELECT table_name, table_type FROM information_schema.tables WHERE " + condition
          + " AND table_type <> 'VIEW'"))
@@ -50,14 +50,14 @@ std::vector<sql_moved_table> sql_read_tables(sql_link& link, const std::string& 
          "SELECT table_name, column_name, data_type, collation_name, extra FROM "
          "information_schema.columns WHERE "
            + condition + " ORDER BY ordinal_position",
-         sql_long_deadline)) {
+         long_deadline)) {
     const auto is_virtual = x.at(4).find("VIRTUAL GENERATED") != std::string::npos;
     const auto is_stored = x.at(4).find("STORED GENERATED") != std::string::npos;
     if (const auto table = tables.find(x.at(0)); table != tables.end())
       table->second.columns.push_back(
         {x.at(1), x.at(2), x.at(3), is_virtual || is_stored, is_virtual});
   }
-  auto result = std::vector<sql_moved_table>{};
+  auto result = std::vector<moved_table>{};
   for (const auto is_sequence : {true, false})
     for (const auto& x : tables)
       if (x.second.is_sequence == is_sequence)
@@ -65,13 +65,13 @@ std::vector<sql_moved_table> sql_read_tables(sql_link& link, const std::string& 
   return result;
 }
 
-std::string sql_copy_query(const sql_moved_table& x, std::string_view from) {
+std::string copy_query(const moved_table& x, std::string_view from) {
   auto values = std::vector<std::string>{};
   for (const auto& column : x.columns)
     if (!column.is_generated)
       values.push_back(
         is_copied_as_number(column)
-          ? fmt::format("CAST({} AS UNSIGNED)", sql_quoted_name(column.name))
+          ? fmt::format("CAST({} AS UNSIGNED)", quoted_name(column.name))
           : exact_value(column));
   if (values.empty())
     values.emplace_back("1");
@@ -80,7 +80,7 @@ std::string sql_copy_query(const sql_moved_table& x, std::string_view from) {
 
 /// A virtual column may depend on the time. No value is concatenated itself, because that
 /// gives NULL beyond `max_allowed_packet`.
-std::string sql_checksum_query(const sql_moved_table& x, std::string_view from) {
+std::string checksum_query(const moved_table& x, std::string_view from) {
   auto hashes = std::string{"''"};
   for (const auto& column : x.columns)
     if (!column.is_virtual)
@@ -91,12 +91,12 @@ std::string sql_checksum_query(const sql_moved_table& x, std::string_view from) 
     hashes, from);
 }
 
-sql_insert_builder::sql_insert_builder(const sql_moved_table& x, std::string_view into) {
+insert_builder::insert_builder(const moved_table& x, std::string_view into) {
   auto names = std::vector<std::string>{};
   for (const auto& column : x.columns) {
     if (column.is_generated)
       continue;
-    names.push_back(sql_quoted_name(column.name));
+    names.push_back(quoted_name(column.name));
     openings_.emplace_back(
       is_copied_as_number(column)  ? ""
       : is_copied_as_bytes(column) ? "_binary'"
@@ -105,8 +105,8 @@ sql_insert_builder::sql_insert_builder(const sql_moved_table& x, std::string_vie
   head_ = fmt::format("INSERT INTO {} ({}) VALUES ", into, fmt::join(names, ", "));
 }
 
-bool sql_insert_builder::add(std::string_view row) {
-  auto in = sql_reader{row};
+bool insert_builder::add(std::string_view row) {
+  auto in = reader{row};
   text_ += text_.empty() ? std::string_view{head_} : ",";
   text_ += '(';
   for (const auto& opening : openings_) {
@@ -116,7 +116,7 @@ bool sql_insert_builder::add(std::string_view row) {
     if (!value) {
       text_ += "NULL";
     } else if (opening.empty()) {
-      text_ += std::to_string(sql_count_in(*value));
+      text_ += std::to_string(count_in(*value));
     } else {
       text_ += opening;
       for (const auto x : *value) {
@@ -131,6 +131,6 @@ bool sql_insert_builder::add(std::string_view row) {
   return !in.failed();
 }
 
-std::string sql_insert_builder::take() { return std::exchange(text_, {}); }
+std::string insert_builder::take() { return std::exchange(text_, {}); }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,40 +8,39 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_moved_column {
+struct moved_column {
   std::string name{};
   std::string type{};      ///< Without sizes: "varchar".
   std::string collation{}; ///< Empty unless it is a text.
   bool is_generated = false;
   bool is_virtual = false;
-  bool operator==(const sql_moved_column&) const = default;
+  bool operator==(const moved_column&) const = default;
 };
 
-struct sql_moved_table {
+struct moved_table {
   std::string name{};
   bool is_sequence = false;
-  std::vector<sql_moved_column> columns{};
-  bool operator==(const sql_moved_table&) const = default;
+  std::vector<moved_column> columns{};
+  bool operator==(const moved_table&) const = default;
 };
 
 /// Without views. Sequences come first, because other tables may name them.
-[[nodiscard]] std::vector<sql_moved_table>
-sql_read_tables(sql_link& link, const std::string& schema);
+[[nodiscard]] std::vector<moved_table>
+sql_read_tables(server_link& link, const std::string& schema);
 
 /// Selects the rows in a form that loses nothing.
 /// @param from the table's present name, quoted.
-[[nodiscard]] std::string sql_copy_query(const sql_moved_table& x, std::string_view from);
+[[nodiscard]] std::string copy_query(const moved_table& x, std::string_view from);
 
 /// Counts the rows and adds up their hashes, so their order does not matter.
-[[nodiscard]] std::string
-sql_checksum_query(const sql_moved_table& x, std::string_view from);
+[[nodiscard]] std::string checksum_query(const moved_table& x, std::string_view from);
 
-/// Makes INSERT statements of the rows of `sql_copy_query`.
-class sql_insert_builder {
+/// Makes INSERT statements of the rows of `copy_query`.
+class insert_builder {
 public:
-  sql_insert_builder(const sql_moved_table& x, std::string_view into);
+  insert_builder(const moved_table& x, std::string_view into);
 
   /// Returns false if the packet is malformed.
   [[nodiscard]] bool add(std::string_view row);
@@ -56,4 +55,4 @@ private:
   std::string text_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

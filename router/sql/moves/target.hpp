@@ -14,28 +14,28 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A server's lock. The mover that has it may change the server.
-inline constexpr auto sql_move_lock = std::string_view{"troupe_move"};
+inline constexpr auto move_lock = std::string_view{"troupe_move"};
 
-class sql_move_target {
+class move_target {
 public:
   /// Connects to a slave, or to the master.
   using connector
-    = std::function<std::unique_ptr<sql_channel>(const std::optional<actors::address>&)>;
+    = std::function<std::unique_ptr<channel>(const std::optional<actors::address>&)>;
 
   /// Ends the connections of other movers to the master.
-  explicit sql_move_target(connector connect);
+  explicit move_target(connector connect);
 
   /// For definitions and queries. Rows pass through another connection, because `BINLOG`
   /// changes the settings of its session.
-  [[nodiscard]] sql_channel& control() { return *control_; }
+  [[nodiscard]] channel& control() { return *control_; }
 
   /// Takes a statement of any size.
   void write(const std::string& statement);
 
-  void apply(const std::vector<sql_log_statement>& statements, bool commits);
+  void apply(const std::vector<log_statement>& statements, bool commits);
 
   /// Connects to those that it has not tried yet.
   void meet_slaves(const std::vector<actors::address>& slaves);
@@ -50,13 +50,12 @@ private:
   void commit();
 
   connector connect_;
-  std::unique_ptr<sql_channel> control_;
-  std::unique_ptr<sql_channel> writer_;
+  std::unique_ptr<channel> control_;
+  std::unique_ptr<channel> writer_;
   std::size_t statement_bytes_max_ = 0; // Of `writer_`.
   bool is_in_transaction_ = false;
   std::string format_;
-  std::map<std::string, std::unique_ptr<sql_channel>>
-    slaves_; // Null: it does not answer.
+  std::map<std::string, std::unique_ptr<channel>> slaves_; // Null: it does not answer.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -17,7 +17,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -35,42 +35,42 @@ constexpr auto reader_server_id = 0xffff'ff00U;
 struct binlog_end {
   std::string file{};
   std::uint64_t offset = 0;
-  [[nodiscard]] sql_log_place place() const { return {sql_log_number(file), offset}; }
+  [[nodiscard]] log_place place() const { return {log_number(file), offset}; }
 };
 
-binlog_end end_of_binlog(sql_link& link) {
+binlog_end end_of_binlog(server_link& link) {
   const auto& server = link.server();
   const auto dialect = server.is_mysql ? sql_dialect::mysql : sql_dialect::mariadb;
-  const auto rows = link.run(sql_binlog_query(dialect, server.version));
+  const auto rows = link.run(binlog_query(dialect, server.version));
   if (rows.empty())
     sql_throw(
       ec::wrong_state, fmt::format("the master of {} has no binlog", server.group));
-  return {rows.front().at(0), sql_count_in(rows.front().at(1))};
+  return {rows.front().at(0), count_in(rows.front().at(1))};
 }
 
 std::map<std::string, std::uint64_t>
-counters_of(sql_link& link, const std::string& schema) {
+counters_of(server_link& link, const std::string& schema) {
   auto result = std::map<std::string, std::uint64_t>{};
   for (const auto& x : link.run(
          "SELECT table_name, auto_increment FROM information_schema.tables WHERE "
          + sql_is_named("table_schema", schema) + " AND table_type = 'BASE TABLE'"))
-    result[x.at(0)] = sql_count_in(x.at(1));
+    result[x.at(0)] = count_in(x.at(1));
   return result;
 }
 
-class transfer final : public sql_move_servers {
+class transfer final : public move_servers {
 public:
   transfer(
-    sql_world& world, const sql_move_config& config, sql_channel_opener open,
-    sql_move& move, std::function<void()> check_in)
+    sql::world& world, const move_config& config, channel_opener open, sql_move& move,
+    std::function<void()> check_in)
       : world_{world}, config_{config}, open_{std::move(open)}, move_{move},
         schema_{move.schema}, check_in_{std::move(check_in)} {}
 
-  void check(const sql_map& map) override {
+  void check(const sharding_map& map) override {
     if (source_ && target_)
-      sql_check_move(*source_, target_->control(), map, move_);
+      check_move(*source_, target_->control(), map, move_);
     else
-      sql_check_move(*connect(move_.from), *connect(move_.to), map, move_);
+      check_move(*connect(move_.from), *connect(move_.to), map, move_);
   }
 
   void take_source() override {
@@ -78,8 +78,8 @@ public:
       return;
     source_ = connect(move_.from);
     check_sql_marks(world_, *source_, schema_);
-    source_->seize(sql_move_lock);
-    source_id_ = sql_count_in(source_->value("SELECT CONNECTION_ID()"));
+    source_->seize(move_lock);
+    source_id_ = count_in(source_->value("SELECT CONNECTION_ID()"));
   }
 
   void take_target() override {
@@ -89,12 +89,12 @@ public:
     target_.emplace([this](const auto& slave) { return connect(move_.to, slave); });
   }
 
-  void prepare(const sql_map& map) override {
-    sql_prepare_fences(*source_);
+  void prepare(const sharding_map& map) override {
+    prepare_fences(*source_);
     write_sql_marks(world_, *source_); // Its DDL must come before the snapshot.
     helper_ = connect(move_.from);
     discard(map);
-    sql_copy_schema(*source_, target_->control(), schema_);
+    copy_schema(*source_, target_->control(), schema_);
     make_fit(map);
     tables_ = sql_read_tables(*source_, schema_);
   }
@@ -104,18 +104,18 @@ public:
     return source_->server().is_mysql;
   }
 
-  bool take_snapshot(duration patience) override {
+  bool take_snapshot(duration timeout) override {
     if (snapshot_stops_writes())
-      return take_locked_snapshot(patience);
+      return take_locked_snapshot(timeout);
     // The target may have commits that still wait for a slave, which a snapshot would lack.
     if (filter_)
-      sql_await_slave(*source_);
+      await_slave(*source_);
     source_->run("START TRANSACTION WITH CONSISTENT SNAPSHOT");
     for (const auto& x : source_->run("SHOW STATUS LIKE 'binlog_snapshot_%'")) {
       if (x.at(0).ends_with("file"))
         snapshot_.file = x.at(1);
       else
-        snapshot_.offset = sql_count_in(x.at(1));
+        snapshot_.offset = count_in(x.at(1));
     }
     has_snapshot_ = true;
     return true;
@@ -125,13 +125,13 @@ public:
     // From the snapshot on, the binlog shows DDL.
     if (sql_read_tables(*source_, schema_) != tables_)
       sql_throw(ec::busy, "the tables have changed");
-    sql_copy_tables(*source_, target_->control(), schema_, tables_);
+    copy_tables(*source_, target_->control(), schema_, tables_);
     try_fence();
     for (const auto& x : tables_)
       copy_rows(x, x.name);
-    move_.events = sql_copy_programs(*source_, target_->control(), schema_);
+    move_.events = copy_programs(*source_, target_->control(), schema_);
     end_snapshot();
-    sql_copy_defaults(*source_, target_->control(), schema_);
+    copy_defaults(*source_, target_->control(), schema_);
     read_binlog();
   }
 
@@ -149,11 +149,11 @@ public:
     for (const auto& x : tables_) {
       if (x.is_sequence) // It has no snapshots.
         continue;
-      const auto query = sql_checksum_query(x, sql_qualified(schema_, x.name));
+      const auto query = checksum_query(x, qualified(schema_, x.name));
       source_->send_query(query);
       copy.send_query(query);
-      const auto wanted = source_->receive_well(sql_long_deadline).rows;
-      if (copy.receive_well(sql_long_deadline).rows != wanted)
+      const auto wanted = source_->receive_well(long_deadline).rows;
+      if (copy.receive_well(long_deadline).rows != wanted)
         sql_throw(
           ec::corrupt, fmt::format("the checksums of the table {} differ", x.name));
     }
@@ -161,22 +161,22 @@ public:
     filter_->be_strict();
   }
 
-  void get_ready(const sql_map& map) override {
+  void get_ready(const sharding_map& map) override {
     make_fit(map);
-    sql_store_names(*source_, schema_, tables_);
+    store_names(*source_, schema_, tables_);
     raise_counters(false);
   }
 
-  bool fence(duration patience) override {
-    const auto statement = sql_fence_statement(schema_, tables_);
+  bool fence(duration timeout) override {
+    const auto statement = fence_statement(schema_, tables_);
     if (statement.empty())
       return true;
     filter_->expect(statement);
-    if (get_locks(*source_, source_id_, *helper_, statement, patience)) {
-      sql_await_slave(*source_);
+    if (get_locks(*source_, source_id_, *helper_, statement, timeout)) {
+      await_slave(*source_);
       return true;
     }
-    if (counters_of(*source_, schema_).contains(sql_fenced_name(tables_.size() - 1)))
+    if (counters_of(*source_, schema_).contains(fenced_name(tables_.size() - 1)))
       sql_throw(ec::wrong_state, "the fence has failed halfway");
     return false;
   }
@@ -185,61 +185,59 @@ public:
   void drain() override {
     follow_to(end_of_binlog(*source_));
     for (auto i = std::size_t{0}; i < tables_.size() && tables_[i].is_sequence; ++i)
-      copy_rows(tables_[i], sql_fenced_name(i));
+      copy_rows(tables_[i], fenced_name(i));
     raise_counters(true);
     target_->await_slaves();
   }
 
   void unfence() override {
-    sql_prepare_fences(*source_);
-    tell_strays(sql_lift_fence(*source_, schema_));
-    sql_await_slave(*source_);
+    prepare_fences(*source_);
+    tell_strays(lift_fence(*source_, schema_));
+    await_slave(*source_);
   }
 
-  void discard(const sql_map& map) override {
+  void discard(const sharding_map& map) override {
     if (map.group_of(schema_) == move_.to) // As after an adoption.
       sql_throw(ec::busy, "the map names the target now");
     auto& copy = target_->control();
     if (map.find(schema_) != nullptr) { // Slots need it as their current database.
-      sql_drop_programs(copy, schema_);
-      sql_drop_tables(copy, schema_);
+      drop_programs(copy, schema_);
+      drop_tables(copy, schema_);
     } else if (sql_has_schema(copy, schema_)) {
-      copy.run("DROP DATABASE " + sql_quoted_name(schema_), sql_long_deadline);
+      copy.run("DROP DATABASE " + quoted_name(schema_), long_deadline);
     }
   }
 
   void pass_events() override {
     if (move_.events.empty())
       return;
-    sql_drop_events(*source_, schema_);
-    sql_await_slave(*source_);
-    sql_enable_events(target_->control(), schema_, move_.events);
+    drop_events(*source_, schema_);
+    await_slave(*source_);
+    enable_events(target_->control(), schema_, move_.events);
   }
 
-  void retire(const sql_map& map) override {
+  void retire(const sharding_map& map) override {
     // Until both have their marks, the fence shows an adoption that the source may be outdated.
     write_sql_marks(world_, *source_);
     write_sql_marks(world_, target_->control());
     if (sql_has_schema(*source_, schema_)) {
-      sql_drop_programs(*source_, schema_);
-      tell_strays(sql_archive_tables(*source_, schema_, move_.archive()));
+      drop_programs(*source_, schema_);
+      tell_strays(archive_tables(*source_, schema_, move_.archive()));
       // Slots need the name of their home schema. The keeper makes the trial schema anew.
       source_->run(
         "DROP DATABASE IF EXISTS "
-        + sql_quoted_name(
-          map.find(schema_) == nullptr ? schema_ : sql_trial_schema(schema_)));
+        + quoted_name(map.find(schema_) == nullptr ? schema_ : trial_schema(schema_)));
     }
-    sql_await_slave(*source_);
+    await_slave(*source_);
   }
 
   void drop_archive() override {
     connect(move_.from)
-      ->run(
-        "DROP DATABASE IF EXISTS " + sql_quoted_name(move_.archive()), sql_long_deadline);
+      ->run("DROP DATABASE IF EXISTS " + quoted_name(move_.archive()), long_deadline);
   }
 
 private:
-  std::unique_ptr<sql_channel>
+  std::unique_ptr<channel>
   connect(const std::string& group, const std::optional<actors::address>& slave = {}) {
     return open_(world_, group, slave, [this] {
       check_in_();
@@ -247,7 +245,7 @@ private:
     });
   }
 
-  void make_fit(const sql_map& map) {
+  void make_fit(const sharding_map& map) {
     const auto sharded = std::string{map.database_of(schema_)};
     const auto home
       = world_.connect(sharded.empty() ? move_.from : std::string{map.group_of(sharded)});
@@ -272,34 +270,34 @@ private:
 
   /// Executes a statement that locks the tables. Returns false if it had to wait too long.
   static bool get_locks(
-    sql_channel& by, std::uint64_t id, sql_channel& other, const std::string& statement,
-    duration patience) {
+    channel& by, std::uint64_t id, channel& other, const std::string& statement,
+    duration timeout) {
     constexpr auto timed_out = 1205;
     constexpr auto deadlock = 1213;
     constexpr auto killed = 1317;
     by.send_query(statement);
-    for (; !by.has_answered(patience); patience = 50ms) {
+    for (; !by.has_answered(timeout); timeout = 50ms) {
       const auto state = other.value(fmt::format(
         "SELECT state FROM information_schema.processlist WHERE id = {}", id));
       if (state.starts_with("Waiting for") && state.ends_with(" lock"))
         other.run(fmt::format("KILL QUERY {}", id));
     }
-    const auto why = by.receive(sql_statement_deadline).failure;
+    const auto why = by.receive(statement_deadline).failure;
     if (why && why->code != timed_out && why->code != deadlock && why->code != killed)
       by.throw_error(*why);
     return !why;
   }
 
-  bool take_locked_snapshot(duration patience) {
+  bool take_locked_snapshot(duration timeout) {
     auto locks = std::vector<std::string>{};
     for (const auto& x : tables_)
-      locks.push_back(sql_qualified(schema_, x.name) + " READ");
+      locks.push_back(qualified(schema_, x.name) + " READ");
     // The locks end with this connection, and soon if the mover stalls.
     const auto locker = connect(move_.from);
     locker->run("SET wait_timeout = 2");
-    const auto id = sql_count_in(locker->value("SELECT CONNECTION_ID()"));
+    const auto id = count_in(locker->value("SELECT CONNECTION_ID()"));
     const auto statement = fmt::format("LOCK TABLES {}", fmt::join(locks, ", "));
-    if (!locks.empty() && !get_locks(*locker, id, *helper_, statement, patience))
+    if (!locks.empty() && !get_locks(*locker, id, *helper_, statement, timeout))
       return false;
     source_->run("START TRANSACTION WITH CONSISTENT SNAPSHOT");
     snapshot_ = end_of_binlog(*locker);
@@ -323,7 +321,7 @@ private:
       "SELECT 1 FROM information_schema.processlist WHERE (state LIKE 'Waiting for %metadata "
       "lock' AND (db = {0} OR INSTR(CAST(info AS BINARY), {0}))) "
       "OR (state = 'Waiting for table flush' AND time > 1)",
-      sql_quoted_text(schema_)));
+      quoted_text(schema_)));
     if (!waiters.empty()) {
       helper_->run(fmt::format("KILL {}", source_id_));
       sql_throw(
@@ -339,8 +337,7 @@ private:
     auto least = duration::max();
     for (const auto lifts : {false, true}) {
       const auto began = world_.now();
-      target_->control().run(
-        sql_fence_statement(schema_, tables_, lifts), sql_long_deadline);
+      target_->control().run(fence_statement(schema_, tables_, lifts), long_deadline);
       least = std::min(least, world_.now() - began);
     }
     if (least > config_.move_pause_max / 2)
@@ -355,14 +352,14 @@ private:
   // -- rows
 
   /// @param name that the table has at the source.
-  void copy_rows(const sql_moved_table& x, const std::string& name) {
+  void copy_rows(const moved_table& x, const std::string& name) {
     const auto is_end = [](const std::string& packet) {
-      return packet.size() <= sql_eof_bytes_max && packet.starts_with('\xfe');
+      return packet.size() <= eof_bytes_max && packet.starts_with('\xfe');
     };
-    auto inserts = sql_insert_builder{x, sql_qualified(schema_, x.name)};
-    source_->send_query(sql_copy_query(x, sql_qualified(schema_, name)));
+    auto inserts = insert_builder{x, qualified(schema_, x.name)};
+    source_->send_query(copy_query(x, qualified(schema_, name)));
     auto has_columns = false;
-    while (const auto packet = source_->next_packet(sql_long_deadline)) {
+    while (const auto packet = source_->next_packet(long_deadline)) {
       if (is_end(*packet) || !has_columns) {
         has_columns = is_end(*packet);
         continue;
@@ -383,9 +380,9 @@ private:
     auto present = counters_of(target_->control(), schema_);
     for (auto i = std::size_t{0}; i < tables_.size(); ++i) {
       const auto& name = tables_[i].name;
-      if (const auto x = wanted[is_fenced ? sql_fenced_name(i) : name]; x > present[name])
-        target_->control().run(fmt::format(
-          "ALTER TABLE {} AUTO_INCREMENT = {}", sql_qualified(schema_, name), x));
+      if (const auto x = wanted[is_fenced ? fenced_name(i) : name]; x > present[name])
+        target_->control().run(
+          fmt::format("ALTER TABLE {} AUTO_INCREMENT = {}", qualified(schema_, name), x));
     }
   }
 
@@ -407,14 +404,14 @@ private:
     put_sql_integer(command, snapshot_.offset, 4);
     put_sql_integer(command, binlog_->server().is_mysql ? 0 : 2, 2);
     put_sql_integer(command, reader_server_id, 4);
-    binlog_->send(command + snapshot_.file, sql_answer_kind::rows);
+    binlog_->send(command + snapshot_.file, answer_kind::rows);
   }
 
   void follow_to(const binlog_end& end) {
     const auto goal = end.place();
     auto left = bytes_up_to(goal);
     while (filter_->place() < goal) {
-      const auto packet = binlog_->next_packet(sql_statement_deadline);
+      const auto packet = binlog_->next_packet(statement_deadline);
       if (!packet || !packet->starts_with('\0'))
         sql_throw(ec::link_lost, "the source sends its binlog no more");
       const auto seconds
@@ -430,31 +427,30 @@ private:
     move_.behind_bytes = 0;
   }
 
-  std::uint64_t bytes_up_to(const sql_log_place& goal) {
+  std::uint64_t bytes_up_to(const log_place& goal) {
     const auto from = filter_->place();
     auto result = goal.offset;
     if (from.file < goal.file)
       for (const auto& x : source_->run("SHOW BINARY LOGS"))
-        if (const auto file = sql_log_number(x.at(0));
-            file >= from.file && file < goal.file)
-          result += sql_count_in(x.at(1));
+        if (const auto file = log_number(x.at(0)); file >= from.file && file < goal.file)
+          result += count_in(x.at(1));
     return result - std::min(result, from.offset);
   }
 
-  sql_world& world_;
-  sql_move_config config_;
-  sql_channel_opener open_;
+  sql::world& world_;
+  move_config config_;
+  channel_opener open_;
   sql_move& move_;
   std::string schema_;
   std::function<void()> check_in_;
 
-  std::unique_ptr<sql_channel> source_; // It has the lock, the snapshots and the fence.
+  std::unique_ptr<channel> source_; // It has the lock, the snapshots and the fence.
   std::uint64_t source_id_ = 0;
-  std::unique_ptr<sql_channel> helper_; // At the source too. It watches the former.
-  std::unique_ptr<sql_channel> binlog_;
-  std::optional<sql_move_target> target_;
+  std::unique_ptr<channel> helper_; // At the source too. It watches the former.
+  std::unique_ptr<channel> binlog_;
+  std::optional<move_target> target_;
 
-  std::vector<sql_moved_table> tables_;
+  std::vector<moved_table> tables_;
   binlog_end snapshot_;
   bool has_snapshot_ = false;
   time_point next_look_{};
@@ -463,12 +459,12 @@ private:
 
 } // namespace
 
-sql_move_servers_maker
-sql_transfers(sql_world& world, const sql_move_config& config, sql_channel_opener open) {
+move_servers_maker
+transfers(sql::world& world, const move_config& config, channel_opener open) {
   return [&world, config,
           opener = std::move(open)](sql_move& move, std::function<void()> check_in) {
     return std::make_unique<transfer>(world, config, opener, move, std::move(check_in));
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,10 +10,10 @@
 #include "router/sql/moves/config.hpp"
 #include "router/sql/moves/servers.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// @pre `world` outlives the result, and what that makes.
-[[nodiscard]] sql_move_servers_maker
-sql_transfers(sql_world& world, const sql_move_config& config, sql_channel_opener open);
+[[nodiscard]] move_servers_maker
+transfers(sql::world& world, const move_config& config, channel_opener open);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
@@ -14,8 +14,7 @@ constexpr std::size_t brackets_max = 64;
 
 } // namespace
 
-sql_binding::sql_binding(
-  const sql_plan_input& in, const sql_query& query, std::uint32_t slots)
+binding::binding(const plan_input& in, const planning::query& query, std::uint32_t slots)
     : in_{in}, words_{in.words}, query_{query}, slot_count_{slots}, columns_{in, query},
       tables_(query.sources.size()) {
   // Each WHERE comes before its joins.
@@ -35,13 +34,13 @@ sql_binding::sql_binding(
   }
 }
 
-bool sql_binding::is_read(std::size_t source) const {
+bool binding::is_read(std::size_t source) const {
   return source < query_.sources.size() && query_.sources[source].table.is_split()
-         && (source > 0 || query_.what != sql_query::kind::insert);
+         && (source > 0 || query_.what != planning::query::kind::insert);
 }
 
-sql_slot_set sql_binding::all_slots() const {
-  auto result = sql_slot_set{};
+slot_set binding::all_slots() const {
+  auto result = slot_set{};
   for (std::size_t i = 0; i < tables_.size(); ++i)
     if (is_read(i))
       result |= slots_of(i);
@@ -49,7 +48,7 @@ sql_slot_set sql_binding::all_slots() const {
 }
 
 /// An outer join is an inner one if the WHERE demands a row of its inner side.
-sql_condition sql_binding::strengthened(sql_condition x) {
+sql_condition binding::strengthened(sql_condition x) {
   if (x.is_where() || !columns_.spend(x.filtered.size()))
     return x;
   for (auto i = x.filtered.first; i < x.filtered.end; ++i)
@@ -58,7 +57,7 @@ sql_condition sql_binding::strengthened(sql_condition x) {
   return x;
 }
 
-void sql_binding::read_join(const sql_condition& x) {
+void binding::read_join(const sql_condition& x) {
   const auto all = x.scope.sources;
   for (const auto name : columns_.joined_names(x)) {
     const auto left = columns_.find({}, name, {x.scope.block, {all.first, x.middle}});
@@ -76,7 +75,7 @@ void sql_binding::read_join(const sql_condition& x) {
 }
 
 /// The first OR, XOR or AND that no other operator encloses. Empty, at the end, if none.
-sql_range sql_binding::find_junction(sql_range words, junction what) const {
+range binding::find_junction(range words, junction what) const {
   auto betweens = std::size_t{0};
   for (auto i = words.first; i < words.end; i = words_.after_operand(i, words.end)) {
     const auto is_doubled = words_[i].id == words_[i + 1].id && words_.touches(i);
@@ -99,7 +98,7 @@ sql_range sql_binding::find_junction(sql_range words, junction what) const {
   return {words.end, words.end};
 }
 
-void sql_binding::read_condition(sql_range words, const term& x) {
+void binding::read_condition(range words, const term& x) {
   words = words_.without_brackets(words);
   if (x.depth > brackets_max)
     return;
@@ -109,28 +108,28 @@ void sql_binding::read_condition(sql_range words, const term& x) {
     return;
   for (auto rest = words; !rest.empty();) {
     const auto found = find_junction(rest, junction::all);
-    const auto part = sql_range{rest.first, found.first};
+    const auto part = range{rest.first, found.first};
     if (words_.without_brackets(part) == part)
       read_comparison(part, x);
     else
-      read_condition(part, {x.condition, x.facts, x.depth + 1});
+      read_condition(part, {x.condition, x.info, x.depth + 1});
     rest.first = found.end;
   }
 }
 
-void sql_binding::read_branches(sql_range words, const term& x) {
+void binding::read_branches(range words, const term& x) {
   auto common = std::vector<fact>{};
   for (auto rest = words; !rest.empty();) {
     const auto found = find_junction(rest, junction::any);
-    auto facts = std::vector<fact>{};
-    read_condition({rest.first, found.first}, {x.condition, &facts, x.depth + 1});
+    auto info = std::vector<fact>{};
+    read_condition({rest.first, found.first}, {x.condition, &info, x.depth + 1});
     if (rest.first != words.first) {
-      for (auto& each : facts) {
+      for (auto& each : info) {
         const auto before = std::ranges::find(common, each.node, &fact::node);
-        each.slots |= before == common.end() ? sql_slot_set{}.set() : before->slots;
+        each.slots |= before == common.end() ? slot_set{}.set() : before->slots;
       }
     }
-    common = std::move(facts);
+    common = std::move(info);
     rest.first = found.end;
   }
   // If one side says nothing about a table, its rows may also be the NULLs of an outer join.
@@ -141,7 +140,7 @@ void sql_binding::read_branches(sql_range words, const term& x) {
 
 // Each side has to be a column, a literal or a list as a whole. So no other operator, and no
 // NOT, can belong to the comparison.
-void sql_binding::read_comparison(sql_range words, const term& x) {
+void binding::read_comparison(range words, const term& x) {
   const auto at = words_.find(words, {"=", "in"});
   if (at == words.end)
     return;
@@ -152,9 +151,9 @@ void sql_binding::read_comparison(sql_range words, const term& x) {
     return;
   }
   const std::size_t more = words_.is(at - 1, "<") && words_.is(at + 1, ">") ? 1 : 0;
-  const auto left = sql_range{words.first, at - more};
-  const auto right = sql_range{at + 1 + more, words.end};
-  const auto is_row = [this](sql_range side) {
+  const auto left = range{words.first, at - more};
+  const auto right = range{at + 1 + more, words.end};
+  const auto is_row = [this](range side) {
     return words_.is(side.first, "(") && words_.after(side.first) == side.end
            && !words_[side.first].opens_query;
   };
@@ -166,13 +165,12 @@ void sql_binding::read_comparison(sql_range words, const term& x) {
     read_equality(lefts[i], rights[i], more > 0, x);
 }
 
-void sql_binding::read_equality(
-  sql_range left, sql_range right, bool is_null_safe, const term& x) {
+void binding::read_equality(range left, range right, bool is_null_safe, const term& x) {
   const auto a = columns_.find(left, x.condition.scope);
   const auto b = columns_.find(right, x.condition.scope);
   if (a && b) {
     // Two keys that outer joins have made NULL are equal for `<=>`.
-    if (x.facts || (is_null_safe && a->is_nullable && b->is_nullable))
+    if (x.info || (is_null_safe && a->is_nullable && b->is_nullable))
       return;
     if (filters(*b, x.condition))
       add_edge(*a, *b);
@@ -184,25 +182,24 @@ void sql_binding::read_equality(
   if (!use || !filters(*use, x.condition))
     return;
   auto key = compared_sql_key(in_, a ? right : left, *use->column);
-  auto slots = sql_slot_set{};
-  if (key.what == sql_key::kind::value)
+  auto slots = slot_set{};
+  if (key.what == planning::key::kind::value)
     slots.set(sql_slot_of(key.value, slot_count_));
   else if (
-    key.what == sql_key::kind::unclear
-    || (is_null_safe && key.what == sql_key::kind::null))
+    key.what == planning::key::kind::unclear
+    || (is_null_safe && key.what == planning::key::kind::null))
     return;
   add_fact({node_of(*use), use->source, slots}, x);
-  if (use->is_key && !x.facts && key.what == sql_key::kind::value)
+  if (use->is_key && !x.info && key.what == planning::key::kind::value)
     tables_[use->source].key = std::move(key.value);
 }
 
-void sql_binding::read_in(
-  sql_range left, std::size_t open, bool is_negated, const term& x) {
+void binding::read_in(range left, std::size_t open, bool is_negated, const term& x) {
   const auto& scope = x.condition.scope;
   if (words_[open].opens_query) {
     const auto block = query_.block_of(words_.inside(open));
     const auto outer = columns_.find(left, scope);
-    if (x.facts || !outer || block == sql_nowhere)
+    if (x.info || !outer || block == sql_nowhere)
       return;
     const auto inner = columns_.find_item(query_.blocks[block].list, block);
     if (!inner)
@@ -227,32 +224,32 @@ void sql_binding::read_in(
     auto own = values;
     for (auto& each : own) {
       const auto row
-        = is_row ? words_.split(words_.without_brackets(each)) : std::vector<sql_range>{};
-      each = !is_row ? each : row.size() == parts.size() ? row[i] : sql_range{};
+        = is_row ? words_.split(words_.without_brackets(each)) : std::vector<range>{};
+      each = !is_row ? each : row.size() == parts.size() ? row[i] : range{};
     }
     bind(*use, own, x);
   }
 }
 
-void sql_binding::bind(
-  const sql_column_use& use, const std::vector<sql_range>& values, const term& x) {
-  auto slots = sql_slot_set{};
+void binding::bind(
+  const column_use& use, const std::vector<range>& values, const term& x) {
+  auto slots = slot_set{};
   for (const auto each : values) {
     const auto key = compared_sql_key(in_, each, *use.column);
-    if (key.what == sql_key::kind::unclear)
+    if (key.what == planning::key::kind::unclear)
       return;
-    if (key.what == sql_key::kind::value)
+    if (key.what == planning::key::kind::value)
       slots.set(sql_slot_of(key.value, slot_count_));
   }
   add_fact({node_of(use), use.source, slots}, x);
 }
 
-bool sql_binding::is_like_key(const sql_column_use& use) const {
-  return use.column->what != sql_table_column::kind::other
+bool binding::is_like_key(const column_use& use) const {
+  return use.column->what != table_column::kind::other
          && (use.is_key || query_.sources[use.source].table.is_global());
 }
 
-std::size_t sql_binding::node_of(const sql_column_use& use) {
+std::size_t binding::node_of(const column_use& use) {
   if (use.is_key)
     return use.source;
   const auto [found, is_new]
@@ -262,33 +259,33 @@ std::size_t sql_binding::node_of(const sql_column_use& use) {
   return found->second;
 }
 
-void sql_binding::add_fact(const fact& added, const term& x) {
+void binding::add_fact(const fact& added, const term& x) {
   const auto& [node, source, slots] = added;
-  if (!x.facts) {
+  if (!x.info) {
     tables_[node].slots &= slots;
     if (x.condition.is_where() && query_.sources[source].block == x.condition.scope.block)
       tables_[source].is_required = true;
     return;
   }
-  columns_.spend(x.facts->size());
-  const auto found = std::ranges::find(*x.facts, node, &fact::node);
-  if (found == x.facts->end())
-    x.facts->push_back(added);
+  columns_.spend(x.info->size());
+  const auto found = std::ranges::find(*x.info, node, &fact::node);
+  if (found == x.info->end())
+    x.info->push_back(added);
   else
     found->slots &= slots;
 }
 
-void sql_binding::add_edge(const sql_column_use& from, const sql_column_use& to) {
+void binding::add_edge(const column_use& from, const column_use& to) {
   if (is_like_key(from) && is_like_key(to) && from.column->what == to.column->what)
     edges_.push_back({node_of(from), node_of(to)});
 }
 
-bool sql_binding::filters(const sql_column_use& use, const sql_condition& x) const {
+bool binding::filters(const column_use& use, const sql_condition& x) const {
   return is_like_key(use) && use.can_filter && x.filtered.contains(use.via)
          && query_.sources[use.via].block == x.scope.block;
 }
 
-bool sql_binding::is_in_each_row(std::size_t source, std::size_t block) {
+bool binding::is_in_each_row(std::size_t source, std::size_t block) {
   for (auto i = source; i != sql_nowhere && !query_.sources[i].is_nullable;) {
     const auto around = query_.sources[i].block;
     if (around == block)
@@ -300,7 +297,7 @@ bool sql_binding::is_in_each_row(std::size_t source, std::size_t block) {
   return false;
 }
 
-bool sql_binding::reaches_all(std::size_t source) {
+bool binding::reaches_all(std::size_t source) {
   if (!columns_.spend(tables_.size()))
     return false;
   auto is_reached = std::vector<bool>(tables_.size());
@@ -317,11 +314,11 @@ bool sql_binding::reaches_all(std::size_t source) {
   return true;
 }
 
-std::optional<std::size_t> sql_binding::anchor(std::size_t block) {
+std::optional<std::size_t> binding::anchor(std::size_t block) {
   for (std::size_t i = 0; i < tables_.size(); ++i)
     if (is_read(i) && is_in_each_row(i, block) && reaches_all(i))
       return i;
   return std::nullopt;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -18,22 +18,22 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 /// All bits, also those beyond the slots: not bound. None: any slot will do.
-using sql_slot_set = std::bitset<sql_slots_max>;
+using slot_set = std::bitset<slots_max>;
 
-class sql_binding {
+class binding {
 public:
   /// The table of an INSERT is left out.
-  sql_binding(const sql_plan_input& in, const sql_query& query, std::uint32_t slots);
+  binding(const plan_input& in, const planning::query& query, std::uint32_t slots);
 
-  [[nodiscard]] const sql_slot_set& slots_of(std::size_t source) const {
+  [[nodiscard]] const slot_set& slots_of(std::size_t source) const {
     return tables_[source].slots;
   }
 
   /// Those of all split tables.
-  [[nodiscard]] sql_slot_set all_slots() const;
+  [[nodiscard]] slot_set all_slots() const;
 
   /// The key that `key = literal` gives to all rows of this table that count.
   [[nodiscard]] const std::optional<std::string>& key_of(std::size_t source) const {
@@ -44,11 +44,11 @@ public:
   /// needs only the slot of that row. Then the slots can execute the block each on its own.
   [[nodiscard]] std::optional<std::size_t> anchor(std::size_t block);
 
-  [[nodiscard]] sql_columns& columns() { return columns_; }
+  [[nodiscard]] planning::columns& columns() { return columns_; }
 
 private:
   struct table {
-    sql_slot_set slots = sql_slot_set{}.set();
+    slot_set slots = slot_set{}.set();
     std::optional<std::string> key{};
     bool is_required = false; ///< The WHERE of its block drops rows in which it is NULL.
   };
@@ -56,7 +56,7 @@ private:
   struct fact {
     std::size_t node = 0;
     std::size_t source = 0;
-    sql_slot_set slots;
+    slot_set slots;
   };
 
   /// The rows of `to` that count have keys of `from`.
@@ -68,7 +68,7 @@ private:
   /// A part of a condition.
   struct term {
     const sql_condition& condition;
-    std::vector<fact>* facts
+    std::vector<fact>* info
       = nullptr; ///< Of a branch of an OR. Otherwise it always holds.
     std::size_t depth = 0;
   };
@@ -76,32 +76,31 @@ private:
   enum class junction : std::uint8_t { any, either, all };
 
   [[nodiscard]] bool is_read(std::size_t source) const;
-  [[nodiscard]] sql_range find_junction(sql_range words, junction what) const;
+  [[nodiscard]] range find_junction(range words, junction what) const;
   [[nodiscard]] sql_condition strengthened(sql_condition x);
   void read_join(const sql_condition& x);
-  void read_condition(sql_range words, const term& x);
-  void read_branches(sql_range words, const term& x);
-  void read_comparison(sql_range words, const term& x);
-  void read_equality(sql_range left, sql_range right, bool is_null_safe, const term& x);
-  void read_in(sql_range left, std::size_t open, bool is_negated, const term& x);
-  void
-  bind(const sql_column_use& use, const std::vector<sql_range>& values, const term& x);
-  [[nodiscard]] bool is_like_key(const sql_column_use& use) const;
-  [[nodiscard]] std::size_t node_of(const sql_column_use& use);
+  void read_condition(range words, const term& x);
+  void read_branches(range words, const term& x);
+  void read_comparison(range words, const term& x);
+  void read_equality(range left, range right, bool is_null_safe, const term& x);
+  void read_in(range left, std::size_t open, bool is_negated, const term& x);
+  void bind(const column_use& use, const std::vector<range>& values, const term& x);
+  [[nodiscard]] bool is_like_key(const column_use& use) const;
+  [[nodiscard]] std::size_t node_of(const column_use& use);
   void add_fact(const fact& added, const term& x);
-  void add_edge(const sql_column_use& from, const sql_column_use& to);
-  [[nodiscard]] bool filters(const sql_column_use& use, const sql_condition& x) const;
+  void add_edge(const column_use& from, const column_use& to);
+  [[nodiscard]] bool filters(const column_use& use, const sql_condition& x) const;
   [[nodiscard]] bool is_in_each_row(std::size_t source, std::size_t block);
   [[nodiscard]] bool reaches_all(std::size_t source);
 
-  const sql_plan_input& in_;
-  const sql_tokens& words_;
-  const sql_query& query_;
+  const plan_input& in_;
+  const token_list& words_;
+  const planning::query& query_;
   std::uint32_t slot_count_;
-  sql_columns columns_;
+  planning::columns columns_;
   std::vector<table> tables_; // The nodes: each source, and then `global_columns_`.
   std::map<std::pair<std::size_t, std::string_view>, std::size_t> global_columns_;
   std::vector<edge> edges_;
 };
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

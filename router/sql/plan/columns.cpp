@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
@@ -13,13 +13,13 @@ constexpr std::size_t steps_per_word = 16;
 
 } // namespace
 
-sql_columns::sql_columns(const sql_plan_input& in, const sql_query& query)
+columns::columns(const plan_input& in, const planning::query& query)
     : words_{in.words}, query_{query}, steps_left_{
                                          free_steps + steps_per_word * in.words.size()} {
   for (const auto& x : query.conditions) {
     const auto join = x.scope.sources;
-    const auto left = sql_range{join.first, x.middle};
-    const auto right = sql_range{x.middle, join.end};
+    const auto left = range{join.first, x.middle};
+    const auto right = range{x.middle, join.end};
     for (const auto name : joined_names(x)) {
       const auto other = look_up({{}, name}, {x.scope.block, x.is_right ? right : left});
       if (other.is_final)
@@ -28,12 +28,12 @@ sql_columns::sql_columns(const sql_plan_input& in, const sql_query& query)
   }
 }
 
-bool sql_columns::spend(std::size_t steps) {
+bool columns::spend(std::size_t steps) {
   steps_left_ -= std::min(steps, steps_left_);
   return steps_left_ > 0;
 }
 
-std::vector<std::string_view> sql_columns::joined_names(const sql_condition& x) {
+std::vector<std::string_view> columns::joined_names(const sql_condition& x) {
   auto result = std::vector<std::string_view>{};
   if (x.what == sql_condition::kind::using_columns)
     for (auto i = x.words.first; i < x.words.end; i += 2)
@@ -47,7 +47,7 @@ std::vector<std::string_view> sql_columns::joined_names(const sql_condition& x) 
   return result;
 }
 
-std::optional<sql_column_use> sql_columns::find(sql_range words, sql_scope scope) {
+std::optional<column_use> columns::find(range words, planning::scope scope) {
   words = words_.without_brackets(words);
   if (!words_.is_column(words))
     return std::nullopt;
@@ -63,14 +63,14 @@ std::optional<sql_column_use> sql_columns::find(sql_range words, sql_scope scope
   return std::nullopt;
 }
 
-std::optional<sql_column_use>
-sql_columns::find(std::string_view table, std::string_view name, const sql_scope& scope) {
+std::optional<column_use> columns::find(
+  std::string_view table, std::string_view name, const planning::scope& scope) {
   return look_up({table, name}, scope).use;
 }
 
-sql_columns::lookup sql_columns::look_up(const name_parts& x, const sql_scope& scope) {
+columns::lookup columns::look_up(const name_parts& x, const planning::scope& scope) {
   const auto all = query_.blocks[scope.block].sources;
-  const auto seen = sql_range{
+  const auto seen = range{
     std::max(all.first, scope.sources.first), std::min(all.end, scope.sources.end)};
   auto result = lookup{};
   for (auto i = seen.first; i < seen.end && spend(1); ++i) {
@@ -82,7 +82,7 @@ sql_columns::lookup sql_columns::look_up(const name_parts& x, const sql_scope& s
     const auto* layout = source.table.layout;
     auto use = layout ? std::nullopt : find_in_derived(x.column, i);
     if (const auto* column = layout ? layout->column(x.column) : nullptr)
-      use = sql_column_use{
+      use = column_use{
         .source = i,
         .via = i,
         .column = column,
@@ -98,7 +98,7 @@ sql_columns::lookup sql_columns::look_up(const name_parts& x, const sql_scope& s
   return spend(1) ? result : lookup{.is_final = true};
 }
 
-bool sql_columns::is_hidden(std::string_view name, std::size_t source, sql_range seen) {
+bool columns::is_hidden(std::string_view name, std::size_t source, range seen) {
   return spend(hidden_.size())
          && std::ranges::any_of(hidden_, [&](const hidden_column& x) {
               return x.sources.contains(source) && seen.first <= x.join.first
@@ -106,13 +106,13 @@ bool sql_columns::is_hidden(std::string_view name, std::size_t source, sql_range
             });
 }
 
-std::optional<sql_column_use>
-sql_columns::find_in_derived(std::string_view name, std::size_t source) {
+std::optional<column_use>
+columns::find_in_derived(std::string_view name, std::size_t source) {
   const auto block = query_.sources[source].inner;
   if (block == sql_nowhere || !spend(query_.blocks[block].list.size()))
     return std::nullopt;
   for (const auto item : words_.split(query_.blocks[block].list)) {
-    auto use = std::optional<sql_column_use>{};
+    auto use = std::optional<column_use>{};
     if (words_.is(item.end - 1, "*")) {
       const auto table = item.size() > 2 ? words_.name(item.end - 3) : std::string_view{};
       use = passed_on(find(table, name, {block}), block);
@@ -129,14 +129,14 @@ sql_columns::find_in_derived(std::string_view name, std::size_t source) {
   return std::nullopt;
 }
 
-std::optional<sql_column_use> sql_columns::find_item(sql_range item, std::size_t block) {
+std::optional<column_use> columns::find_item(range item, std::size_t block) {
   const auto use = find(words_.without_alias(item), {block});
   return use && query_.sources[use->via].block == block ? passed_on(use, block)
                                                         : std::nullopt;
 }
 
-std::optional<sql_column_use>
-sql_columns::passed_on(std::optional<sql_column_use> x, std::size_t block) {
+std::optional<column_use>
+columns::passed_on(std::optional<column_use> x, std::size_t block) {
   if (!x)
     return x;
   const auto& inner = query_.blocks[block];
@@ -146,27 +146,26 @@ sql_columns::passed_on(std::optional<sql_column_use> x, std::size_t block) {
   return x;
 }
 
-bool sql_columns::is_key_of(sql_range words, std::size_t block, std::size_t source) {
+bool columns::is_key_of(range words, std::size_t block, std::size_t source) {
   const auto use = find(words, {block});
   return use && use->is_key && use->source == source;
 }
 
-bool sql_columns::keeps_keys_apart(std::size_t block, std::size_t source) {
+bool columns::keeps_keys_apart(std::size_t block, std::size_t source) {
   const auto& x = query_.blocks[block];
   if (
     x.has_limit || x.has_window || x.has_rollup || !spend(x.list.size() + x.group.size()))
     return false;
   const auto items = words_.split(x.list);
-  const auto has_star = [&](sql_range item) { return words_.is(item.end - 1, "*"); };
-  const auto is_key = [&](sql_range item) {
-    return is_key_of(words_.without_alias(item), block, source);
-  };
+  const auto has_star = [&](range item) { return words_.is(item.end - 1, "*"); };
+  const auto is_key
+    = [&](range item) { return is_key_of(words_.without_alias(item), block, source); };
   if (x.is_distinct && std::ranges::none_of(items, is_key))
     return false;
   if (x.group.empty())
     return !x.has_aggregate;
   const auto has_positions = std::ranges::none_of(items, has_star);
-  return std::ranges::any_of(words_.split(x.group), [&](sql_range part) {
+  return std::ranges::any_of(words_.split(x.group), [&](range part) {
     const auto position = parse_sql_number(words_.raw(part));
     if (!position)
       return is_key_of(part, block, source);
@@ -174,4 +173,4 @@ bool sql_columns::keeps_keys_apart(std::size_t block, std::size_t source) {
   });
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

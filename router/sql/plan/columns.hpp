@@ -8,29 +8,28 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
-struct sql_column_use {
+struct column_use {
   std::size_t source = 0; ///< The table.
   std::size_t via = 0;    ///< The same, or the outermost derived table that passes it on.
-  const sql_table_column* column = nullptr;
+  const table_column* column = nullptr;
   bool is_key = false;    ///< Of a split table.
   bool can_filter = true; ///< A condition on it means the same in the table's own block.
   bool is_nullable = false; ///< A key is so only after an outer join or an aggregate.
 };
 
 /// Where it is in doubt, or has worked for too long, it finds nothing.
-class sql_columns {
+class columns {
 public:
-  sql_columns(const sql_plan_input& in, const sql_query& query);
+  columns(const plan_input& in, const planning::query& query);
 
-  [[nodiscard]] std::optional<sql_column_use> find(sql_range words, sql_scope scope);
-  [[nodiscard]] std::optional<sql_column_use>
-  find(std::string_view table, std::string_view name, const sql_scope& scope);
+  [[nodiscard]] std::optional<column_use> find(range words, planning::scope scope);
+  [[nodiscard]] std::optional<column_use>
+  find(std::string_view table, std::string_view name, const planning::scope& scope);
 
   /// The same for a column that the block passes on as an item of its select list.
-  [[nodiscard]] std::optional<sql_column_use>
-  find_item(sql_range item, std::size_t block);
+  [[nodiscard]] std::optional<column_use> find_item(range item, std::size_t block);
 
   /// The names of keys that USING or NATURAL may compare.
   [[nodiscard]] std::vector<std::string_view> joined_names(const sql_condition& x);
@@ -51,27 +50,25 @@ private:
   /// Of two columns that USING compares, a name without a table means only one.
   struct hidden_column {
     std::string_view name;
-    sql_range sources;
-    sql_range join;
+    range sources;
+    range join;
   };
 
   struct lookup {
-    std::optional<sql_column_use> use{};
+    std::optional<column_use> use{};
     bool is_final = false; ///< The name may mean something here, and not further out.
   };
 
-  lookup look_up(const name_parts& x, const sql_scope& scope);
-  [[nodiscard]] bool is_hidden(std::string_view name, std::size_t source, sql_range seen);
-  std::optional<sql_column_use>
-  find_in_derived(std::string_view name, std::size_t source);
-  std::optional<sql_column_use>
-  passed_on(std::optional<sql_column_use> x, std::size_t block);
-  [[nodiscard]] bool is_key_of(sql_range words, std::size_t block, std::size_t source);
+  lookup look_up(const name_parts& x, const planning::scope& scope);
+  [[nodiscard]] bool is_hidden(std::string_view name, std::size_t source, range seen);
+  std::optional<column_use> find_in_derived(std::string_view name, std::size_t source);
+  std::optional<column_use> passed_on(std::optional<column_use> x, std::size_t block);
+  [[nodiscard]] bool is_key_of(range words, std::size_t block, std::size_t source);
 
-  const sql_tokens& words_;
-  const sql_query& query_;
+  const token_list& words_;
+  const planning::query& query_;
   std::vector<hidden_column> hidden_;
   std::size_t steps_left_;
 };
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 /// Counts the subqueries behind IN and EXISTS that only AND and OR connect to the condition.
-std::size_t count_positive(const sql_routing& x, sql_range condition, int levels_left) {
+std::size_t count_positive(const routing& x, range condition, int levels_left) {
   const auto& words = x.in.words;
   auto result = std::size_t{0};
   auto rest = words.without_brackets(condition);
@@ -21,7 +21,7 @@ std::size_t count_positive(const sql_routing& x, sql_range condition, int levels
     if (words.is(end, "between"))
       end
         = words.find({words.find({end, rest.end}, {"and"}) + 1, rest.end}, {"and", "or"});
-    const auto term = sql_range{std::exchange(rest.first, end + 1), end};
+    const auto term = range{std::exchange(rest.first, end + 1), end};
     const auto open = words.find(term, {"("});
     if (words.after(open) != end)
       continue;
@@ -36,7 +36,7 @@ std::size_t count_positive(const sql_routing& x, sql_range condition, int levels
 }
 
 /// Whether the value names only columns that have the qualifier of its target.
-bool reads_only_own_row(const sql_routing& x, sql_range assignment) {
+bool reads_only_own_row(const routing& x, range assignment) {
   const auto& words = x.in.words;
   const auto target = x.target_of(assignment);
   for (auto i = target.end; i < assignment.end; ++i)
@@ -51,11 +51,11 @@ bool reads_only_own_row(const sql_routing& x, sql_range assignment) {
 
 } // namespace
 
-bool is_sql_monotonic(const sql_routing& x) {
+bool is_sql_monotonic(const routing& x) {
   constexpr auto levels_max = 16;
   const auto& query = x.query;
   if (
-    query.what == sql_query::kind::insert || query.has_lock
+    query.what == planning::query::kind::insert || query.has_lock
     || std::ranges::any_of(query.sources, &sql_source::is_nullable))
     return false;
   auto harmless = std::size_t{1}; // Blocks, beginning with that of the write.
@@ -68,7 +68,7 @@ bool is_sql_monotonic(const sql_routing& x) {
     harmless += count_positive(x, each.words, levels_max);
   return harmless == query.blocks.size()
     && (query.blocks[query.main].source_count == 1
-        || std::ranges::all_of(x.in.words.split(query.assignments), [&x](sql_range each) { return reads_only_own_row(x, each); }));
+        || std::ranges::all_of(x.in.words.split(query.assignments), [&x](range each) { return reads_only_own_row(x, each); }));
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
@@ -17,26 +17,25 @@ namespace {
 class table_definition {
 public:
   /// @param kind the word TABLE, INDEX or TRUNCATE.
-  table_definition(const sql_plan_input& in, std::size_t kind, std::size_t name)
+  table_definition(const plan_input& in, std::size_t kind, std::size_t name)
       : in_{in}, words_{in.words}, kind_{kind}, at_{name} {}
 
-  sql_plan plan() {
+  sql::plan plan() {
     if (!read_targets() || !read_body())
       return plan_sql_unread(in_);
-    const auto is_mapped = [](const sql_named_table& x) { return x.layout != nullptr; };
+    const auto is_mapped = [](const named_table& x) { return x.layout != nullptr; };
     if (const auto moved = std::ranges::find_if(moved_, is_mapped); moved != moved_.end())
       return sql_refused(
         fmt::format(
-          "{} cannot be renamed, or exchange rows with another table",
-          sql_described(*moved)),
+          "{} cannot be renamed, or exchange rows with another table", described(*moved)),
         "Create a new table, and copy the rows");
-    const auto mapped = std::ranges::find_if(targets_, [this](const sql_named_table& x) {
+    const auto mapped = std::ranges::find_if(targets_, [this](const named_table& x) {
       return x.layout && (!x.is_missing() || creates_table() || has_job(x));
     });
     const auto is_temporary = words_.is(kind_ - 1, "temporary");
     if (mapped != targets_.end() && is_temporary && creates_table())
       return sql_refused(
-        fmt::format("{} cannot be hidden by a temporary table", sql_described(*mapped)),
+        fmt::format("{} cannot be hidden by a temporary table", described(*mapped)),
         "Choose another name");
     const auto switches_keys = at_ + 2 == words_.size()
                                && words_.is(at_, {"enable", "disable"})
@@ -44,7 +43,7 @@ public:
     auto result = mapped == targets_.end() || is_temporary || switches_keys
                     ? plan_ordinary()
                     : plan_job(*mapped);
-    result.commits = result.what != sql_plan::kind::refused && !is_temporary;
+    result.commits = result.what != sql::plan::kind::refused && !is_temporary;
     return result;
   }
 
@@ -53,11 +52,11 @@ private:
     return words_.is(in_.first, "create") && !words_.is(kind_, "index");
   }
 
-  [[nodiscard]] bool has_job(const sql_named_table& x) const {
+  [[nodiscard]] bool has_job(const named_table& x) const {
     return in_.map.find(x.database)->job != 0;
   }
 
-  bool take(std::vector<sql_named_table>& to, std::size_t i, std::string_view database) {
+  bool take(std::vector<named_table>& to, std::size_t i, std::string_view database) {
     const auto name = in_.table_at(i, database);
     if (name)
       to.push_back(*name);
@@ -119,21 +118,21 @@ private:
     return is_read;
   }
 
-  [[nodiscard]] sql_plan plan_ordinary() const {
-    auto result = sql_plan{};
+  [[nodiscard]] sql::plan plan_ordinary() const {
+    auto result = sql::plan{};
     if (query_ < words_.size()) {
       auto query = read_sql_query(in_.names(), {query_, words_.size()});
       if (!query)
         return plan_sql_unread(in_);
-      query->what = sql_query::kind::other;
+      query->what = planning::query::kind::other;
       result = plan_sql_rows(in_, *query);
-      if (result.what == sql_plan::kind::refused)
+      if (result.what == sql::plan::kind::refused)
         return result;
     }
     for (const auto& x : parents_)
       if (x.is_away())
         return sql_refused(
-          fmt::format("{} cannot be the parent of an ordinary table", sql_described(x)),
+          fmt::format("{} cannot be the parent of an ordinary table", described(x)),
           "Split the child by the same key, or leave the foreign key out");
     for (const auto* list : {&targets_, &models_, &parents_, &moved_})
       for (const auto& x : *list)
@@ -142,14 +141,14 @@ private:
   }
 
   /// Whether each schema with rows of `child` has those of `parent`.
-  static bool is_beside(const sql_named_table& child, const sql_named_table& parent) {
+  static bool is_beside(const named_table& child, const named_table& parent) {
     return parent.layout && parent.database == child.database
            && parent.layout->schema == child.layout->schema;
   }
 
-  [[nodiscard]] std::optional<sql_plan> check_job(const sql_named_table& main) const {
+  [[nodiscard]] std::optional<sql::plan> check_job(const named_table& main) const {
     const auto refused = [&main](std::string_view what, std::string_view remedy) {
-      return sql_refused(fmt::format("{} {}", sql_described(main), what), remedy);
+      return sql_refused(fmt::format("{} {}", described(main), what), remedy);
     };
     if (query_ < words_.size())
       return refused(
@@ -169,7 +168,7 @@ private:
         return refused(
           fmt::format(
             "cannot have a foreign key to {}, whose rows are not in the same schemas",
-            sql_quoted_name(x.name.substr(0, 64))),
+            quoted_name(x.name.substr(0, 64))),
           "Make the parent global, split both by the same key, or leave the foreign key out");
     for (auto i = at_; i < words_.size(); ++i) {
       if (
@@ -184,39 +183,39 @@ private:
     return std::nullopt;
   }
 
-  [[nodiscard]] sql_plan plan_job(const sql_named_table& main) const {
+  [[nodiscard]] sql::plan plan_job(const named_table& main) const {
     if (auto refusal = check_job(main))
       return std::move(*refusal);
     auto result
-      = sql_plan{.what = sql_plan::kind::define, .name = std::string{main.database}};
-    auto edits = sql_edits{words_};
+      = sql::plan{.what = sql::plan::kind::define, .name = std::string{main.database}};
+    auto edits = planning::edits{words_};
     for (const auto* list : {&targets_, &models_, &parents_})
       for (const auto& x : *list)
         if (x.words.size() > 1)
-          edits.replace(x.words, fmt::format("{} ", sql_quoted_name(x.name)));
+          edits.replace(x.words, fmt::format("{} ", quoted_name(x.name)));
     for (auto i = at_; i < words_.size(); ++i)
       if (
         words_.is(i + 1, ".") && words_.is(i + 3, ".") && words_.name(i) == main.database)
-        edits.replace({i, i + 3}, sql_quoted_name(words_.name(i + 2)));
+        edits.replace({i, i + 3}, quoted_name(words_.name(i + 2)));
     for (const auto& x : targets_)
       if (std::ranges::count(result.tables, x.name) == 0)
         result.tables.emplace_back(x.name);
-    result.pieces.push_back({sql_trial_schema(main.database), edits.text({})});
+    result.pieces.push_back({trial_schema(main.database), edits.text({})});
     return result;
   }
 
-  const sql_plan_input& in_;
-  const sql_tokens& words_;
+  const plan_input& in_;
+  const token_list& words_;
   std::size_t kind_;
   std::size_t at_; // Behind the targets, once they are read.
   std::size_t query_ = 0;
-  std::vector<sql_named_table> targets_;
-  std::vector<sql_named_table> models_;  // Of LIKE.
-  std::vector<sql_named_table> parents_; // Of foreign keys.
-  std::vector<sql_named_table> moved_;   // Their rows get another name.
+  std::vector<named_table> targets_;
+  std::vector<named_table> models_;  // Of LIKE.
+  std::vector<named_table> parents_; // Of foreign keys.
+  std::vector<named_table> moved_;   // Their rows get another name.
 };
 
-sql_plan plan_database(const sql_plan_input& in, std::size_t name) {
+plan plan_database(const plan_input& in, std::size_t name) {
   const auto& words = in.words;
   const auto alters = words.is(in.first, "alter");
   const auto has_name = words.is_name(name)
@@ -229,25 +228,23 @@ sql_plan plan_database(const sql_plan_input& in, std::size_t name) {
   if (in.map.find(database) && (alters || words.is(in.first + 1, "or")))
     return sql_refused(
       fmt::format(
-        "The sharded database {} cannot be altered or replaced",
-        sql_quoted_name(database)),
+        "The sharded database {} cannot be altered or replaced", quoted_name(database)),
       "Alter its tables, or drop it and create it again");
-  auto result = sql_plan{.commits = true};
+  auto result = plan{.commits = true};
   if (alters) {
     add_sql_database(result, database);
     return result;
   }
-  result.what = words.is(in.first, "create") ? sql_plan::kind::create_database
-                                             : sql_plan::kind::drop_database;
+  result.what = words.is(in.first, "create") ? plan::kind::create_database
+                                             : plan::kind::drop_database;
   result.name = database;
   return result;
 }
 
 /// Its query is read exactly, so that a column may have the name of a sharded table.
-std::optional<sql_plan> plan_view(const sql_plan_input& in, const sql_named_table& view) {
+std::optional<plan> plan_view(const plan_input& in, const named_table& view) {
   const auto& words = in.words;
-  auto body
-    = sql_range{words.find({view.words.end, words.size()}, {"as"}) + 1, words.size()};
+  auto body = range{words.find({view.words.end, words.size()}, {"as"}) + 1, words.size()};
   if (words.is(body.end - 1, "option") && words.is(body.end - 2, "check"))
     body.end -= words.is(body.end - 3, "with") ? 3 : 4;
   auto query
@@ -262,17 +259,17 @@ std::optional<sql_plan> plan_view(const sql_plan_input& in, const sql_named_tabl
     return sql_refused(
       "A write through a view would change only one copy of a global table",
       "Make the view read-only with ALGORITHM = TEMPTABLE");
-  query->what = sql_query::kind::other;
+  query->what = planning::query::kind::other;
   return plan_sql_rows(in, *query);
 }
 
 /// Views, sequences and stored programs.
-sql_plan plan_object(const sql_plan_input& in, std::size_t kind, std::size_t at) {
+plan plan_object(const plan_input& in, std::size_t kind, std::size_t at) {
   const auto& words = in.words;
   auto name = in.table_at(at);
   if (!name)
     return plan_sql_unread(in);
-  auto result = sql_plan{};
+  auto result = plan{};
   const auto drops = words.is(in.first, "drop");
   const auto is_table = words.is(kind, {"view", "sequence"});
   const auto table
@@ -283,7 +280,7 @@ sql_plan plan_object(const sql_plan_input& in, std::size_t kind, std::size_t at)
   if (table && table->layout)
     return sql_refused(
       fmt::format(
-        "{} cannot {}", sql_described(*table),
+        "{} cannot {}", described(*table),
         is_table ? "be a view or a sequence" : "have triggers"),
       is_table ? "Choose another name" : "Send the statements from the client");
   if (auto view = words.is(kind, "view") && !drops ? plan_view(in, *name) : std::nullopt)
@@ -291,7 +288,7 @@ sql_plan plan_object(const sql_plan_input& in, std::size_t kind, std::size_t at)
   else if (!drops || !words.is_sound())
     if (auto refusal = check_sql_program(in, table ? table->words.end : name->words.end))
       return std::move(*refusal);
-  if (result.what == sql_plan::kind::refused)
+  if (result.what == plan::kind::refused)
     return result;
   for (; name; name = drops && words.is(name->words.end, ",")
                         ? in.table_at(name->words.end + 1)
@@ -302,7 +299,7 @@ sql_plan plan_object(const sql_plan_input& in, std::size_t kind, std::size_t at)
 }
 
 /// The word that says what is defined. Options and a definer may stand before it.
-std::size_t find_kind(const sql_tokens& words, std::size_t first) {
+std::size_t find_kind(const token_list& words, std::size_t first) {
   constexpr std::size_t options_max = 24;
   for (auto i = first + 1; i < first + options_max; ++i)
     if (
@@ -316,7 +313,7 @@ std::size_t find_kind(const sql_tokens& words, std::size_t first) {
 
 } // namespace
 
-sql_plan plan_sql_definition(const sql_plan_input& in) {
+sql::plan plan_sql_definition(const plan_input& in) {
   const auto& words = in.words;
   const auto is_bare = words.is(in.first, "truncate") && !words.is(in.first + 1, "table");
   const auto kind = is_bare ? in.first : find_kind(words, in.first);
@@ -333,8 +330,8 @@ sql_plan plan_sql_definition(const sql_plan_input& in) {
     return plan_sql_other(in);
   if (!words.is(kind, {"user", "role"}))
     return plan_object(in, kind, name);
-  return words.is_sound() ? sql_plan{.what = sql_plan::kind::accounts, .commits = true}
+  return words.is_sound() ? sql::plan{.what = sql::plan::kind::accounts, .commits = true}
                           : plan_sql_unread(in);
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

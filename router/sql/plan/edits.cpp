@@ -5,19 +5,19 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 /// Texts that follow a word come before the replacement of the next one.
-std::size_t edit_position(sql_range words) {
+std::size_t edit_position(range words) {
   return words.first * 2 + (words.empty() ? 0 : 1);
 }
 
 /// The name that a server gives to the column of an expression, as a literal or in backticks.
-std::string column_alias(std::string_view text, const sql_syntax& syntax) {
+std::string column_alias(std::string_view text, const sql::syntax& syntax) {
   constexpr std::size_t bytes_max = 255;
-  const auto has_pairs = syntax.charset != sql_syntax::pairs::none;
+  const auto has_pairs = syntax.charset != sql::syntax::pairs::none;
   auto size = std::min(text.size(), bytes_max);
   while (!has_pairs && size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80)
     --size;
@@ -38,30 +38,28 @@ std::string column_alias(std::string_view text, const sql_syntax& syntax) {
 
 } // namespace
 
-void sql_edits::add(edit x) {
+void edits::add(edit x) {
   is_sorted_
     = is_sorted_
       && (all_.empty() || edit_position(all_.back().words) <= edit_position(x.words));
   all_.push_back(std::move(x));
 }
 
-void sql_edits::replace(sql_range words, std::string text) {
-  add({words, std::move(text)});
-}
+void edits::replace(range words, std::string text) { add({words, std::move(text)}); }
 
-void sql_edits::append(std::size_t word, std::string text) {
+void edits::append(std::size_t word, std::string text) {
   add({{word + 1, word + 1}, std::move(text)});
 }
 
-void sql_edits::qualify(sql_range words, std::string_view table) {
-  auto text = sql_quoted_name(table);
+void edits::qualify(range words, std::string_view table) {
+  auto text = quoted_name(table);
   if (words_.touches(words.end - 1) && words_.raw(words.end).starts_with('`'))
     text += ' ';
   add({words, std::move(text), true});
 }
 
-void sql_edits::adapt(
-  const sql_plan_input& in, const sql_query& query, std::string_view database) {
+void edits::adapt(
+  const plan_input& in, const planning::query& query, std::string_view database) {
   for (const auto& x : query.sources)
     if (x.is_table())
       qualify(x.table.words, x.table.name);
@@ -82,8 +80,8 @@ void sql_edits::adapt(
     add(std::move(x));
 }
 
-void sql_edits::keep_names(const sql_block& block, std::vector<edit>& aliases) {
-  const auto is_changed = [this](sql_range x) {
+void edits::keep_names(const planning::block& block, std::vector<edit>& aliases) {
+  const auto is_changed = [this](range x) {
     const auto found = first_within(x);
     return found != all_.end() && found->words.first < x.end;
   };
@@ -101,14 +99,14 @@ void sql_edits::keep_names(const sql_block& block, std::vector<edit>& aliases) {
   }
 }
 
-std::vector<sql_edits::edit>::const_iterator sql_edits::first_within(sql_range words) {
+std::vector<edits::edit>::const_iterator edits::first_within(range words) {
   const auto position = [](const edit& x) { return edit_position(x.words); };
   if (!std::exchange(is_sorted_, true))
     std::ranges::stable_sort(all_, {}, position);
   return std::ranges::lower_bound(all_, words.first * 2 + 1, {}, position);
 }
 
-void sql_edits::write(std::string& result, sql_range words, std::string_view schema) {
+void edits::write(std::string& result, range words, std::string_view schema) {
   if (words.empty())
     return;
   const auto all = words_.text();
@@ -120,18 +118,18 @@ void sql_edits::write(std::string& result, sql_range words, std::string_view sch
       continue;
     result.append(all.substr(done, begin - done));
     if (x->has_schema)
-      result.append(sql_quoted_name(schema)).append(1, '.');
+      result.append(quoted_name(schema)).append(1, '.');
     result.append(x->text);
     done = end;
   }
   result.append(all.substr(done, words_[words.end - 1].end - done));
 }
 
-void sql_edits::write_before(std::string& result) const {
+void edits::write_before(std::string& result) const {
   result.append(words_.text().substr(0, words_[0].begin));
 }
 
-void sql_edits::write_behind(std::string& result) const {
+void edits::write_behind(std::string& result) const {
   const auto rest = words_.text().substr(words_[words_.size() - 1].end);
   if (rest.find_first_not_of(" \t\r\n") == rest.npos)
     return;
@@ -140,7 +138,7 @@ void sql_edits::write_behind(std::string& result) const {
     result += '\n'; // The caller may append to it.
 }
 
-std::string sql_edits::text(std::string_view schema) {
+std::string edits::text(std::string_view schema) {
   auto result = std::string{};
   result.reserve(words_.text().size() + all_.size() * (schema.size() + 6));
   write_before(result);
@@ -149,4 +147,4 @@ std::string sql_edits::text(std::string_view schema) {
   return result;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

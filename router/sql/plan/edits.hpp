@@ -8,28 +8,29 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 /// @pre the statement has no `/*! ... */`, and no two replacements overlap.
-class sql_edits {
+class edits {
 public:
-  explicit sql_edits(const sql_tokens& words) : words_{words} {}
+  explicit edits(const token_list& words) : words_{words} {}
 
-  void replace(sql_range words, std::string text);
+  void replace(range words, std::string text);
   void append(std::size_t word, std::string text);
 
   /// Replaces a table's name by that in the schema.
-  void qualify(sql_range words, std::string_view table);
+  void qualify(range words, std::string_view table);
 
   /// Qualifies the tables and columns, and replaces LAST_INSERT_ID(). The columns of results
   /// keep their names.
   /// @pre all tables are in the map, and in `database`.
-  void adapt(const sql_plan_input& in, const sql_query& query, std::string_view database);
+  void
+  adapt(const plan_input& in, const planning::query& query, std::string_view database);
 
   [[nodiscard]] std::string text(std::string_view schema);
 
   /// Appends these words, with what stands between them.
-  void write(std::string& result, sql_range words, std::string_view schema);
+  void write(std::string& result, range words, std::string_view schema);
 
   /// Appends the comments before the first word, and behind the last one.
   void write_before(std::string& result) const;
@@ -37,18 +38,18 @@ public:
 
 private:
   struct edit {
-    sql_range words; ///< Empty: the text follows the word before them.
+    range words; ///< Empty: the text follows the word before them.
     std::string text;
     bool has_schema = false; ///< The schema stands before the text.
   };
 
   void add(edit x);
-  [[nodiscard]] std::vector<edit>::const_iterator first_within(sql_range words);
-  void keep_names(const sql_block& block, std::vector<edit>& aliases);
+  [[nodiscard]] std::vector<edit>::const_iterator first_within(range words);
+  void keep_names(const planning::block& block, std::vector<edit>& aliases);
 
-  const sql_tokens& words_;
+  const token_list& words_;
   std::vector<edit> all_;
   bool is_sorted_ = true;
 };
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

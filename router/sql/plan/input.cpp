@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
@@ -17,13 +17,13 @@ constexpr std::size_t databases_max = 1'024;
 
 } // namespace
 
-bool sql_plan_input::names_sharded(std::size_t i) const {
+bool plan_input::names_sharded(std::size_t i) const {
   return words.is_word(i) && (words.is(i + 1, ".") || words.is(i - 1, "use"))
          && map.find(words.name(i)) != nullptr;
 }
 
-std::optional<sql_named_table> sql_plan_input::suspect(sql_range x) const {
-  auto result = std::optional<sql_named_table>{};
+std::optional<named_table> plan_input::suspect(range x) const {
+  auto result = std::optional<named_table>{};
   if (map.sharded.empty())
     return result;
   // USE, or the name of a routine, may change what a name without a database means.
@@ -36,7 +36,7 @@ std::optional<sql_named_table> sql_plan_input::suspect(sql_range x) const {
     const auto* layout = map.find(database, name);
     layout = layout ? layout : find_sql_table_in_lower_case(map, database, name);
     if (layout && (!result || result->is_global()))
-      result = sql_named_table{{i, i + 1}, database, name, layout};
+      result = named_table{{i, i + 1}, database, name, layout};
   };
   for (auto i = x.first; i < x.end; ++i) {
     if (!words.is_word(i))
@@ -52,19 +52,19 @@ std::optional<sql_named_table> sql_plan_input::suspect(sql_range x) const {
   return result;
 }
 
-sql_plan sql_refused(std::string_view reason, std::string_view remedy) {
-  return {.what = sql_plan::kind::refused, .why = sql_refusal(reason, remedy)};
+plan sql_refused(std::string_view reason, std::string_view remedy) {
+  return {.what = plan::kind::refused, .why = sql_refusal(reason, remedy)};
 }
 
-std::string sql_described(const sql_named_table& x) {
-  const auto name = sql_quoted_name(x.name);
-  if (x.is(sql_table_layout::kind::apart))
+std::string described(const named_table& x) {
+  const auto name = quoted_name(x.name);
+  if (x.is(table_layout::kind::apart))
     return fmt::format("The table {}, which is apart on another group,", name);
   const auto* what = x.is_split() ? "split" : x.is_global() ? "global" : "ordinary";
   return fmt::format("The {} table {}", what, name);
 }
 
-void add_sql_database(sql_plan& plan, std::string_view database) {
+void add_sql_database(sql::plan& plan, std::string_view database) {
   if (
     !database.empty() && !is_sql_server_database(database)
     && plan.databases.size() < databases_max
@@ -72,7 +72,7 @@ void add_sql_database(sql_plan& plan, std::string_view database) {
     plan.databases.emplace_back(database);
 }
 
-void add_sql_mentions(sql_plan& plan, const sql_tokens& words) {
+void add_sql_mentions(sql::plan& plan, const token_list& words) {
   constexpr std::size_t literal_bytes_max = 200;
   for (std::size_t i = 0; i < words.size() && plan.mentioned.size() < databases_max;
        ++i) {
@@ -88,4 +88,4 @@ bool is_sql_utf8(std::string_view charset) {
   return charset.empty() || charset.starts_with("utf8");
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -9,12 +9,12 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
-struct sql_plan_input {
-  const sql_tokens& words;
-  const sql_plan_context& context;
-  const sql_map& map;
+struct plan_input {
+  const token_list& words;
+  const plan_context& context;
+  const sharding_map& map;
   std::string_view mode{}; ///< `sql_mode`
   std::size_t first = 0;   ///< The word behind EXPLAIN or SET STATEMENT ... FOR.
   bool is_explained = false;
@@ -23,12 +23,12 @@ struct sql_plan_input {
     return mode.find(x) != mode.npos;
   }
 
-  [[nodiscard]] sql_table_names names() const { return {words, map, context.database}; }
-  [[nodiscard]] std::optional<sql_named_table>
+  [[nodiscard]] table_names names() const { return {words, map, context.database}; }
+  [[nodiscard]] std::optional<named_table>
   table_at(std::size_t i, std::string_view database) const {
-    return sql_table_names{words, map, database}.at(i);
+    return table_names{words, map, database}.at(i);
   }
-  [[nodiscard]] std::optional<sql_named_table> table_at(std::size_t i) const {
+  [[nodiscard]] std::optional<named_table> table_at(std::size_t i) const {
     return table_at(i, context.database);
   }
 
@@ -36,21 +36,21 @@ struct sql_plan_input {
   [[nodiscard]] bool names_sharded(std::size_t i) const;
 
   /// A table of the map that one of these words may name. It prefers one that is not global.
-  [[nodiscard]] std::optional<sql_named_table> suspect(sql_range x) const;
+  [[nodiscard]] std::optional<named_table> suspect(range x) const;
 };
 
-[[nodiscard]] sql_plan sql_refused(std::string_view reason, std::string_view remedy);
+[[nodiscard]] plan sql_refused(std::string_view reason, std::string_view remedy);
 
 /// "The split table `orders`", for the beginning of a sentence.
-[[nodiscard]] std::string sql_described(const sql_named_table& x);
+[[nodiscard]] std::string described(const named_table& x);
 
-/// Adds to `sql_plan::databases`, unless it is empty, there already, or the server's.
-void add_sql_database(sql_plan& plan, std::string_view database);
+/// Adds to `plan::databases`, unless it is empty, there already, or the server's.
+void add_sql_database(sql::plan& plan, std::string_view database);
 
-/// Adds the texts of the statement to `sql_plan::mentioned`.
-void add_sql_mentions(sql_plan& plan, const sql_tokens& words);
+/// Adds the texts of the statement to `plan::mentioned`.
+void add_sql_mentions(sql::plan& plan, const token_list& words);
 
 /// Whether the name of a character set or a collation is one of UTF-8. So is an empty one.
 [[nodiscard]] bool is_sql_utf8(std::string_view charset);
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -10,24 +10,24 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
-void mark_assigned_id(sql_plan& x) {
+void mark_assigned_id(plan& x) {
   x.assigns_insert_id = true;
   x.only_schema = x.pieces.front().schema;
 }
 
 class insert_planner {
 public:
-  explicit insert_planner(const sql_routing& routing)
+  explicit insert_planner(const planning::routing& routing)
       : x_{routing}, words_{routing.in.words},
         insertion_{routing.query.insertion}, table_{routing.query.sources.front().table},
         key_{table_.is_split() ? table_.layout->column(table_.layout->key) : nullptr},
         id_{table_.layout->id_column()} {}
 
-  sql_plan plan() {
+  sql::plan plan() {
     auto result = read_columns();
     if (!result)
       result = check_table();
@@ -40,53 +40,53 @@ public:
     if (!result)
       result = table_.is_global() ? x_.in_copies() : divide();
     if (
-      renumbers_ && rows_.size() == 1 && result->what == sql_plan::kind::one
+      renumbers_ && rows_.size() == 1 && result->what == sql::plan::kind::one
       && x_.query.blocks.front().list.empty())
       mark_assigned_id(*result);
-    if (result->what != sql_plan::kind::refused && !is_doomed_) {
+    if (result->what != sql::plan::kind::refused && !is_doomed_) {
       result->id_count = id_count_;
       result->highest_id = highest_id_;
       for (const auto& x : rows_)
         if (!x.given_id.empty())
           result->given_ids[std::strtoull(x.given_id.c_str(), nullptr, 10)]
-            = x.slot.value_or(sql_slots_max);
+            = x.slot.value_or(slots_max);
     }
     return std::move(*result);
   }
 
 private:
   /// None: go on.
-  using verdict = std::optional<sql_plan>;
+  using verdict = std::optional<sql::plan>;
 
   struct row {
-    sql_range id{}; ///< Empty, behind the last value, if the column is left out.
+    range id{}; ///< Empty, behind the last value, if the column is left out.
     std::optional<std::uint32_t> slot{};
     std::string given_id{};
     bool needs_id = false;
   };
 
-  [[nodiscard]] sql_plan refused(std::string_view what, std::string_view remedy) const {
-    return sql_refused(fmt::format("{} {}", sql_described(table_), what), remedy);
+  [[nodiscard]] sql::plan refused(std::string_view what, std::string_view remedy) const {
+    return sql_refused(fmt::format("{} {}", described(table_), what), remedy);
   }
 
-  [[nodiscard]] sql_range values_of(sql_range x) const {
+  [[nodiscard]] range values_of(range x) const {
     return words_.inside(words_.is(x.first, "row") ? x.first + 1 : x.first);
   }
 
   [[nodiscard]] bool has_list() const { return insertion_.columns.size() > 2; }
 
-  [[nodiscard]] std::size_t place_of(const sql_table_column* x) const {
+  [[nodiscard]] std::size_t place_of(const table_column* x) const {
     const auto found = std::ranges::find(columns_, x);
     return x && found != columns_.end()
              ? static_cast<std::size_t>(found - columns_.begin())
              : sql_nowhere;
   }
 
-  [[nodiscard]] const sql_table_column* column_of(sql_range name) const {
+  [[nodiscard]] const table_column* column_of(range name) const {
     return table_.layout->column(words_.name(name.end - 1));
   }
 
-  [[nodiscard]] verdict check_name(sql_range words) const {
+  [[nodiscard]] verdict check_name(range words) const {
     return column_of(words) ? std::nullopt : x_.check_unknown_target(words);
   }
 
@@ -110,12 +110,12 @@ private:
   }
 
   [[nodiscard]] verdict check_table() const {
-    if (table_.is_split() && (!key_ || key_->what == sql_table_column::kind::other))
+    if (table_.is_split() && (!key_ || key_->what == table_column::kind::other))
       return refused(
         fmt::format(
-          "has no column {} that can be its key", sql_quoted_name(table_.layout->key)),
+          "has no column {} that can be its key", quoted_name(table_.layout->key)),
         "Add that column with ALTER TABLE, or name another one with 'sql table --key'");
-    if (id_ && id_->what != sql_table_column::kind::integer)
+    if (id_ && id_->what != table_column::kind::integer)
       return refused(
         "has an AUTO_INCREMENT column that is no integer", "Change its type");
     if (key_ && key_ != id_ && key_at_ == sql_nowhere)
@@ -123,8 +123,8 @@ private:
     for (const auto& each : table_.layout->columns)
       if (
         table_.is_global() && each.has_varying_default && place_of(&each) == sql_nowhere)
-        return sql_refused_variation(
-          fmt::format("the default of {}", sql_quoted_name(each.name)));
+        return refused_variation(
+          fmt::format("the default of {}", quoted_name(each.name)));
     if (id_ && id_at_ == sql_nowhere && insertion_.has_column_aliases)
       return refused(
         "cannot get ids in rows whose columns have aliases",
@@ -132,17 +132,17 @@ private:
     return std::nullopt;
   }
 
-  [[nodiscard]] sql_plan refused_key() const {
+  [[nodiscard]] sql::plan refused_key() const {
     return refused(
       fmt::format(
         "needs a value for its key {} that is certain to be stored as it is written",
-        sql_quoted_name(key_->name)),
+        quoted_name(key_->name)),
       "Pass a literal or a parameter of the column's type that fits into it, and not NULL");
   }
 
-  [[nodiscard]] sql_plan refused_id() const {
+  [[nodiscard]] sql::plan refused_id() const {
     return refused(
-      fmt::format("cannot take this value for its id {}", sql_quoted_name(id_->name)),
+      fmt::format("cannot take this value for its id {}", quoted_name(id_->name)),
       "Pass NULL, or an integer of the column's range as a literal or a parameter");
   }
 
@@ -151,9 +151,9 @@ private:
     const auto is_written = has_list() || !insertion_.set.empty();
     auto names = std::string{};
     for (std::size_t i = 0; i < columns_.size() && !is_written; ++i)
-      names.append(",").append(sql_quoted_name(columns_[i]->name));
+      names.append(",").append(quoted_name(columns_[i]->name));
     if (adds_id && insertion_.set.empty())
-      names.append(",").append(sql_quoted_name(id_->name));
+      names.append(",").append(quoted_name(id_->name));
     const auto charset = x_.in.context.settings.get("character_set_client");
     if (
       !is_sql_utf8(charset) && charset != "binary"
@@ -171,11 +171,11 @@ private:
   }
 
   /// For a statement that a server is certain to refuse with its own error.
-  sql_plan doomed() {
+  sql::plan doomed() {
     is_doomed_ = true;
     if (auto refusal = write_columns(false))
       return std::move(*refusal);
-    return x_.in_slots(sql_plan::kind::one, {});
+    return x_.in_slots(sql::plan::kind::one, {});
   }
 
   [[nodiscard]] bool is_strict() const {
@@ -187,7 +187,7 @@ private:
       auto values = words_.split(insertion_.set);
       for (auto& each : values)
         each = x_.value_of(each);
-      const auto is_empty = [](sql_range each) { return each.empty(); };
+      const auto is_empty = [](range each) { return each.empty(); };
       return has_list() || std::ranges::any_of(values, is_empty)
                ? verdict{doomed()}
                : read_row(values, insertion_.set.end);
@@ -203,12 +203,12 @@ private:
     return std::nullopt;
   }
 
-  [[nodiscard]] bool is_default(sql_range value) const {
+  [[nodiscard]] bool is_default(range value) const {
     return value.size() == 1 && words_.is(value.first, {"default", "ignore"});
   }
 
   /// A single server would compute these values before it generates the id.
-  [[nodiscard]] bool reads_id(sql_range values) const {
+  [[nodiscard]] bool reads_id(range values) const {
     for (auto i = values.first; i < values.end;
          i = words_[i].opens_query ? words_.after(i) : i + 1)
       if (
@@ -218,13 +218,13 @@ private:
     return false;
   }
 
-  verdict read_row(const std::vector<sql_range>& values, std::size_t end) {
-    rows_.push_back({.id = id_at_ == sql_nowhere ? sql_range{end, end} : values[id_at_]});
+  verdict read_row(const std::vector<range>& values, std::size_t end) {
+    rows_.push_back({.id = id_at_ == sql_nowhere ? range{end, end} : values[id_at_]});
     auto& added = rows_.back();
     for (std::size_t i = 0; i < values.size() && table_.is_global(); ++i)
       if (columns_[i] && columns_[i]->has_varying_default && is_default(values[i]))
-        return sql_refused_variation(
-          fmt::format("the default of {}", sql_quoted_name(columns_[i]->name)));
+        return refused_variation(
+          fmt::format("the default of {}", quoted_name(columns_[i]->name)));
     if (auto result = id_ ? read_id(added) : std::nullopt)
       return result;
     if (added.needs_id && reads_id({added.id.end, end}))
@@ -234,30 +234,31 @@ private:
     return key_ && key_ != id_ ? read_key(added, values[key_at_]) : std::nullopt;
   }
 
-  verdict read_key(row& to, sql_range value) {
+  verdict read_key(row& to, range value) {
     const auto key = stored_sql_key(x_.in, value, *key_);
-    if (key.what == sql_key::kind::value)
+    if (key.what == planning::key::kind::value)
       to.slot = sql_slot_of(key.value, x_.slots);
-    else if (key.what == sql_key::kind::unfit && is_strict() && insertion_.select.empty())
+    else if (
+      key.what == planning::key::kind::unfit && is_strict() && insertion_.select.empty())
       return doomed();
-    else if (key.what != sql_key::kind::parameter)
+    else if (key.what != planning::key::kind::parameter)
       return refused_key();
     return std::nullopt;
   }
 
   verdict read_id(row& to) {
     // DEFAULT stands for 0, also if 0 is a value like others.
-    auto id = to.id.empty()       ? sql_key{sql_key::kind::null}
-              : is_default(to.id) ? sql_key{sql_key::kind::value, "0"}
+    auto id = to.id.empty()       ? planning::key{planning::key::kind::null}
+              : is_default(to.id) ? planning::key{planning::key::kind::value, "0"}
                                   : stored_sql_key(x_.in, to.id, *id_);
-    if (id.what == sql_key::kind::unfit && is_strict() && insertion_.select.empty())
+    if (id.what == planning::key::kind::unfit && is_strict() && insertion_.select.empty())
       return doomed();
-    if (id.what == sql_key::kind::unfit || id.what == sql_key::kind::unclear)
+    if (id.what == planning::key::kind::unfit || id.what == planning::key::kind::unclear)
       return refused_id();
-    to.needs_id = id.what == sql_key::kind::null
+    to.needs_id = id.what == planning::key::kind::null
                   || (id.value == "0" && !x_.in.has_mode("NO_AUTO_VALUE_ON_ZERO"));
     id_count_ += to.needs_id ? 1 : 0;
-    if (to.needs_id || id.what == sql_key::kind::parameter)
+    if (to.needs_id || id.what == planning::key::kind::parameter)
       return std::nullopt;
     if (is_default(to.id))
       return refused_id();
@@ -272,16 +273,16 @@ private:
   }
 
   /// Whether the item is the key of a table that is read, and stays the same when it is stored.
-  bool is_copied_key(const std::optional<sql_column_use>& x) {
+  bool is_copied_key(const std::optional<column_use>& x) {
     if (!x || !x->is_key || x->is_nullable || x->column->what != key_->what)
       return false;
-    const auto is_integer = key_->what == sql_table_column::kind::integer;
+    const auto is_integer = key_->what == table_column::kind::integer;
     return (is_integer && is_strict())
            || (x->column->size <= key_->size && x->column->is_unsigned == key_->is_unsigned);
   }
 
   /// What `SELECT *` from one table of the map gives to the key.
-  std::optional<sql_column_use> key_in_star(std::size_t block) {
+  std::optional<column_use> key_in_star(std::size_t block) {
     const auto& all = x_.query.blocks[block];
     if (all.sources.size() != 1 || all.has_aggregate || all.has_rollup)
       return std::nullopt;
@@ -295,7 +296,7 @@ private:
 
   verdict read_select() {
     if (table_.is_global() && may_meet_duplicates())
-      return sql_refused_variation("the order of the rows of the SELECT");
+      return refused_variation("the order of the rows of the SELECT");
     if (!key_ && !id_)
       return std::nullopt;
     auto words = words_.without_brackets(insertion_.select);
@@ -303,13 +304,13 @@ private:
       words = words_.inside(words.first);
     const auto block = x_.query.block_of(words);
     auto items
-      = words_.split(block == sql_nowhere ? sql_range{} : x_.query.blocks[block].list);
-    const auto has_star = std::ranges::any_of(
-      items, [this](sql_range x) { return words_.is(x.end - 1, "*"); });
+      = words_.split(block == sql_nowhere ? range{} : x_.query.blocks[block].list);
+    const auto has_star
+      = std::ranges::any_of(items, [this](range x) { return words_.is(x.end - 1, "*"); });
     if (!items.empty() && !has_star && items.size() != columns_.size())
       return doomed();
     const auto item_at = [&](std::size_t i) {
-      return i < items.size() && !has_star ? words_.without_alias(items[i]) : sql_range{};
+      return i < items.size() && !has_star ? words_.without_alias(items[i]) : range{};
     };
     rows_.push_back({.id = item_at(id_at_)});
     if (id_ && (read_id(rows_.back()) || rows_.back().needs_id))
@@ -326,7 +327,7 @@ private:
     if (is_copied || !read_key(rows_.back(), item_at(key_at_)))
       return std::nullopt;
     return refused(
-      fmt::format("gets its key {} from an expression", sql_quoted_name(key_->name)),
+      fmt::format("gets its key {} from an expression", quoted_name(key_->name)),
       "Use one SELECT that has a literal there, or the key of a table that it reads");
   }
 
@@ -335,7 +336,7 @@ private:
   }
 
   /// Whether it is `x = x`, `x = LAST_INSERT_ID(x)` or, if that may be, `x = VALUES(x)`.
-  [[nodiscard]] bool keeps(sql_range assignment, bool may_take_new) const {
+  [[nodiscard]] bool keeps(range assignment, bool may_take_new) const {
     auto value = words_.without_brackets(x_.value_of(assignment));
     const auto is_call = words_.after(value.first + 1) == value.end;
     auto is_new = is_call && words_.is(value.first, {"values", "value"});
@@ -359,7 +360,7 @@ private:
         return refusal;
       const auto* column = column_of(x_.target_of(each));
       if (column && (column == key_ || column == id_) && !keeps(each, true))
-        return sql_refused_change(table_, column->name);
+        return refused_change(table_, column->name);
       renumbers_ = renumbers_ || (column == id_ && id_count_ == 1 && !keeps(each, false));
     }
     if (!key_ || key_ == id_)
@@ -372,7 +373,7 @@ private:
         return refused(
           fmt::format(
             "may have a row with this {} in another slot, which this statement would not see",
-            sql_quoted_name(id_->name)),
+            quoted_name(id_->name)),
           "Leave the id out, or use ON DUPLICATE KEY UPDATE");
       if (slots.emplace(each.given_id, each.slot).first->second != each.slot)
         return refused(
@@ -389,15 +390,13 @@ private:
     if (id_count_ == 0)
       return std::nullopt;
     if (!first)
-      return x_.plan(sql_plan::kind::needs_ids);
-    if (
-      *first > sql_highest_value(*id_)
-      || id_count_ - 1 > sql_highest_value(*id_) - *first)
+      return x_.plan(sql::plan::kind::needs_ids);
+    if (*first > highest_value(*id_) || id_count_ - 1 > highest_value(*id_) - *first)
       return refused(
-        fmt::format("has used up the range of {}", sql_quoted_name(id_->name)),
+        fmt::format("has used up the range of {}", quoted_name(id_->name)),
         "Give that column a larger type");
     const auto prefix = !insertion_.set.empty()
-                          ? fmt::format(",{}=", sql_quoted_name(id_->name))
+                          ? fmt::format(",{}=", quoted_name(id_->name))
                         : columns_.empty() ? std::string{}
                                            : std::string{","};
     auto next = *first;
@@ -415,7 +414,7 @@ private:
     return std::nullopt;
   }
 
-  sql_plan divide() {
+  sql::plan divide() {
     const auto read = x_.binding.all_slots();
     auto slots = read;
     for (const auto& each : rows_)
@@ -425,7 +424,7 @@ private:
       for (std::uint32_t i = 0; i < x_.slots && !insertion_.select.empty(); ++i)
         if (slots[i])
           rows_.front().slot = i; // Its key may come from the query.
-      return x_.in_slots(sql_plan::kind::one, slots);
+      return x_.in_slots(sql::plan::kind::one, slots);
     }
     if (read.any())
       return refused(
@@ -438,22 +437,22 @@ private:
     return in_pieces();
   }
 
-  sql_plan in_pieces() {
-    auto by_slot = std::vector<std::vector<sql_range>>(x_.slots);
+  sql::plan in_pieces() {
+    auto by_slot = std::vector<std::vector<range>>(x_.slots);
     for (std::size_t i = 0; i < rows_.size(); ++i)
       by_slot[rows_[i].slot.value_or(0)].push_back(insertion_.rows[i]);
-    auto result = x_.plan(sql_plan::kind::write);
+    auto result = x_.plan(sql::plan::kind::write);
     for (std::uint32_t slot = 0; slot < x_.slots; ++slot) {
       if (by_slot[slot].empty())
         continue;
-      auto piece = sql_piece{sql_slot_schema(x_.database, slot, x_.slots), {}};
+      auto piece = sql_piece{slot_schema(x_.database, slot, x_.slots), {}};
       x_.edits.write_before(piece.text);
       x_.edits.write(piece.text, {0, insertion_.rows.front().first}, piece.schema);
       for (const auto each : by_slot[slot]) {
         piece.text += each == by_slot[slot].front() ? ' ' : ',';
         x_.edits.write(piece.text, each, piece.schema);
       }
-      if (const auto rest = sql_range{insertion_.rows.back().end, words_.size()};
+      if (const auto rest = range{insertion_.rows.back().end, words_.size()};
           !rest.empty())
         x_.edits.write(piece.text.append(" "), rest, piece.schema);
       result.pieces.push_back(std::move(piece));
@@ -461,13 +460,13 @@ private:
     return result;
   }
 
-  const sql_routing& x_;
-  const sql_tokens& words_;
-  const sql_insertion& insertion_;
-  const sql_named_table& table_;
-  const sql_table_column* key_;
-  const sql_table_column* id_;
-  std::vector<const sql_table_column*> columns_; // Of the values. Null: the map lacks it.
+  const planning::routing& x_;
+  const token_list& words_;
+  const planning::insertion& insertion_;
+  const named_table& table_;
+  const table_column* key_;
+  const table_column* id_;
+  std::vector<const table_column*> columns_; // Of the values. Null: the map lacks it.
   std::size_t key_at_ = sql_nowhere;
   std::size_t id_at_ = sql_nowhere;
   std::vector<row> rows_;
@@ -480,9 +479,9 @@ private:
 
 } // namespace
 
-sql_plan plan_sql_insert(const sql_routing& x) { return insert_planner{x}.plan(); }
+sql::plan plan_sql_insert(const routing& x) { return insert_planner{x}.plan(); }
 
-sql_plan check_sql_assigned_id(const sql_routing& x, sql_plan plan) {
+sql::plan check_sql_assigned_id(const routing& x, sql::plan plan) {
   const auto& query = x.query;
   auto reads = false;
   auto assigns = false;
@@ -495,11 +494,11 @@ sql_plan check_sql_assigned_id(const sql_routing& x, sql_plan plan) {
   if (!assigns || plan.pieces.empty())
     return plan;
   // The port learns the value from the OK, which has room for one id.
-  const auto is_told = query.what != sql_query::kind::remove
+  const auto is_told = query.what != planning::query::kind::remove
                        && query.blocks[query.main].list.empty()
                        && (x.in.first == 0 || x.in.is_explained)
                        && (plan.id_count == 0 || is_only_on_update);
-  if (plan.what != sql_plan::kind::one || reads || !is_told)
+  if (plan.what != sql::plan::kind::one || reads || !is_told)
     return sql_refused(
       "LAST_INSERT_ID(expr) needs an INSERT or UPDATE of one slot, without RETURNING and "
       "LAST_INSERT_ID(). With a generated id, it must be in the UPDATE of a single row",
@@ -508,4 +507,4 @@ sql_plan check_sql_assigned_id(const sql_routing& x, sql_plan plan) {
   return plan;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

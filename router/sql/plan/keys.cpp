@@ -9,11 +9,11 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
-using column_kind = sql_table_column::kind;
+using column_kind = table_column::kind;
 
 struct whole_number {
   std::uint64_t size = 0;
@@ -40,14 +40,14 @@ std::optional<std::uint64_t> double_value(std::string_view text) {
   return static_cast<std::uint64_t>(*value);
 }
 
-bool is_insert_id(const sql_tokens& words, sql_range x) {
+bool is_insert_id(const token_list& words, range x) {
   return x.size() == 3 && words.is(x.first, "last_insert_id")
          && words.is(x.first + 1, "(");
 }
 
 /// @param may_have_point whether 7.0 counts, whose text is not "7".
 std::optional<whole_number>
-number_literal(const sql_plan_input& in, sql_range x, bool may_have_point) {
+number_literal(const plan_input& in, range x, bool may_have_point) {
   const auto& words = in.words;
   auto is_negative = false;
   for (; x.size() > 1 && words.is(x.first, {"-", "+"});
@@ -58,7 +58,7 @@ number_literal(const sql_plan_input& in, sql_range x, bool may_have_point) {
     size = in.context.insert_id;
   } else if (x.size() == 1 && words.is(x.first, {"true", "false"})) {
     size = words.is(x.first, "true") ? 1 : 0;
-  } else if (x.size() == 1 && words[x.first].what == sql_word::kind::number) {
+  } else if (x.size() == 1 && words[x.first].what == lexeme::kind::number) {
     constexpr std::size_t exact_digits_max = 30;
     auto digits = words.raw(x.first);
     const auto point = digits.find('.');
@@ -74,7 +74,7 @@ number_literal(const sql_plan_input& in, sql_range x, bool may_have_point) {
 }
 
 /// Reads the introducers whose character sets have ASCII as a part.
-std::string_view introduced_charset(const sql_tokens& words, std::size_t i) {
+std::string_view introduced_charset(const token_list& words, std::size_t i) {
   if (words.is(i, "n") && words.touches(i) && words.raw(i + 1).starts_with('\''))
     return "utf8mb3";
   if (words.is(i, {"_utf8", "_utf8mb3"}))
@@ -86,7 +86,7 @@ std::string_view introduced_charset(const sql_tokens& words, std::size_t i) {
   return words.is(i, "_binary") ? "binary" : "";
 }
 
-std::optional<text_literal> read_text_literal(const sql_tokens& words, sql_range x) {
+std::optional<text_literal> read_text_literal(const token_list& words, range x) {
   auto result = text_literal{.bytes = {}, .charset = introduced_charset(words, x.first)};
   x.first += result.charset.empty() ? 0 : 1;
   const auto last = words.raw(x.end - 1);
@@ -94,9 +94,9 @@ std::optional<text_literal> read_text_literal(const sql_tokens& words, sql_range
                              && words.touches(x.first) && last[0] == '\'';
   result.is_hex
     = is_quoted_hex
-      || (x.size() == 1 && words[x.first].what == sql_word::kind::number && last.starts_with("0x"));
+      || (x.size() == 1 && words[x.first].what == lexeme::kind::number && last.starts_with("0x"));
   if (result.is_hex) {
-    auto bytes = sql_hex_bytes(is_quoted_hex ? words.name(x.end - 1) : last.substr(2));
+    auto bytes = hex_bytes(is_quoted_hex ? words.name(x.end - 1) : last.substr(2));
     if (!bytes)
       return std::nullopt;
     result.bytes = std::move(*bytes);
@@ -135,7 +135,7 @@ std::size_t common_bytes(std::string_view charset) {
 
 /// Whether the bytes reach the column as they are. A server converts a text from the character
 /// set of the client to that of the connection, and then to that of the column.
-bool is_kept(const sql_plan_input& in, const text_literal& x, column_kind column) {
+bool is_kept(const plan_input& in, const text_literal& x, column_kind column) {
   if (x.bytes.empty() && in.has_mode("EMPTY_STRING_IS_NULL"))
     return false;
   if (x.is_hex || !x.charset.empty())
@@ -154,8 +154,7 @@ bool is_kept(const sql_plan_input& in, const text_literal& x, column_kind column
          && (!is_reinterpreted || bytes_max == 4 || is_sql_ascii(x.bytes));
 }
 
-std::optional<whole_number>
-integer_key(const sql_plan_input& in, sql_range x, bool is_stored) {
+std::optional<whole_number> integer_key(const plan_input& in, range x, bool is_stored) {
   if (const auto number = number_literal(in, x, true))
     return number;
   // Without an introducer, hex may count as a number or as a text.
@@ -177,15 +176,14 @@ integer_key(const sql_plan_input& in, sql_range x, bool is_stored) {
   return whole_number{*size, is_negative};
 }
 
-bool is_in_range(const whole_number& x, const sql_table_column& column) {
+bool is_in_range(const whole_number& x, const table_column& column) {
   if (!x.is_negative || x.size == 0)
-    return x.size <= sql_highest_value(column);
-  return !column.is_unsigned && x.size - 1 <= sql_highest_value(column);
+    return x.size <= highest_value(column);
+  return !column.is_unsigned && x.size - 1 <= highest_value(column);
 }
 
-sql_key read_key(
-  const sql_plan_input& in, sql_range x, const sql_table_column& column, bool is_stored) {
-  using enum sql_key::kind;
+key read_key(const plan_input& in, range x, const table_column& column, bool is_stored) {
+  using enum key::kind;
   x = in.words.without_brackets(x);
   if (x.empty() || column.what == column_kind::other)
     return {};
@@ -219,19 +217,17 @@ sql_key read_key(
 
 } // namespace
 
-sql_key compared_sql_key(
-  const sql_plan_input& in, sql_range words, const sql_table_column& column) {
+key compared_sql_key(const plan_input& in, range words, const table_column& column) {
   return read_key(in, words, column, false);
 }
 
-sql_key stored_sql_key(
-  const sql_plan_input& in, sql_range words, const sql_table_column& column) {
+key stored_sql_key(const plan_input& in, range words, const table_column& column) {
   return read_key(in, words, column, true);
 }
 
-std::uint64_t sql_highest_value(const sql_table_column& column) {
+std::uint64_t highest_value(const table_column& column) {
   const auto bits = std::clamp<std::uint32_t>(column.size, 8, 64);
   return ~std::uint64_t{0} >> (64 - bits + (column.is_unsigned ? 0 : 1));
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

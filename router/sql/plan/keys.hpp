@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
-struct sql_key {
+struct key {
   enum class kind : std::uint8_t {
     unclear, ///< No literal, or one that several keys may be equal to.
     null,
@@ -22,14 +22,14 @@ struct sql_key {
 };
 
 /// The only value of the column that is equal to these words.
-[[nodiscard]] sql_key compared_sql_key(
-  const sql_plan_input& in, sql_range words, const sql_table_column& column);
+[[nodiscard]] key
+compared_sql_key(const plan_input& in, range words, const table_column& column);
 
 /// The value that the column has after these words were assigned to it.
-[[nodiscard]] sql_key
-stored_sql_key(const sql_plan_input& in, sql_range words, const sql_table_column& column);
+[[nodiscard]] key
+stored_sql_key(const plan_input& in, range words, const table_column& column);
 
 /// @pre it is an integer.
-[[nodiscard]] std::uint64_t sql_highest_value(const sql_table_column& column);
+[[nodiscard]] std::uint64_t highest_value(const table_column& column);
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -7,12 +7,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 /// Whether the name of a table or a routine follows this word.
-bool announces_name(const sql_tokens& words, std::size_t i) {
+bool announces_name(const token_list& words, std::size_t i) {
   if (words.is(i, "update"))
     return !words.is(i - 1, {"key", "for", "on"});
   if (words.is(i, {"into", "from"}))
@@ -21,9 +21,9 @@ bool announces_name(const sql_tokens& words, std::size_t i) {
 }
 
 /// Finds the databases by the words around them.
-sql_plan guessed_plan(const sql_plan_input& in) {
+plan guessed_plan(const plan_input& in) {
   const auto& words = in.words;
-  auto result = sql_plan{};
+  auto result = plan{};
   const auto what = read_sql_statement(words.text(), words.syntax());
   for (const auto& x : what.tables)
     add_sql_database(result, x.database.empty() ? in.context.database : x.database);
@@ -33,7 +33,7 @@ sql_plan guessed_plan(const sql_plan_input& in) {
     if (words.is_name(i) && words.is(i + 1, ".") && words.is(i + 3, {".", "("}))
       add_sql_database(result, words.name(i));
   }
-  result.writes = what.verb == sql_verb::write;
+  result.writes = what.verb == sql::verb::write;
   result.locks = what.has(sql_locks_rows);
   // Pools test a connection with a mere comment.
   const auto is_empty = words.size() == 0 && in.context.is_whole;
@@ -41,7 +41,7 @@ sql_plan guessed_plan(const sql_plan_input& in) {
   return result;
 }
 
-bool may_write(const sql_tokens& words, std::size_t i) {
+bool may_write(const token_list& words, std::size_t i) {
   if (words.is(i, {"insert", "replace", "truncate"}))
     return !words.is(i + 1, "(");
   if (words.is(i, "update"))
@@ -49,15 +49,14 @@ bool may_write(const sql_tokens& words, std::size_t i) {
   return words.is(i, {"delete", "alter", "create", "drop", "rename", "load"});
 }
 
-sql_plan refused_dynamic() {
+plan refused_dynamic() {
   return sql_refused(
     "troupe cannot route the text of PREPARE or EXECUTE IMMEDIATE, which may name a sharded table",
     "Send the statement itself, or prepare it with the client's library");
 }
 
 /// The plan of the text that a server is to prepare.
-sql_plan
-plan_dynamic(const sql_plan_input& in, std::size_t i, std::string_view database) {
+plan plan_dynamic(const plan_input& in, std::size_t i, std::string_view database) {
   const auto& words = in.words;
   const auto is_literal
     = words.is_text(i) && (i + 1 == words.size() || words.is(i + 1, {"using", ";"}));
@@ -68,7 +67,7 @@ plan_dynamic(const sql_plan_input& in, std::size_t i, std::string_view database)
     for (auto at = i; at < words.size() && !words.is(at, ";"); ++at)
       for (const auto& x : in.map.sharded)
         is_sharded = is_sharded || words.raw(at).find(x.first) != std::string_view::npos;
-    return is_sharded ? refused_dynamic() : sql_plan{.writes = true};
+    return is_sharded ? refused_dynamic() : plan{.writes = true};
   }
   auto context = in.context;
   context.database = database;
@@ -78,28 +77,28 @@ plan_dynamic(const sql_plan_input& in, std::size_t i, std::string_view database)
   auto result = plan_sql(words.unescaped(i), context);
   if (
     !result.pieces.empty() || !result.tables.empty()
-    || result.what == sql_plan::kind::refused)
+    || result.what == plan::kind::refused)
     return refused_dynamic();
   return {.databases = std::move(result.databases), .writes = result.writes};
 }
 
 /// Where the text of a PREPARE or an EXECUTE IMMEDIATE begins, if there is one at this word.
-std::size_t dynamic_text_at(const sql_tokens& words, std::size_t i) {
+std::size_t dynamic_text_at(const token_list& words, std::size_t i) {
   if (words.is(i, "prepare") && words.is(i + 2, "from"))
     return i + 3;
   return words.is(i, "execute") && words.is(i + 1, "immediate") ? i + 2 : sql_nowhere;
 }
 
-sql_plan plan_prepare(const sql_plan_input& in) {
+plan plan_prepare(const plan_input& in) {
   const auto text = dynamic_text_at(in.words, in.first);
-  auto result = text == sql_nowhere ? sql_plan{.writes = in.words.is(in.first, "execute")}
+  auto result = text == sql_nowhere ? plan{.writes = in.words.is(in.first, "execute")}
                                     : plan_dynamic(in, text, in.context.database);
   if (auto rest = plan_sql_expressions(in, in.first + 2);
-      rest.what == sql_plan::kind::refused)
+      rest.what == plan::kind::refused)
     return rest;
   // EXECUTE has to find the connection that has prepared it.
   if (
-    result.what == sql_plan::kind::plain
+    result.what == plan::kind::plain
     && (result.databases.empty() || in.words.is(in.first, "prepare")))
     add_sql_database(result, in.context.database);
   result.writes = result.writes && in.words.is(in.first, "execute");
@@ -107,19 +106,19 @@ sql_plan plan_prepare(const sql_plan_input& in) {
   return result;
 }
 
-sql_plan plan_call(const sql_plan_input& in) {
+plan plan_call(const plan_input& in) {
   const auto name = in.table_at(in.first + 1);
   if (!name)
     return plan_sql_unread(in);
   auto result = plan_sql_expressions(in, name->words.end);
-  if (result.what == sql_plan::kind::plain) {
+  if (result.what == plan::kind::plain) {
     add_sql_database(result, name->database);
     result.writes = result.may_end = true;
   }
   return result;
 }
 
-sql_plan plan_direct_access(const sql_plan_input& in) {
+plan plan_direct_access(const plan_input& in) {
   const auto& words = in.words;
   const auto is_load = words.is(in.first, "load");
   const auto before
@@ -130,10 +129,10 @@ sql_plan plan_direct_access(const sql_plan_input& in) {
   if (name->layout)
     return sql_refused(
       fmt::format(
-        "{} cannot be used with {}", sql_described(*name), is_load ? "LOAD" : "HANDLER"),
+        "{} cannot be used with {}", described(*name), is_load ? "LOAD" : "HANDLER"),
       is_load ? "Use INSERT" : "Use SELECT");
   auto result = plan_sql_expressions(in, name->words.end);
-  if (result.what == sql_plan::kind::plain) {
+  if (result.what == plan::kind::plain) {
     add_sql_database(result, name->database);
     result.writes = is_load;
   }
@@ -141,7 +140,7 @@ sql_plan plan_direct_access(const sql_plan_input& in) {
 }
 
 /// The table of an INSERT that has reached its VALUES, and has no query so far.
-std::optional<sql_named_table> table_of_values(const sql_plan_input& in) {
+std::optional<named_table> table_of_values(const plan_input& in) {
   const auto& words = in.words;
   auto i = std::size_t{1};
   while (words.is(i, {"low_priority", "delayed", "high_priority", "ignore", "into"}))
@@ -161,23 +160,23 @@ std::optional<sql_named_table> table_of_values(const sql_plan_input& in) {
 
 } // namespace
 
-sql_plan plan_sql_unread(const sql_plan_input& in) {
+plan plan_sql_unread(const plan_input& in) {
   if (const auto table = in.suspect({0, in.words.size()}))
     return sql_refused(
       fmt::format(
         "{} may be used by this statement, which troupe does not understand",
-        sql_described(*table)),
+        described(*table)),
       "Check its syntax, or write it in a simpler form");
   return guessed_plan(in);
 }
 
-sql_plan plan_sql_expressions(const sql_plan_input& in, std::size_t first) {
+plan plan_sql_expressions(const plan_input& in, std::size_t first) {
   const auto end = in.words.size();
   const auto query = read_sql_expressions(in.names(), {std::min(first, end), end});
   return query ? plan_sql_rows(in, *query) : plan_sql_unread(in);
 }
 
-std::optional<sql_plan> check_sql_program(const sql_plan_input& in, std::size_t body) {
+std::optional<plan> check_sql_program(const plan_input& in, std::size_t body) {
   const auto& words = in.words;
   auto database = in.context.database;
   auto writes = false;
@@ -191,14 +190,14 @@ std::optional<sql_plan> check_sql_program(const sql_plan_input& in, std::size_t 
     return sql_refused(
       fmt::format(
         "{} cannot be {} by a view, a trigger, a routine, an event or a compound statement",
-        sql_described(*table), table->is_away() ? "used" : "written"),
+        described(*table), table->is_away() ? "used" : "written"),
       "Send the statements from the client");
   auto checked = std::size_t{0};
   for (auto i = body; i < words.size() && !in.map.sharded.empty(); ++i) {
     const auto text = dynamic_text_at(words, i);
     if (text == sql_nowhere)
       continue;
-    if (i < checked || plan_dynamic(in, text, database).what == sql_plan::kind::refused)
+    if (i < checked || plan_dynamic(in, text, database).what == plan::kind::refused)
       return refused_dynamic();
     for (checked = text; checked < words.size() && !words.is(checked, ";");)
       ++checked;
@@ -206,7 +205,7 @@ std::optional<sql_plan> check_sql_program(const sql_plan_input& in, std::size_t 
   return std::nullopt;
 }
 
-sql_plan plan_sql_compound(const sql_plan_input& in) {
+plan plan_sql_compound(const plan_input& in) {
   if (auto refusal = check_sql_program(in, in.first))
     return std::move(*refusal);
   auto result = guessed_plan(in);
@@ -214,7 +213,7 @@ sql_plan plan_sql_compound(const sql_plan_input& in) {
   return result;
 }
 
-sql_plan plan_sql_other(const sql_plan_input& in) {
+plan plan_sql_other(const plan_input& in) {
   const auto& words = in.words;
   const auto i = in.first;
   if (words.is(i, "call"))
@@ -233,10 +232,10 @@ sql_plan plan_sql_other(const sql_plan_input& in) {
   return result;
 }
 
-sql_plan plan_sql_beginning(const sql_plan_input& in) {
+plan plan_sql_beginning(const plan_input& in) {
   const auto& words = in.words;
   if (const auto table = table_of_values(in); table && !table->layout) {
-    auto result = sql_plan{.writes = true};
+    auto result = plan{.writes = true};
     add_sql_database(result, table->database);
     return result;
   }
@@ -254,4 +253,4 @@ sql_plan plan_sql_beginning(const sql_plan_input& in) {
   return result;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

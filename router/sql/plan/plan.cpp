@@ -8,33 +8,33 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
-sql_plan plan_query(const sql_plan_input& in) {
+plan plan_query(const plan_input& in) {
   const auto query = read_sql_query(in.names(), {in.first, in.words.size()});
   return query ? plan_sql_rows(in, *query) : plan_sql_unread(in);
 }
 
 /// Why the words may not be those that a server sees. Empty if they are.
-std::string_view find_doubt(const sql_plan_input& in) {
+std::string_view find_doubt(const plan_input& in) {
   if (in.has_mode("ORACLE") || in.has_mode("MSSQL"))
     return "in the sql_mode ORACLE or MSSQL";
   if (
-    in.words.syntax().charset != sql_syntax::pairs::none
+    in.words.syntax().charset != sql::syntax::pairs::none
     || is_sql_utf8(in.context.settings.get("character_set_client")))
     return {};
   // Some character sets have a blank there.
   for (std::size_t i = 0; i < in.words.size(); ++i)
-    if (in.words[i].what != sql_word::kind::quoted && !in.words.is_text(i))
+    if (in.words[i].what != lexeme::kind::quoted && !in.words.is_text(i))
       if (in.words.raw(i).find_first_of("\xa0\xff") != std::string_view::npos)
         return "with a non-breaking space outside of quotes";
   return {};
 }
 
 /// Looks at the bytes, and not at the words.
-bool has_name_of_map(const sql_plan_input& in) {
+bool has_name_of_map(const plan_input& in) {
   const auto text = lower_case(in.words.text());
   const auto has
     = [&text](const auto& x) { return text.find(lower_case(x.first)) != text.npos; };
@@ -45,7 +45,7 @@ bool has_name_of_map(const sql_plan_input& in) {
 }
 
 /// A schema of a sharded database that the statement names. Empty if there is none.
-std::string_view find_own_schema(const sql_plan_input& in, const sql_plan& plan) {
+std::string_view find_own_schema(const plan_input& in, const sql::plan& plan) {
   const auto is_own
     = [&in](std::string_view x) { return !in.map.database_of(x).empty(); };
   // Before a dot, any other name may be an alias.
@@ -59,7 +59,7 @@ std::string_view find_own_schema(const sql_plan_input& in, const sql_plan& plan)
     if (words.is(i, ".") && words.is_word(i - 1) && !words.is(i - 2, "."))
       if (is_schema(words.name(i - 1)))
         return words.name(i - 1);
-  using enum sql_plan::kind;
+  using enum sql::plan::kind;
   const auto has_name = plan.what == use || plan.what == create_database
                         || plan.what == drop_database || plan.what == accounts;
   if (has_name && is_own(plan.name))
@@ -68,9 +68,9 @@ std::string_view find_own_schema(const sql_plan_input& in, const sql_plan& plan)
   return found == plan.databases.end() ? std::string_view{} : *found;
 }
 
-void look_at_variable(const sql_tokens& words, std::size_t i, sql_plan& plan) {
+void look_at_variable(const token_list& words, std::size_t i, sql::plan& plan) {
   const auto id = sql_id(words.name(i));
-  if (words[i].what == sql_word::kind::system) {
+  if (words[i].what == lexeme::kind::system) {
     plan.asks_last
       = plan.asks_last || id == sql_id("warning_count") || id == sql_id("error_count");
     plan.asks_insert_id
@@ -79,17 +79,15 @@ void look_at_variable(const sql_tokens& words, std::size_t i, sql_plan& plan) {
   }
   // An account is written `name@host`.
   const auto is_host = words.touches(i - 1) && (words.is_name(i - 1) || words.is_text(i - 1))
-                       && (plan.what == sql_plan::kind::accounts || words.is(i - 2, "for")
+                       && (plan.what == sql::plan::kind::accounts || words.is(i - 2, "for")
                            || words.is(i - 2, "user") || words.is(i - 3, "definer"));
-  if (!is_host && id != sql_id(sql_reads_name) && id != sql_id("troupe_transactions"))
+  if (!is_host && id != sql_id(reads_name) && id != sql_id("troupe_transactions"))
     plan.uses_variables = true;
 }
 
-void add_traits(const sql_tokens& words, sql_plan& plan) {
+void add_traits(const token_list& words, sql::plan& plan) {
   for (std::size_t i = 0; i < words.size(); ++i) {
-    if (
-      words[i].what == sql_word::kind::variable
-      || words[i].what == sql_word::kind::system)
+    if (words[i].what == lexeme::kind::variable || words[i].what == lexeme::kind::system)
       look_at_variable(words, i, plan);
     else if (words.is(i, {"found_rows", "row_count"}) && words.is(i + 1, "("))
       plan.asks_last = true;
@@ -99,10 +97,10 @@ void add_traits(const sql_tokens& words, sql_plan& plan) {
     if (plan.commits && words.is(i, "?"))
       plan.may_end = true;
   }
-  plan.asks_insert_id = plan.asks_insert_id && plan.what == sql_plan::kind::plain;
+  plan.asks_insert_id = plan.asks_insert_id && plan.what == sql::plan::kind::plain;
 }
 
-sql_plan plan_words(const sql_plan_input& in) {
+plan plan_words(const plan_input& in) {
   const auto has_shards = !in.map.sharded.empty();
   if (const auto doubt = has_shards ? find_doubt(in) : ""; !doubt.empty())
     if (has_name_of_map(in))
@@ -115,17 +113,17 @@ sql_plan plan_words(const sql_plan_input& in) {
     result = sql_refused(
       fmt::format(
         "The name {} is reserved for the schemas of a sharded database",
-        sql_quoted_name(schema.substr(0, 64))),
-      fmt::format("Use the database {}", sql_quoted_name(in.map.database_of(schema))));
+        quoted_name(schema.substr(0, 64))),
+      fmt::format("Use the database {}", quoted_name(in.map.database_of(schema))));
   apply_sql_settings(in, result);
-  if (result.what != sql_plan::kind::refused)
+  if (result.what != plan::kind::refused)
     add_traits(in.words, result);
   return result;
 }
 
 } // namespace
 
-sql_plan plan_sql_statement(const sql_plan_input& in) {
+plan plan_sql_statement(const plan_input& in) {
   switch (in.words[in.first].id) {
     case sql_id("("):
     case sql_id("delete"):
@@ -180,28 +178,28 @@ sql_plan plan_sql_statement(const sql_plan_input& in) {
   }
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning
 
-namespace troupe::router {
+namespace troupe::sql {
 
-sql_plan plan_sql(std::string_view text, const sql_plan_context& context) {
+plan plan_sql(std::string_view text, const plan_context& context) {
   using planning::plan_words;
-  using planning::sql_tokens;
-  static const auto empty_map = sql_map{};
+  using planning::token_list;
+  static const auto empty_map = sharding_map{};
   const auto& map = context.map ? *context.map : empty_map;
   const auto mode = context.settings.get("sql_mode");
   auto syntax = context.syntax;
   // Only MariaDB has this in the status of its answers.
   if (syntax.is_mysql && mode.find("ANSI_QUOTES") != mode.npos)
     syntax.has_ansi_quotes = true;
-  const auto words = sql_tokens{text, syntax, context.takes_many && context.is_whole};
-  auto result = sql_plan{};
+  const auto words = token_list{text, syntax, context.takes_many && context.is_whole};
+  auto result = plan{};
   // Parts of a text cannot be moved into or out of a comment.
   if (
     words.has_code() && words.is_sound() && !words.is_shortened()
     && !map.sharded.empty()) {
     const auto bare = words.text_without_marks();
-    result = plan_words({sql_tokens{bare, syntax, false}, context, map, mode});
+    result = plan_words({token_list{bare, syntax, false}, context, map, mode});
   } else {
     result = plan_words({words, context, map, mode});
   }
@@ -209,4 +207,4 @@ sql_plan plan_sql(std::string_view text, const sql_plan_context& context) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,9 +7,9 @@
 #include "router/sql/map/map.hpp"
 #include "router/sql/map/slot_text.hpp"
 #include "router/sql/merge/merge.hpp"
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/settings.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -20,13 +20,13 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_plan_context {
-  const sql_map* map = nullptr;
+struct plan_context {
+  const sharding_map* map = nullptr;
   std::string_view database{}; ///< The current one. May be empty.
-  sql_syntax syntax{};
-  sql_settings settings{}; ///< Of the session, such as `sql_mode`. May be empty.
+  sql::syntax syntax{};
+  sql::settings settings{}; ///< Of the session, such as `sql_mode`. May be empty.
   std::size_t merge_bytes_max = std::size_t{8} << 20;
 
   /// The client gets binary rows, with columns that a text would round.
@@ -37,10 +37,10 @@ struct sql_plan_context {
 
   /// For a statement that is being prepared, or one from a log: `?` stands for some value.
   bool has_parameters = false;
-  bool has_set_insert_id = false; ///< See `sql_plan::sets_insert_id`.
+  bool has_set_insert_id = false; ///< See `plan::sets_insert_id`.
 
-  std::optional<std::uint64_t> first_id{};  ///< See `sql_plan::kind::needs_ids`.
-  std::optional<std::uint64_t> insert_id{}; ///< See `sql_plan::kind::needs_insert_id`.
+  std::optional<std::uint64_t> first_id{};  ///< See `plan::kind::needs_ids`.
+  std::optional<std::uint64_t> insert_id{}; ///< See `plan::kind::needs_insert_id`.
 };
 
 /// What one schema executes. The text names its tables with their schema.
@@ -49,7 +49,7 @@ struct sql_piece {
   std::string text;
 };
 
-struct sql_plan {
+struct plan {
   enum class kind : std::uint8_t {
     plain,   ///< Goes unchanged to the group that has `databases`.
     refused, ///< See `why`.
@@ -103,7 +103,7 @@ struct sql_plan {
   std::vector<std::string> mentioned{};
 
   std::vector<sql_piece> pieces{};
-  std::shared_ptr<sql_merge> merge{};
+  std::shared_ptr<sql::merge> merge{};
   std::vector<std::string> tables{};
 
   /// For a `write` that assigns the key: the slot of that value. If it changes a row of another
@@ -115,7 +115,7 @@ struct sql_plan {
   bool assigns_insert_id = false;
 
   /// For a read of global tables only, which has no other reason to prefer a schema.
-  std::optional<sql_slot_text> in_any_slot{};
+  std::optional<slot_text> in_any_slot{};
 
   std::uint64_t id_count = 0;   ///< That troupe has filled in, or has to.
   std::uint64_t highest_id = 0; ///< That the client has given to a row of `tables[0]`.
@@ -143,14 +143,14 @@ struct sql_plan {
 };
 
 /// Undoes the pieces of a write within the client's transaction.
-inline constexpr auto sql_own_savepoint = std::string_view{"troupe_statement"};
+inline constexpr auto own_savepoint = std::string_view{"troupe_statement"};
 
 /// Of the pieces of one statement together, because each slot may get all of its text.
-inline constexpr std::size_t sql_pieces_bytes_max = std::size_t{64} << 20;
-[[nodiscard]] sql_error sql_pieces_too_long();
+inline constexpr std::size_t pieces_bytes_max = std::size_t{64} << 20;
+[[nodiscard]] sql_error pieces_too_long();
 
 /// Plans the first statement of `text`. Takes time in proportion to its length, and to the
 /// number of slots that it uses.
-[[nodiscard]] sql_plan plan_sql(std::string_view text, const sql_plan_context& context);
+[[nodiscard]] plan plan_sql(std::string_view text, const plan_context& context);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -5,24 +5,24 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 /// A server answers with a syntax error.
-sql_plan malformed_plan() { return {}; }
+plan malformed_plan() { return {}; }
 
-sql_plan plan_savepoint(const sql_plan_input& in, sql_plan::kind what, std::size_t i) {
+plan plan_savepoint(const plan_input& in, plan::kind what, std::size_t i) {
   if (!in.words.is_word(i) || i + 1 != in.words.size())
     return malformed_plan();
-  if (equals_ignoring_case(in.words.name(i), sql_own_savepoint))
+  if (equals_ignoring_case(in.words.name(i), own_savepoint))
     return sql_refused("troupe needs this savepoint itself", "Choose another name");
   return {.what = what, .name = lower_case(in.words.name(i))};
 }
 
-sql_plan plan_start(const sql_plan_input& in) {
+plan plan_start(const plan_input& in) {
   const auto& words = in.words;
-  auto result = sql_plan{.what = sql_plan::kind::begin, .commits = true};
+  auto result = plan{.what = plan::kind::begin, .commits = true};
   auto may_write = false;
   for (const auto x : words.split({in.first + 2, words.size()})) {
     const auto is_access = x.size() == 2 && words.is(x.first, "read");
@@ -41,16 +41,16 @@ sql_plan plan_start(const sql_plan_input& in) {
 }
 
 /// COMMIT and ROLLBACK
-sql_plan plan_end(const sql_plan_input& in) {
+plan plan_end(const plan_input& in) {
   const auto& words = in.words;
   auto i = in.first + 1;
-  const auto take = [&](sql_keyword x) { return words.is(i, x) && ++i > 0; };
+  const auto take = [&](keyword x) { return words.is(i, x) && ++i > 0; };
   const auto is_commit = words.is(in.first, "commit");
   take("work");
   if (!is_commit && take("to")) {
     if (i + 1 < words.size())
       take("savepoint");
-    return plan_savepoint(in, sql_plan::kind::rollback_to_savepoint, i);
+    return plan_savepoint(in, plan::kind::rollback_to_savepoint, i);
   }
   const auto completion = in.context.settings.get("completion_type");
   auto chains = completion == "CHAIN";
@@ -71,11 +71,10 @@ sql_plan plan_end(const sql_plan_input& in) {
       "troupe cannot end a transaction with RELEASE on a port for all groups",
       "End it with NO RELEASE, and close the connection");
   return {
-    .what = is_commit ? sql_plan::kind::commit : sql_plan::kind::rollback,
-    .chains = chains};
+    .what = is_commit ? plan::kind::commit : plan::kind::rollback, .chains = chains};
 }
 
-sql_plan plan_set_statement(const sql_plan_input& in) {
+plan plan_set_statement(const plan_input& in) {
   const auto& words = in.words;
   const auto before = words.find({in.first, words.size()}, {"for"});
   auto changes_meaning = false;
@@ -91,7 +90,7 @@ sql_plan plan_set_statement(const sql_plan_input& in) {
   auto inner = in;
   inner.first = before + 1;
   auto result = plan_sql_statement(inner);
-  using enum sql_plan::kind;
+  using enum plan::kind;
   const auto is_routed = !result.tables.empty() && result.what != lock_tables;
   if (
     result.what == plain || result.what == refused || result.what == accounts
@@ -102,12 +101,12 @@ sql_plan plan_set_statement(const sql_plan_input& in) {
     "Set the variables for the session");
 }
 
-bool is_transactions_variable(const sql_tokens& words, std::size_t i) {
-  return words[i].what == sql_word::kind::variable
+bool is_transactions_variable(const token_list& words, std::size_t i) {
+  return words[i].what == lexeme::kind::variable
          && equals_ignoring_case(words.name(i), "troupe_transactions");
 }
 
-sql_plan plan_set_transactions(const sql_plan_input& in) {
+plan plan_set_transactions(const plan_input& in) {
   const auto& words = in.words;
   const auto last = words.size() - 1;
   const auto is_alone = is_transactions_variable(words, in.first + 1)
@@ -117,14 +116,14 @@ sql_plan plan_set_transactions(const sql_plan_input& in) {
   if (
     is_alone && words.is_sound()
     && (words.is(last, "null") || value == "one" || value == "several"))
-    return {.what = sql_plan::kind::set_transactions, .name = value};
+    return {.what = plan::kind::set_transactions, .name = value};
   return sql_refused(
     "@troupe_transactions can only be set alone, and only to one of three literals",
     "Use SET @troupe_transactions = 'several', 'one' or NULL");
 }
 
 /// A server sees SET TRANSACTION only with the next statement, so its syntax is checked here.
-sql_plan plan_next_transaction(const sql_plan_input& in) {
+plan plan_next_transaction(const plan_input& in) {
   const auto& words = in.words;
   auto levels = std::size_t{0};
   auto modes = std::size_t{0};
@@ -140,11 +139,11 @@ sql_plan plan_next_transaction(const sql_plan_input& in) {
   }
   if (all.empty() || levels > 1 || modes > 1 || levels + modes < all.size())
     return malformed_plan();
-  return {.what = sql_plan::kind::next_transaction};
+  return {.what = plan::kind::next_transaction};
 }
 
 /// The same for `SET @@tx_isolation = value` and the like, in lower case.
-sql_plan plan_next_setting(std::string_view name, std::string_view value) {
+plan plan_next_setting(std::string_view name, std::string_view value) {
   const auto values = std::string_view{
     name.ends_with("only")
       ? " default 0 1 on off true false "
@@ -152,29 +151,29 @@ sql_plan plan_next_setting(std::string_view name, std::string_view value) {
   if (
     value.find(' ') == value.npos
     && values.find(fmt::format(" {} ", value)) != values.npos)
-    return {.what = sql_plan::kind::next_transaction};
+    return {.what = plan::kind::next_transaction};
   return {
-    .what = sql_plan::kind::refused,
+    .what = plan::kind::refused,
     .why = {
       1231, "42000",
       fmt::format("Variable '{}' can't be set to the value of '{:.64}'", name, value)}};
 }
 
 /// Notes what an assignment of a SET means for the other groups.
-void look_at_assignment(const sql_plan_input& in, sql_range x, sql_plan& plan) {
+void look_at_assignment(const plan_input& in, range x, sql::plan& plan) {
   const auto& words = in.words;
   const auto name = words.find(x, {"=", ":"}) - 1;
   const auto scope = lower_case(words.raw({x.first, name + 1}));
   const auto has_scope
     = [&scope](const char* word) { return scope.find(word) != scope.npos; };
   if (
-    words[name].what == sql_word::kind::variable || has_scope("global")
+    words[name].what == lexeme::kind::variable || has_scope("global")
     || has_scope("persist"))
     return;
   const auto is_simple = words.is(x.end - 2, "=") && x.end <= name + 4
-                         && words[x.end - 1].what != sql_word::kind::variable;
+                         && words[x.end - 1].what != lexeme::kind::variable;
   const auto value = is_simple ? lower_case(words.name(x.end - 1)) : std::string{};
-  const auto is_alone = is_simple && x == sql_range{1, words.size()};
+  const auto is_alone = is_simple && x == range{1, words.size()};
   switch (sql_id(words.name(name))) {
     case sql_id("autocommit"):
       // Another assignment could fail, and then a server does not commit.
@@ -199,7 +198,7 @@ void look_at_assignment(const sql_plan_input& in, sql_range x, sql_plan& plan) {
     case sql_id("tx_read_only"):
       if (!scope.starts_with("@@") || has_scope(".") || in.map.sharded.empty())
         break;
-      plan = is_alone && value != "?" && words[x.end - 1].what != sql_word::kind::system
+      plan = is_alone && value != "?" && words[x.end - 1].what != lexeme::kind::system
                ? plan_next_setting(lower_case(words.name(name)), value)
                : sql_refused(
                  "This sets the next transaction of only one group",
@@ -220,7 +219,7 @@ std::string granted_database(std::string_view pattern) {
 
 } // namespace
 
-sql_plan plan_sql_transaction(const sql_plan_input& in) {
+plan plan_sql_transaction(const plan_input& in) {
   const auto& words = in.words;
   const auto i = in.first;
   if (words.is(i, "begin") && i + 1 < words.size() && !words.is(i + 1, "work"))
@@ -229,16 +228,15 @@ sql_plan plan_sql_transaction(const sql_plan_input& in) {
     return plan_sql_unread(in);
   switch (words[i].id) {
     case sql_id("begin"):
-      return i + 2 < words.size()
-               ? malformed_plan()
-               : sql_plan{.what = sql_plan::kind::begin, .commits = true};
+      return i + 2 < words.size() ? malformed_plan()
+                                  : plan{.what = plan::kind::begin, .commits = true};
     case sql_id("start"):
-      return words.is(i + 1, "transaction") ? plan_start(in) : sql_plan{.may_end = true};
+      return words.is(i + 1, "transaction") ? plan_start(in) : plan{.may_end = true};
     case sql_id("savepoint"):
-      return plan_savepoint(in, sql_plan::kind::savepoint, i + 1);
+      return plan_savepoint(in, plan::kind::savepoint, i + 1);
     case sql_id("release"):
       return words.is(i + 1, "savepoint")
-               ? plan_savepoint(in, sql_plan::kind::release_savepoint, i + 2)
+               ? plan_savepoint(in, plan::kind::release_savepoint, i + 2)
                : malformed_plan();
     case sql_id("xa"):
       if (in.map.find(in.context.database) && !words.is(i + 1, "recover"))
@@ -250,7 +248,7 @@ sql_plan plan_sql_transaction(const sql_plan_input& in) {
   }
 }
 
-sql_plan plan_sql_set(const sql_plan_input& in) {
+plan plan_sql_set(const plan_input& in) {
   const auto& words = in.words;
   const auto i = in.first + 1;
   if (words.is(i, "statement"))
@@ -259,31 +257,31 @@ sql_plan plan_sql_set(const sql_plan_input& in) {
     if (is_transactions_variable(words, x.first))
       return plan_set_transactions(in);
   auto result = plan_sql_expressions(in, i);
-  if (result.what == sql_plan::kind::refused || !words.is_sound())
+  if (result.what == plan::kind::refused || !words.is_sound())
     return result;
   if (words.is(i, "transaction"))
     return plan_next_transaction(in);
   if (words.is(i, "role"))
-    return {.what = sql_plan::kind::set_role};
+    return {.what = plan::kind::set_role};
   if (words.is(i, "password") || (words.is(i, "default") && words.is(i + 1, "role")))
-    return {.what = sql_plan::kind::accounts, .commits = true};
+    return {.what = plan::kind::accounts, .commits = true};
   for (const auto x : words.split({i, words.size()}))
     look_at_assignment(in, x, result);
   return result;
 }
 
-sql_plan plan_sql_use(const sql_plan_input& in) {
+plan plan_sql_use(const plan_input& in) {
   const auto i = in.first + 1;
   if (!in.words.is_word(i) || i + 1 != in.words.size() || !in.words.is_sound())
     return plan_sql_unread(in);
-  return {.what = sql_plan::kind::use, .name = std::string{in.words.name(i)}};
+  return {.what = plan::kind::use, .name = std::string{in.words.name(i)}};
 }
 
-sql_plan plan_sql_grant(const sql_plan_input& in) {
+plan plan_sql_grant(const plan_input& in) {
   const auto& words = in.words;
   if (!words.is_sound())
     return plan_sql_unread(in);
-  auto result = sql_plan{.what = sql_plan::kind::accounts, .commits = true};
+  auto result = plan{.what = plan::kind::accounts, .commits = true};
   const auto on = words.find({in.first, words.size()}, {"on"});
   if (on == words.size() || words.is(on - 1, "proxy"))
     return result;
@@ -298,4 +296,4 @@ sql_plan plan_sql_grant(const sql_plan_input& in) {
   return result;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
@@ -27,7 +27,7 @@ bool is_known_setting(std::string_view name) {
 }
 
 /// Those of the session, with the values of SET STATEMENT and of MySQL's hints.
-sql_settings settings_of_statement(const sql_plan_input& in) {
+sql::settings settings_of_statement(const plan_input& in) {
   const auto& words = in.words;
   auto result = in.context.settings;
   if (words.is(0, "set"))
@@ -36,7 +36,7 @@ sql_settings settings_of_statement(const sql_plan_input& in) {
         lower_case(words.name(x.first)), words.raw({words.find(x, {"="}) + 1, x.end}));
   const auto gap = words.text().substr(words[0].end, words[1].begin - words[0].end);
   if (const auto begin = gap.find("/*+"); begin != gap.npos && words.syntax().is_mysql) {
-    const auto hint = sql_tokens{gap.substr(begin + 3), words.syntax(), false};
+    const auto hint = token_list{gap.substr(begin + 3), words.syntax(), false};
     for (std::size_t i = 0; i + 2 < hint.size(); ++i)
       if (hint.is(i, "max_execution_time") || hint.is(i - 2, "set_var"))
         result.set(lower_case(hint.name(i)), hint.raw(i + 2));
@@ -44,7 +44,7 @@ sql_settings settings_of_statement(const sql_plan_input& in) {
   return result;
 }
 
-sql_plan refused_setting(std::string_view name, std::string_view where) {
+plan refused_setting(std::string_view name, std::string_view where) {
   return sql_refused(
     fmt::format("troupe cannot obey the setting '{}' {}", name.substr(0, 64), where),
     "Use a session without it");
@@ -52,8 +52,8 @@ sql_plan refused_setting(std::string_view name, std::string_view where) {
 
 } // namespace
 
-void apply_sql_settings(const sql_plan_input& in, sql_plan& plan) {
-  const auto needs_ids = plan.what == sql_plan::kind::needs_ids;
+void apply_sql_settings(const plan_input& in, sql::plan& plan) {
+  const auto needs_ids = plan.what == sql::plan::kind::needs_ids;
   if (!needs_ids && (plan.pieces.size() <= 1 || plan.commits))
     return;
   const auto settings = settings_of_statement(in);
@@ -76,4 +76,4 @@ void apply_sql_settings(const sql_plan_input& in, sql_plan& plan) {
       plan = refused_setting(name, "in a statement on several slots");
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -1,12 +1,12 @@
 // SHOW, DESCRIBE and EXPLAIN.
 #include "router/sql/plan/statements.hpp"
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 /// The database of the table or routine, or that behind FROM. Empty if it is about the server.
-std::string_view shown_database(const sql_plan_input& in, std::size_t i) {
+std::string_view shown_database(const plan_input& in, std::size_t i) {
   const auto& words = in.words;
   const auto from = [&words](std::size_t at, std::string_view otherwise) {
     return words.is(at, {"from", "in"}) ? words.name(at + 1) : otherwise;
@@ -35,17 +35,17 @@ std::string_view shown_database(const sql_plan_input& in, std::size_t i) {
 
 } // namespace
 
-sql_plan plan_sql_show(const sql_plan_input& in) {
+plan plan_sql_show(const plan_input& in) {
   const auto& words = in.words;
   auto i = in.first + 1;
   while (words.is(i, {"full", "extended"}))
     ++i;
   const auto filter = words.find({i, words.size()}, {"where", "limit"});
   auto result = plan_sql_expressions(in, filter);
-  if (result.what == sql_plan::kind::refused || !words.is_sound())
+  if (result.what == plan::kind::refused || !words.is_sound())
     return result;
   if (words.is(i, {"databases", "schemas"}))
-    return {.what = sql_plan::kind::show_databases};
+    return {.what = plan::kind::show_databases};
   add_sql_database(result, shown_database(in, i));
   if (words.is(i, {"procedure", "function", "package"}) && !words.is(i + 1, "code"))
     add_sql_mentions(result, words);
@@ -53,7 +53,7 @@ sql_plan plan_sql_show(const sql_plan_input& in) {
   return result;
 }
 
-sql_plan plan_sql_explain(const sql_plan_input& in) {
+plan plan_sql_explain(const plan_input& in) {
   const auto& words = in.words;
   auto inner = in;
   auto executes = words.is(in.first, "analyze");
@@ -68,7 +68,7 @@ sql_plan plan_sql_explain(const sql_plan_input& in) {
     const auto name = in.table_at(i);
     if (!name || executes || name->words.end + 1 < words.size() || !words.is_sound())
       return plan_sql_unread(in);
-    auto result = sql_plan{};
+    auto result = plan{};
     add_sql_database(result, name->database);
     return result;
   }
@@ -86,10 +86,10 @@ sql_plan plan_sql_explain(const sql_plan_input& in) {
   result.id_count = result.highest_id = 0;
   result.given_ids.clear();
   if (!result.pieces.empty()) {
-    result.what = sql_plan::kind::one;
+    result.what = plan::kind::one;
     result.pieces.resize(1);
   }
   return result;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

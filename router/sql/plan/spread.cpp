@@ -8,27 +8,27 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 /// "Add `user_id` = ... for `orders`", for a table that is not bound to one slot.
-std::string key_remedy(const sql_routing& x) {
+std::string key_remedy(const routing& x) {
   for (std::size_t i = 0; i < x.query.sources.size(); ++i)
     if (const auto& table = x.query.sources[i].table;
         table.is_split() && x.binding.slots_of(i).count() > 1)
       return fmt::format(
-        "Add a condition {} = VALUE for the table {}", sql_quoted_name(table.layout->key),
-        sql_quoted_name(table.name));
+        "Add a condition {} = VALUE for the table {}", quoted_name(table.layout->key),
+        quoted_name(table.name));
   return "Use the same value for the keys of all split tables";
 }
 
-sql_plan refused_in_several(const sql_routing& x, std::string_view what) {
+plan refused_in_several(const routing& x, std::string_view what) {
   return sql_refused(fmt::format("{} cannot run on several slots", what), key_remedy(x));
 }
 
 /// An aggregate in a subquery belongs to the outer query if it has only columns of that.
-bool may_aggregate_outside(const sql_routing& x, const sql_call& call) {
+bool may_aggregate_outside(const routing& x, const planning::call& call) {
   const auto& words = x.in.words;
   const auto arguments = words.inside(call.word + 1);
   auto has_column = false;
@@ -37,7 +37,7 @@ bool may_aggregate_outside(const sql_routing& x, const sql_call& call) {
       return true;
     if (!words.is_name(i) || words.is(i + 1, {".", "("}))
       continue;
-    auto column = sql_range{i, i + 1};
+    auto column = range{i, i + 1};
     while (words.is(column.first - 1, "."))
       column.first -= 2;
     const auto use = x.binding.columns().find(column, {call.block});
@@ -49,7 +49,7 @@ bool may_aggregate_outside(const sql_routing& x, const sql_call& call) {
 }
 
 /// Something whose result depends on rows of other slots, or differs between slots.
-std::optional<std::string_view> find_dependence(const sql_routing& x, std::size_t block) {
+std::optional<std::string_view> find_dependence(const routing& x, std::size_t block) {
   const auto& words = x.in.words;
   if (x.query.blocks[block].has_window)
     return "A window function or ROWNUM()";
@@ -69,7 +69,7 @@ std::optional<std::string_view> find_dependence(const sql_routing& x, std::size_
 }
 
 /// Whether the query is `SELECT COUNT(*) FROM (block 1) x`, or has no table and `EXISTS (block 1)`.
-bool only_counts_subquery(const sql_routing& x) {
+bool only_counts_subquery(const routing& x) {
   const auto& words = x.in.words;
   const auto& blocks = x.query.blocks;
   if (blocks.size() < 2)
@@ -88,11 +88,10 @@ bool only_counts_subquery(const sql_routing& x) {
   return outer.source_count == 1 && blocks[1].owner != sql_nowhere && outer.where.empty()
          && item.size() == 4 && words.is(item.first, "count")
          && words.is(item.first + 1, "(")
-         && (words.is(item.first + 2, "*") || words[item.first + 2].what == sql_word::kind::number);
+         && (words.is(item.first + 2, "*") || words[item.first + 2].what == lexeme::kind::number);
 }
 
-sql_plan
-plan_spread_read(const sql_routing& x, std::size_t block, const sql_slot_set& slots) {
+plan plan_spread_read(const routing& x, std::size_t block, const slot_set& slots) {
   // Each slot would lock as many rows as LIMIT says, and other clients would skip them all.
   if (
     x.query.has_lock && x.query.blocks[block].has_limit && slots.all()
@@ -100,11 +99,11 @@ plan_spread_read(const sql_routing& x, std::size_t block, const sql_slot_set& sl
     return refused_in_several(x, "SKIP LOCKED with LIMIT");
   if (x.in.first > 0 && !x.in.is_explained)
     return refused_in_several(x, "A SELECT within another statement");
-  const auto schema = sql_slot_schema(x.database, 0, x.slots);
+  const auto schema = slot_schema(x.database, 0, x.slots);
   auto text = std::string{};
   const auto merged = x.query.blocks[block].words;
   x.edits.write(text, merged, schema);
-  auto query = sql_merge_query{
+  auto query = merge_query{
     .text = text,
     .schema = schema,
     .database = *x.in.map.find(x.database),
@@ -119,20 +118,20 @@ plan_spread_read(const sql_routing& x, std::size_t block, const sql_slot_set& sl
   }
   auto outcome = plan_sql_merge(query);
   if (auto* error = std::get_if<sql_error>(&outcome))
-    return {.what = sql_plan::kind::refused, .why = std::move(*error)};
-  auto& merge = std::get<std::unique_ptr<sql_merge>>(outcome);
+    return {.what = plan::kind::refused, .why = std::move(*error)};
+  auto& merge = std::get<std::unique_ptr<sql::merge>>(outcome);
   if (!merge || x.in.is_explained)
-    return x.in_slots(sql_plan::kind::append, slots);
-  auto result = x.in_slots(sql_plan::kind::merge, slots);
+    return x.in_slots(plan::kind::append, slots);
+  auto result = x.in_slots(plan::kind::merge, slots);
   result.merge = std::move(merge);
   return result;
 }
 
 } // namespace
 
-sql_plan plan_sql_spread(const sql_routing& x) {
+plan plan_sql_spread(const routing& x) {
   const auto& words = x.in.words;
-  const auto is_read = x.query.what == sql_query::kind::select;
+  const auto is_read = x.query.what == planning::query::kind::select;
   auto block = is_read ? x.query.block_of({x.in.first, words.size()}) : x.query.main;
   if (block == sql_nowhere || (is_read && !words.is(x.in.first, "select")))
     return refused_in_several(x, "A query with UNION, WITH, TABLE or outer brackets");
@@ -155,7 +154,7 @@ sql_plan plan_sql_spread(const sql_routing& x) {
     return refused_in_several(x, "An UPDATE or DELETE with LIMIT");
   if (!x.query.blocks[block].list.empty())
     return refused_in_several(x, "RETURNING");
-  return x.in_slots(sql_plan::kind::write, slots);
+  return x.in_slots(plan::kind::write, slots);
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

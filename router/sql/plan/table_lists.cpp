@@ -7,17 +7,17 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 struct listed_table {
-  sql_named_table table;
-  sql_range rest; ///< Its alias and kind of lock, or the options of the statement.
+  named_table table;
+  range rest; ///< Its alias and kind of lock, or the options of the statement.
 };
 
 /// Empty if it is no such list.
-std::vector<listed_table> read_table_list(const sql_plan_input& in, sql_range words) {
+std::vector<listed_table> read_table_list(const plan_input& in, range words) {
   auto result = std::vector<listed_table>{};
   for (const auto x : in.words.split(words)) {
     const auto name = in.table_at(x.first);
@@ -28,14 +28,14 @@ std::vector<listed_table> read_table_list(const sql_plan_input& in, sql_range wo
   return result;
 }
 
-sql_plan plain_for_list(const std::vector<listed_table>& all) {
-  auto result = sql_plan{.commits = true};
+plan plain_for_list(const std::vector<listed_table>& all) {
+  auto result = plan{.commits = true};
   for (const auto& x : all)
     add_sql_database(result, x.table.database);
   return result;
 }
 
-const sql_named_table* first_existing(const std::vector<listed_table>& all) {
+const named_table* first_existing(const std::vector<listed_table>& all) {
   for (const auto& x : all)
     if (x.table.layout && !x.table.is_missing())
       return &x.table;
@@ -44,11 +44,11 @@ const sql_named_table* first_existing(const std::vector<listed_table>& all) {
 
 /// Gives each schema the list of its tables.
 /// @param has_locks also lists the models. SHOW CREATE TABLE and the like need their locks.
-sql_plan divide_list(
-  const sql_plan_input& in, const std::vector<listed_table>& all,
-  std::string_view database, bool has_locks) {
-  auto result = sql_plan{
-    .what = has_locks ? sql_plan::kind::lock_tables : sql_plan::kind::each,
+plan divide_list(
+  const plan_input& in, const std::vector<listed_table>& all, std::string_view database,
+  bool has_locks) {
+  auto result = plan{
+    .what = has_locks ? plan::kind::lock_tables : plan::kind::each,
     .name = std::string{database},
     .commits = true};
   for (const auto& x : all) {
@@ -56,7 +56,7 @@ sql_plan divide_list(
       return sql_refused(
         fmt::format(
           "This list has sharded tables of {}, and tables of another database",
-          sql_quoted_name(database)),
+          quoted_name(database)),
         "Name the tables of one database only");
     if (x.table.layout && std::ranges::count(result.tables, x.table.name) == 0)
       result.tables.emplace_back(x.table.name);
@@ -73,8 +73,8 @@ sql_plan divide_list(
                      && table.layout->schema == (i <= slots ? "" : schemas[i]);
       if (!is_here)
         continue;
-      text.append(text.empty() ? "" : ", ").append(sql_quoted_name(schemas[i]));
-      text.append(".").append(sql_quoted_name(table.name));
+      text.append(text.empty() ? "" : ", ").append(quoted_name(schemas[i]));
+      text.append(".").append(quoted_name(table.name));
       if (has_locks)
         text.append(" ").append(in.words.raw(rest));
     }
@@ -86,13 +86,13 @@ sql_plan divide_list(
 
 } // namespace
 
-sql_plan plan_sql_lock(const sql_plan_input& in) {
+plan plan_sql_lock(const plan_input& in) {
   const auto& words = in.words;
   if (!words.is(in.first + 1, {"table", "tables"}))
     return plan_sql_unread(in);
   if (words.is(in.first, "unlock"))
     return words.size() == in.first + 2 && words.is_sound()
-             ? sql_plan{.what = sql_plan::kind::unlock_tables}
+             ? plan{.what = plan::kind::unlock_tables}
              : plan_sql_unread(in);
   const auto all = read_table_list(in, {in.first + 2, words.size()});
   if (all.empty())
@@ -104,31 +104,31 @@ sql_plan plan_sql_lock(const sql_plan_input& in) {
       "LOCK TABLES of sharded tables has no WAIT or NOWAIT", "Set lock_wait_timeout");
   auto result
     = mapped ? divide_list(in, all, mapped->database, true) : plain_for_list(all);
-  result.writes = result.what != sql_plan::kind::refused
+  result.writes = result.what != plan::kind::refused
                   && words.find({in.first, words.size()}, {"write"}) < words.size();
   return result;
 }
 
-sql_plan plan_sql_flush(const sql_plan_input& in) {
+plan plan_sql_flush(const plan_input& in) {
   const auto& words = in.words;
   const auto i
     = in.first + (words.is(in.first + 1, {"local", "no_write_to_binlog"}) ? 2 : 1);
   if (!words.is_sound())
     return plan_sql_unread(in);
   if (words.is(i, "privileges") && i + 1 == words.size())
-    return {.what = sql_plan::kind::accounts, .commits = true};
+    return {.what = plan::kind::accounts, .commits = true};
   if (!words.is(i, {"table", "tables"}))
     return {.commits = true};
   const auto end = words.find({i, words.size()}, {"with", "for"});
   const auto all = read_table_list(in, {i + 1, end});
   if (const auto* mapped = first_existing(all); mapped && end < words.size())
     return sql_refused(
-      fmt::format("{} cannot be locked with FLUSH", sql_described(*mapped)),
+      fmt::format("{} cannot be locked with FLUSH", described(*mapped)),
       "Use LOCK TABLES");
   return plain_for_list(all);
 }
 
-sql_plan plan_sql_maintenance(const sql_plan_input& in) {
+plan plan_sql_maintenance(const plan_input& in) {
   const auto& words = in.words;
   const auto i
     = in.first + (words.is(in.first + 1, {"local", "no_write_to_binlog"}) ? 2 : 1);
@@ -144,7 +144,7 @@ sql_plan plan_sql_maintenance(const sql_plan_input& in) {
     for (const auto& x : all)
       if (x.table.is_away() && !x.table.is_missing())
         return sql_refused(
-          fmt::format("{} has no CHECKSUM", sql_described(x.table)),
+          fmt::format("{} has no CHECKSUM", described(x.table)),
           "Compute one with a SELECT, such as SUM(CRC32(...))");
     auto result = plain_for_list(all);
     result.commits = false;
@@ -163,4 +163,4 @@ sql_plan plan_sql_maintenance(const sql_plan_input& in) {
   return result;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -33,5 +33,5 @@ troupe_library(NAME router_sql_port
     statements.cpp
     sums.cpp
     transaction.cpp
-  COLD clients_wire.cpp dispatcher_jobs_io.cpp keeper_questions.cpp sql_part.cpp
+  COLD clients_wire.cpp dispatcher_jobs_io.cpp keeper_rpcs.cpp sql_part.cpp
   DEPS troupe::registry troupe::router_http troupe::router_sql_plan troupe::router_sql_relay)

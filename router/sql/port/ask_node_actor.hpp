@@ -8,7 +8,7 @@
 
 #include <caf/event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Calls `done` once, on any thread.
 template <class Query>
@@ -21,4 +21,4 @@ void ask_node_of_port(
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

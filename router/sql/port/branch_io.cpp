@@ -4,11 +4,11 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
-sql_credentials credentials_at(const sql_servers& servers, const sql_login_facts& login) {
+sql::credentials credentials_at(const sql::servers& servers, const login_info& login) {
   auto result = login.credentials;
   result.address = servers.checks_hosts() ? login.host : std::string{};
   return result;
@@ -16,27 +16,27 @@ sql_credentials credentials_at(const sql_servers& servers, const sql_login_facts
 
 } // namespace
 
-sql_branch::sql_branch(
-  sql_dispatcher& dispatcher, sql_executor_owner& client, sql_servers& servers,
-  std::string group, const sql_login_facts& login)
+branch::branch(
+  sql::dispatcher& dispatcher, executor_owner& client, sql::servers& servers,
+  std::string group, const login_info& login)
     : dispatcher_{dispatcher}, client_{client}, servers_{servers},
-      group_{std::move(group)}, executor_{std::make_shared<sql_executor>(
+      group_{std::move(group)}, executor_{std::make_shared<sql::executor>(
                                   servers, *this, credentials_at(servers, login),
-                                  login.uses_slaves, sql_session{login.start})} {}
+                                  login.uses_slaves, client_session{login.start})} {}
 
-void sql_branch::pass_directly(std::string_view payload, std::size_t size) {
+void branch::pass_directly(std::string_view payload, std::size_t size) {
   mode_ = mode::direct;
   executor_->execute(payload, size);
 }
 
-void sql_branch::pass(
+void branch::pass(
   std::string_view payload, std::size_t size, std::function<void()> done) {
   mode_ = mode::passing;
   passed_ = std::move(done);
   executor_->execute(payload, size);
 }
 
-void sql_branch::ask(
+void branch::ask(
   std::string_view payload, std::size_t bytes_max, answer_callback done,
   bool is_of_client) {
   mode_ = mode::asking;
@@ -47,12 +47,12 @@ void sql_branch::ask(
   executor_->execute(payload, payload.size());
 }
 
-void sql_branch::interrupt(bool with_connection) {
+void branch::interrupt(bool with_connection) {
   if (mode_ != mode::asking || is_of_client_)
     executor_->interrupt(with_connection);
 }
 
-void sql_branch::reply(std::string_view bytes) {
+void branch::reply(std::string_view bytes) {
   if (mode_ == mode::direct)
     return client_.reply(bytes);
   if (mode_ == mode::passing)
@@ -65,7 +65,7 @@ void sql_branch::reply(std::string_view bytes) {
   }
 }
 
-void sql_branch::executed() {
+void branch::executed() {
   if (mode_ == mode::direct)
     return client_.executed();
   const auto alive = dispatcher_.shared_from_this();
@@ -75,8 +75,8 @@ void sql_branch::executed() {
     std::exchange(answered_, {})(std::exchange(answer_, std::nullopt));
 }
 
-void sql_branch::end(const sql_error* why) {
+void branch::end(const sql_error* why) {
   dispatcher_.shared_from_this()->end(why, answered_ != nullptr);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

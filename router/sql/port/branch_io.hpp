@@ -13,32 +13,32 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_dispatcher;
+class dispatcher;
 
 /// What a client's session in any group begins with.
-struct sql_login_facts {
-  sql_credentials credentials;
+struct login_info {
+  sql::credentials credentials;
   std::string host; ///< The client's IP address.
   bool uses_slaves = false;
-  sql_session_start start;
+  session_start start;
 };
 
-class sql_branch final : public sql_executor_owner {
+class branch final : public executor_owner {
 public:
   /// None: the answer was longer than its limit.
   using answer_callback = std::function<void(std::optional<std::string>)>;
 
   /// @pre `dispatcher` and `servers` outlive it, and `client` does until `leave`.
-  sql_branch(
-    sql_dispatcher& dispatcher, sql_executor_owner& client, sql_servers& servers,
-    std::string group, const sql_login_facts& login);
+  branch(
+    sql::dispatcher& dispatcher, executor_owner& client, sql::servers& servers,
+    std::string group, const login_info& login);
 
   /// The answer goes to the client as it is, and the dispatcher learns nothing of it.
   void pass_directly(std::string_view payload, std::size_t size);
 
-  /// The answer goes to `sql_dispatcher::take_answer`.
+  /// The answer goes to `dispatcher::take_answer`.
   void pass(std::string_view payload, std::size_t size, std::function<void()> done);
 
   /// The client gets nothing of the answer.
@@ -47,7 +47,7 @@ public:
     std::string_view payload, std::size_t bytes_max, answer_callback done,
     bool is_of_client = false);
 
-  /// As `sql_executor::interrupt`.
+  /// As `executor::interrupt`.
   void interrupt(bool with_connection);
 
   /// The session's number of its transaction. 0: it has none.
@@ -56,11 +56,11 @@ public:
   }
 
   [[nodiscard]] const std::string& group() const { return group_; }
-  [[nodiscard]] sql_servers& servers() const { return servers_; }
-  [[nodiscard]] sql_executor& executor() const { return *executor_; }
-  [[nodiscard]] sql_session& session() const { return executor_->session(); }
+  [[nodiscard]] sql::servers& servers() const { return servers_; }
+  [[nodiscard]] sql::executor& executor() const { return *executor_; }
+  [[nodiscard]] client_session& session() const { return executor_->session(); }
 
-  sql_id_history ids;
+  id_history ids;
   std::string role; ///< The last SET ROLE that it has executed.
 
 private:
@@ -78,17 +78,16 @@ private:
     override {
     client_.kill(x, std::move(done));
   }
-  void
-  list_clients(bool only_locking, std::function<void(sql_process_list)> done) override {
+  void list_clients(bool only_locking, std::function<void(process_list)> done) override {
     client_.list_clients(only_locking, std::move(done));
   }
   void end(const sql_error* why) override;
 
-  sql_dispatcher& dispatcher_;
-  sql_executor_owner& client_;
-  sql_servers& servers_;
+  sql::dispatcher& dispatcher_;
+  executor_owner& client_;
+  sql::servers& servers_;
   std::string group_;
-  std::shared_ptr<sql_executor> executor_;
+  std::shared_ptr<sql::executor> executor_;
   mode mode_ = mode::direct;
   std::function<void()> passed_;
   answer_callback answered_;
@@ -97,4 +96,4 @@ private:
   bool is_of_client_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

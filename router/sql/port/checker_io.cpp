@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -17,13 +17,12 @@ constexpr auto check_overdue = "it does not answer a check within sql.check_dead
 
 } // namespace
 
-sql_checker::sql_checker(
-  boost::asio::io_context& context, sql_servers& all, std::size_t server)
+checker::checker(boost::asio::io_context& context, servers& all, std::size_t server)
     : all_{all}, server_{server}, name_{context} {}
 
 // -- checks
 
-void sql_checker::sweep(time_point now) {
+void checker::sweep(time_point now) {
   if (checking_ && now >= deadline_)
     return fail(check_overdue, true);
   if (checking_ || now < next_)
@@ -37,7 +36,7 @@ void sql_checker::sweep(time_point now) {
     look_up();
 }
 
-void sql_checker::look_up() {
+void checker::look_up() {
   const auto& server = all_.address_of(server_);
   name_.find(
     server.host, all_.config().check_deadline,
@@ -51,8 +50,8 @@ void sql_checker::look_up() {
     });
 }
 
-void sql_checker::connect() {
-  connecting_ = all_.make_connection(server_, [](const sql_connection&) {});
+void checker::connect() {
+  connecting_ = all_.make_connection(server_, [](const client_connection&) {});
   all_.secure(*connecting_, all_.own_credentials());
   connecting_->connect(
     where_, all_.own_credentials(), time_point::max(),
@@ -60,9 +59,9 @@ void sql_checker::connect() {
       const auto connection = std::exchange(connecting_, nullptr);
       const auto& version = connection->greeting().version;
       if (why && !version.empty())
-        if (auto trouble = sql_version_trouble(connection->dialect(), version);
-            !trouble.empty())
-          return refuse(std::move(trouble));
+        if (auto failure = version_failure(connection->dialect(), version);
+            !failure.empty())
+          return refuse(std::move(failure));
       if (why && why->code == sql_unreachable)
         return fail(why->text, true);
       if (why)
@@ -74,60 +73,60 @@ void sql_checker::connect() {
     });
 }
 
-void sql_checker::check() {
-  ask(sql_facts_query(connection_->dialect()), [this](const auto& rows) {
+void checker::check() {
+  ask(info_query(connection_->dialect()), [this](const auto& rows) {
     if (!checking_)
       return; // The check has failed meanwhile.
     if (rows && !rows->empty())
-      take_facts(*rows);
+      take_info(*rows);
     else
       fail("it refuses a query of sql.user: " + last_error_, false);
   });
 }
 
-void sql_checker::take_facts(const std::vector<sql_row>& rows) {
+void checker::take_info(const std::vector<sql_row>& rows) {
   const auto& row = rows.front();
   const auto dialect = connection_->dialect();
   const auto is_mysql = dialect == sql_dialect::mysql;
   if (
     !is_mysql && all_.checks_hosts() && !all_.config().group.empty() && !admits_node(row))
     return;
-  facts_ = read_sql_facts(row, dialect, connection_->greeting().version);
+  info_ = read_sql_info(row, dialect, connection_->greeting().version);
   if (is_mysql)
     ask_mysql();
   else
     take_definitions(value_of(row, "definitions"));
-  ask(sql_replication_query(dialect), [this](const auto& slaves) {
+  ask(replication_query(dialect), [this](const auto& slaves) {
     if (checking_)
       take_replication(slaves);
   });
 }
 
-void sql_checker::ask_mysql() {
-  send(sql_mysql_definitions_query(), [this](std::string_view answer) {
+void checker::ask_mysql() {
+  send(mysql_definitions_query(), [this](std::string_view answer) {
     take_definitions(std::string{answer});
   });
   // Somebody may grant or revoke the right at any time.
   if (all_.now() < hidden_due_)
     return;
   hidden_due_ = all_.now() + all_.config().accounts_interval;
-  ask(sql_mysql_hidden_query(0), [this](const auto& rows) {
+  ask(mysql_hidden_query(0), [this](const auto& rows) {
     hides_sessions_ = !has_nothing_hidden(rows);
   });
 }
 
-void sql_checker::take_definitions(const std::string& x) {
+void checker::take_definitions(const std::string& x) {
   if (std::exchange(definitions_, x) != x)
     all_.known_tables().forget();
 }
 
 /// Whether the server believes this node where its clients come from. If not, tells it to,
 /// and checks again. A server forgets that when it restarts.
-bool sql_checker::admits_node(const sql_row& facts) {
+bool checker::admits_node(const sql_row& info) {
   auto failure = boost::system::error_code{};
-  const auto seen = boost::asio::ip::make_address(value_of(facts, "own_host"), failure);
+  const auto seen = boost::asio::ip::make_address(value_of(info, "own_host"), failure);
   const auto own = failure ? connection_->own_address() : seen.to_string();
-  auto proxies = value_of(facts, "proxies");
+  auto proxies = value_of(info, "proxies");
   std::ranges::replace(proxies, ' ', ',');
   if (proxies == "*" || (',' + proxies + ',').find(',' + own + ',') != std::string::npos)
     return true;
@@ -145,43 +144,43 @@ bool sql_checker::admits_node(const sql_row& facts) {
   return false;
 }
 
-void sql_checker::take_replication(const std::optional<std::vector<sql_row>>& rows) {
+void checker::take_replication(const std::optional<std::vector<sql_row>>& rows) {
   if (!rows)
     return fail(
       fmt::format(
         "sql.user may not see its replication; use GRANT {} ON *.*: {}",
-        sql_replication_right(facts_.dialect), last_error_),
+        replication_right(info_.dialect), last_error_),
       false);
-  read_sql_replication(*rows, facts_);
+  read_sql_replication(*rows, info_);
   checking_ = false;
-  all_.checked(server_, std::move(facts_));
+  all_.checked(server_, std::move(info_));
 }
 
 /// The server is one that troupe cannot use.
-void sql_checker::refuse(std::string why) {
+void checker::refuse(std::string why) {
   checking_ = false;
   all_.checked(server_, {.unsupported = std::move(why)});
 }
 
 // -- questions
 
-void sql_checker::ask(std::string_view query, rows_callback done) {
+void checker::ask(std::string_view query, rows_callback done) {
   send(query, [done = std::move(done)](std::string_view x) { done(read_sql_rows(x)); });
 }
 
-void sql_checker::send(std::string_view query, answer_callback done) {
+void checker::send(std::string_view query, answer_callback done) {
   if (!connection_ || questions_.size() >= questions_max)
     return done({});
-  questions_.emplace_back(sql_query_payload(query), std::move(done));
+  questions_.emplace_back(query_payload(query), std::move(done));
   run_next();
 }
 
-void sql_checker::run_next() {
+void checker::run_next() {
   if (busy_ || questions_.empty() || !connection_)
     return;
   busy_ = true;
   connection_->ask(
-    questions_.front().first, sql_answer_kind::result,
+    questions_.front().first, answer_kind::result,
     [this](const sql_answer& answer, const std::string& bytes) {
       busy_ = false;
       // Many logins may be ahead of a check, and each answer shows that the server works.
@@ -196,11 +195,11 @@ void sql_checker::run_next() {
 
 // -- failures
 
-void sql_checker::connection_lost(sql_connection& /*x*/, const sql_error& why) {
+void checker::connection_lost(client_connection& /*x*/, const sql_error& why) {
   fail(why.text, false); // Somebody may have ended this connection only.
 }
 
-void sql_checker::fail(const std::string& why, bool is_lost) {
+void checker::fail(const std::string& why, bool is_lost) {
   checking_ = busy_ = false;
   definitions_.clear();
   name_.cancel();
@@ -214,9 +213,9 @@ void sql_checker::fail(const std::string& why, bool is_lost) {
     all_.failed(server_, why, is_lost);
 }
 
-void sql_checker::close() {
+void checker::close() {
   closed_ = true;
   fail({}, false);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -20,17 +20,17 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_servers;
+class servers;
 
-class sql_checker final : public sql_connection_user {
+class checker final : public connection_user {
 public:
   using rows_callback = std::function<void(const std::optional<std::vector<sql_row>>&)>;
   using answer_callback = std::function<void(std::string_view)>;
 
   /// @pre `all` outlives it.
-  sql_checker(boost::asio::io_context& context, sql_servers& all, std::size_t server);
+  checker(boost::asio::io_context& context, servers& all, std::size_t server);
 
   /// Begins a check that is due, or ends one that takes too long.
   void sweep(time_point now);
@@ -49,32 +49,32 @@ public:
   /// The server's address when it was looked up last.
   [[nodiscard]] const boost::asio::ip::tcp::endpoint& where() const { return where_; }
 
-  /// Whether it is a MySQL server that does not answer `sql_mysql_hidden_query`.
+  /// Whether it is a MySQL server that does not answer `mysql_hidden_query`.
   [[nodiscard]] bool hides_sessions() const { return hides_sessions_; }
 
 private:
   void look_up();
   void connect();
   void check();
-  void take_facts(const std::vector<sql_row>& rows);
+  void take_info(const std::vector<sql_row>& rows);
   void ask_mysql();
   void take_definitions(const std::string& x);
   void refuse(std::string why);
   void take_replication(const std::optional<std::vector<sql_row>>& rows);
-  [[nodiscard]] bool admits_node(const sql_row& facts);
+  [[nodiscard]] bool admits_node(const sql_row& info);
   void run_next();
   void fail(const std::string& why, bool is_lost);
-  void connection_lost(sql_connection& x, const sql_error& why) override;
+  void connection_lost(client_connection& x, const sql_error& why) override;
 
-  sql_servers& all_;
+  servers& all_;
   std::size_t server_;
   actors::name_query name_;
   boost::asio::ip::tcp::endpoint where_;
-  std::shared_ptr<sql_connection> connection_; // Null until the login has succeeded.
-  std::shared_ptr<sql_connection> connecting_;
+  std::shared_ptr<client_connection> connection_; // Null until the login has succeeded.
+  std::shared_ptr<client_connection> connecting_;
   time_point next_;
   time_point deadline_ = time_point::max();
-  sql_server_facts facts_;
+  server_info info_;
   std::string definitions_; // Changes when the server defines a view or a routine.
   std::string last_error_;  // Of the server, about the last query.
   std::deque<std::pair<std::string, answer_callback>> questions_; // With payloads.
@@ -85,4 +85,4 @@ private:
   bool closed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

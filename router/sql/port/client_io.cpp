@@ -12,7 +12,7 @@
 
 #include <boost/asio/post.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -32,7 +32,7 @@ const auto needs_tls = sql_error{
   "This port accepts TLS only. Connect with --ssl, or as your driver calls it, or set "
   "sql.require_tls to false"};
 
-sql_error unknown_command(sql_command x) {
+sql_error unknown_command(command x) {
   return {
     1047, "08S01",
     "troupe does not support command " + std::to_string(static_cast<int>(x))
@@ -40,7 +40,7 @@ sql_error unknown_command(sql_command x) {
 }
 
 /// A socket for both versions of IP has the addresses of version 4 in another form.
-std::string sql_host_of(const boost::asio::ip::tcp::endpoint& x) {
+std::string host_of(const boost::asio::ip::tcp::endpoint& x) {
   namespace ip = boost::asio::ip;
   if (!x.address().is_v6())
     return x.address().to_string();
@@ -51,23 +51,23 @@ std::string sql_host_of(const boost::asio::ip::tcp::endpoint& x) {
 }
 
 /// Whether the dispatcher handles it.
-bool needs_server(sql_command x) {
+bool needs_server(command x) {
   switch (x) {
-    case sql_command::use_database:
-    case sql_command::query:
-    case sql_command::list_fields:
-    case sql_command::statistics:
-    case sql_command::prepare:
-    case sql_command::execute:
-    case sql_command::long_data:
-    case sql_command::close_statement:
-    case sql_command::reset_statement:
-    case sql_command::fetch:
-    case sql_command::execute_bulk:
-    case sql_command::refresh:
-    case sql_command::shutdown:
-    case sql_command::debug:
-    case sql_command::ping:
+    case command::use_database:
+    case command::query:
+    case command::list_fields:
+    case command::statistics:
+    case command::prepare:
+    case command::execute:
+    case command::long_data:
+    case command::close_statement:
+    case command::reset_statement:
+    case command::fetch:
+    case command::execute_bulk:
+    case command::refresh:
+    case command::shutdown:
+    case command::debug:
+    case command::ping:
       return true;
     default:
       return false;
@@ -76,12 +76,12 @@ bool needs_server(sql_command x) {
 
 } // namespace
 
-sql_client::sql_client(
-  sql_clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address)
+server_client::server_client(
+  clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address)
     : all_{all}, number_{number}, address_{std::move(address)},
       stream_{all.servers().poller(), *this}, login_{all.random()} {}
 
-void sql_client::start(boost::asio::ip::tcp::socket socket) {
+void server_client::start(boost::asio::ip::tcp::socket socket) {
   moved_at_ = all_.servers().now();
   if (!stream_.open(std::move(socket)))
     return close();
@@ -89,11 +89,11 @@ void sql_client::start(boost::asio::ip::tcp::socket socket) {
 }
 
 /// The greeting has a server's version, which a port that has just started does not know yet.
-void sql_client::prepare_greeting(time_point now) {
+void server_client::prepare_greeting(time_point now) {
   if (all_.groups().first().group().version().empty()) {
     if (now - moved_at_ < all_.servers().config().connect_deadline)
       return;
-    reply(sql_refusal_packet(
+    reply(refusal_packet(
       {1105, "08S01",
        "None of the database servers has answered yet; 'sql status' in the troupe shell "
        "says why"}));
@@ -101,13 +101,13 @@ void sql_client::prepare_greeting(time_point now) {
   }
   phase_ = phase::greeting;
   // Drivers choose their first statements by the status in the greeting.
-  all_.groups().first().ask_defaults([weak = weak_from_this()](const sql_defaults*) {
+  all_.groups().first().ask_defaults([weak = weak_from_this()](const defaults*) {
     if (const auto self = weak.lock(); self && self->phase_ == phase::greeting)
       self->greet();
   });
 }
 
-void sql_client::greet() {
+void server_client::greet() {
   phase_ = phase::login;
   certificates_ = all_.certificates();
   needs_tls_ = certificates_ && all_.servers().config().require_tls;
@@ -123,9 +123,9 @@ void sql_client::greet() {
     stream_.await_input();
 }
 
-void sql_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& why) {
+void server_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& why) {
   if (stream_.open(std::move(socket)))
-    static_cast<void>(stream_.send(sql_refusal_packet(why), {}));
+    static_cast<void>(stream_.send(refusal_packet(why), {}));
   close();
 }
 
@@ -133,9 +133,9 @@ void sql_client::refuse(boost::asio::ip::tcp::socket socket, const sql_error& wh
 
 /// Begins TLS if the client asks for it. What follows its request is encrypted already, so
 /// both must not be read together. Returns false if it logs in without TLS.
-bool sql_client::look_for_tls() {
+bool server_client::look_for_tls() {
   const auto in = stream_.peek();
-  if (in.end != socket_stream::ending::none) {
+  if (in.end != actors::socket_stream::ending::none) {
     close();
     return true;
   }
@@ -144,19 +144,19 @@ bool sql_client::look_for_tls() {
   if (wants_tls == false)
     return false;
   if (wants_tls) {
-    stream_.skip(sql_tls_request_bytes);
+    stream_.skip(tls_request_bytes);
     stream_.encrypt(certificates_);
   }
   stream_.await_input();
   return true;
 }
 
-void sql_client::readable() {
+void server_client::readable() {
   const auto self = shared_from_this();
   if (may_ask_for_tls_ && look_for_tls())
     return;
   const auto in = stream_.read();
-  if (in.end != socket_stream::ending::none)
+  if (in.end != actors::socket_stream::ending::none)
     return close();
   if (phase_ != phase::login) // A slow login must not extend its time limit.
     moved_at_ = all_.servers().now();
@@ -168,7 +168,7 @@ void sql_client::readable() {
 }
 
 /// Takes as much input as possible, and then awaits more if there is room for it.
-void sql_client::process() {
+void server_client::process() {
   const auto self = shared_from_this();
   if (std::exchange(is_processing_, true))
     return;
@@ -187,7 +187,7 @@ void sql_client::process() {
     stream_.await_input();
 }
 
-void sql_client::process_soon() {
+void server_client::process_soon() {
   if (std::exchange(will_process_, true))
     return;
   boost::asio::post(all_.servers().poller().executor(), [weak = weak_from_this()] {
@@ -198,14 +198,14 @@ void sql_client::process_soon() {
   });
 }
 
-bool sql_client::has_room() const {
+bool server_client::has_room() const {
   const auto payload_max
     = dispatcher_ ? all_.servers().config().statement_buffer.bytes : login_bytes_max;
   return input_.view().size() <= sql_header_bytes + payload_max;
 }
 
 /// One frame at a time, because a small one may have much content.
-bool sql_client::unpack() {
+bool server_client::unpack() {
   if (!compressor_ || !has_room())
     return false;
   auto content = std::string{};
@@ -219,16 +219,16 @@ bool sql_client::unpack() {
 }
 
 /// Returns false if nothing can be taken before something else happens.
-bool sql_client::take_some() {
+bool server_client::take_some() {
   if (phase_ == phase::executing && dispatcher_->expects_upload())
     return upload();
   const auto input = input_.view();
   const auto is_login = phase_ == phase::login;
   if ((!is_login && phase_ != phase::ready) || input.size() < sql_header_bytes)
     return false;
-  if (stream_.unsent_bytes() > sql_unsent_max) // Until `output_moved`.
+  if (stream_.unsent_bytes() > unsent_max) // Until `output_moved`.
     return false;
-  const auto size = sql_payload_bytes(input);
+  const auto size = payload_bytes(input);
   const auto buffered = std::min(size, all_.servers().config().statement_buffer.bytes);
   if (size > login_bytes_max && is_login) {
     close();
@@ -246,7 +246,7 @@ bool sql_client::take_some() {
   return true;
 }
 
-bool sql_client::upload() {
+bool server_client::upload() {
   const auto count = input_.view().empty() ? 0 : dispatcher_->upload(input_.view());
   if (phase_ != phase::closed)
     input_.take(count);
@@ -255,7 +255,7 @@ bool sql_client::upload() {
 
 // -- login
 
-void sql_client::take_login(std::string_view payload) {
+void server_client::take_login(std::string_view payload) {
   if (mysql_login_) {
     phase_ = phase::checking;
     mysql_login_->received(payload);
@@ -274,39 +274,39 @@ void sql_client::take_login(std::string_view payload) {
     look_up_database();
 }
 
-void sql_client::look_up_database() {
+void server_client::look_up_database() {
   phase_ = phase::checking;
   all_.groups().find_for_login(
     login_.login().database,
-    [weak = weak_from_this()](std::vector<sql_servers*> groups, const sql_error& why) {
+    [weak = weak_from_this()](std::vector<servers*> groups, const sql_error& why) {
       const auto self = weak.lock();
       if (!self || self->phase_ != phase::checking)
         return;
       const auto best = groups.empty() ? sql_dialect{} : groups.back()->group().dialect();
-      const auto others = std::erase_if(groups, [&self](sql_servers* x) {
+      const auto others = std::erase_if(groups, [&self](servers* x) {
         return !x->group().version().empty()
                && x->group().dialect() != self->login_.dialect();
       });
       self->groups_ = std::move(groups);
       if (self->groups_.empty())
-        self->refuse_login(others > 0 ? sql_other_dialect(best) : why);
+        self->refuse_login(others > 0 ? other_dialect(best) : why);
       else
         self->look_up_account(false);
     });
 }
 
-void sql_client::look_up_account(bool must_be_new) {
+void server_client::look_up_account(bool must_be_new) {
   all_.find_account(
     *groups_.back(), login_.login().user, must_be_new,
     [weak = weak_from_this()] {
       const auto self = weak.lock();
       return !self || self->phase_ != phase::checking;
     },
-    [weak = weak_from_this(), must_be_new](const std::optional<sql_account>& found) {
+    [weak = weak_from_this(), must_be_new](const std::optional<sql::account>& found) {
       const auto self = weak.lock();
       if (!self || self->phase_ != phase::checking)
         return;
-      const auto why = sql_no_server_for_login();
+      const auto why = no_server_for_login();
       if (found && self->mysql_login_)
         self->take_mysql_account(*found, must_be_new);
       else if (found)
@@ -316,14 +316,14 @@ void sql_client::look_up_account(bool must_be_new) {
     });
 }
 
-std::string sql_client::host() const { return sql_host_of(address_); }
+std::string server_client::host() const { return host_of(address_); }
 
-void sql_client::take_account(const sql_account& x, bool is_new) {
+void server_client::take_account(const sql::account& x, bool is_new) {
   // A server cannot tell that the client has no TLS if the node always has.
   const auto may_need_tls
     = stream_.is_encrypted() || all_.servers().config().server_tls != sql_switch::on;
   auto checked = login_.check(x, host(), may_need_tls);
-  if (auto* credentials = std::get_if<sql_credentials>(&checked)) {
+  if (auto* credentials = std::get_if<sql::credentials>(&checked)) {
     credentials->is_encrypted = stream_.is_encrypted();
     if (groups_.back()->checks_hosts())
       credentials->address = host();
@@ -339,7 +339,7 @@ void sql_client::take_account(const sql_account& x, bool is_new) {
 
 // After a failed change of the user, MariaDB goes on with the former one, in a new session.
 // MySQL ends the connection.
-void sql_client::refuse_login(const sql_error& why) {
+void server_client::refuse_login(const sql_error& why) {
   all_.metrics().refused_logins.add();
   if (!former_ || login_.dialect() == sql_dialect::mysql)
     return end(&why);
@@ -351,32 +351,32 @@ void sql_client::refuse_login(const sql_error& why) {
   begin_session(std::move(former.credentials), former.uses_slaves);
 }
 
-void sql_client::begin_session(sql_credentials credentials, bool uses_slaves) {
+void server_client::begin_session(sql::credentials credentials, bool uses_slaves) {
   const auto is_change = dispatcher_ != nullptr;
   if (is_change)
     dispatcher_->leave();
   const auto& login = login_.login();
   auto& servers = *groups_.back();
   uses_slaves_ = uses_slaves;
-  dispatcher_ = std::make_shared<sql_dispatcher>(
+  dispatcher_ = std::make_shared<sql::dispatcher>(
     all_.groups(), servers, *this,
-    sql_login_facts{
+    login_info{
       std::move(credentials),
-      sql_host_of(address_),
+      host_of(address_),
       uses_slaves,
       {.client = number_,
        .database = login.database,
        .takes_many = (login.features & sql_many_statements) != 0,
        .reads_reports = (login.features & sql_session_tracking) != 0,
        .tracking = servers.defaults().tracking,
-       .version = sql_version_number(servers.group().version()),
+       .version = version_number(servers.group().version()),
        .is_mysql = login_.dialect() == sql_dialect::mysql}});
   is_logged_in_ = false;
   phase_ = phase::executing;
   dispatcher_->open(is_change);
 }
 
-void sql_client::opened(const sql_error* why) {
+void server_client::opened(const sql_error* why) {
   const auto self = shared_from_this();
   if (why != nullptr)
     return refuse_login(*why);
@@ -384,23 +384,23 @@ void sql_client::opened(const sql_error* why) {
   const auto& session = dispatcher_->session();
   former_.reset();
   if (refusal_)
-    reply(sql_error_packet(next, *std::exchange(refusal_, std::nullopt)));
+    reply(error_packet(next, *std::exchange(refusal_, std::nullopt)));
   else
-    reply(is_logged_in_ ? sql_ok_packet(next, session.status()) : session.welcome(next));
+    reply(is_logged_in_ ? ok_packet(next, session.status()) : session.welcome(next));
   is_logged_in_ = true;
   if (!compressor_ && (login_.login().features & sql_compression) != 0)
-    compressor_ = std::make_unique<sql_compressor>();
+    compressor_ = std::make_unique<compressor>();
   executed();
 }
 
 // -- commands
 
-void sql_client::take_command(std::string_view payload, std::size_t size) {
+void server_client::take_command(std::string_view payload, std::size_t size) {
   if (payload.empty())
     return close();
-  const auto command = static_cast<sql_command>(payload.front());
+  const auto command = static_cast<sql::command>(payload.front());
   const auto execute = [this](const std::string& text) {
-    dispatcher_->execute(static_cast<char>(sql_command::query) + text, text.size() + 1);
+    dispatcher_->execute(static_cast<char>(sql::command::query) + text, text.size() + 1);
   };
   phase_ = phase::executing;
   if (needs_server(command))
@@ -408,29 +408,29 @@ void sql_client::take_command(std::string_view payload, std::size_t size) {
   if (size > payload.size()) // No other command is that long.
     return close();
   switch (command) {
-    case sql_command::quit:
+    case sql::command::quit:
       return close();
-    case sql_command::kill:
-      return execute("KILL " + std::to_string(sql_reader{payload.substr(1)}.integer(4)));
-    case sql_command::list_processes:
+    case sql::command::kill:
+      return execute("KILL " + std::to_string(reader{payload.substr(1)}.integer(4)));
+    case sql::command::list_processes:
       return execute("SHOW PROCESSLIST");
-    case sql_command::change_user:
+    case sql::command::change_user:
       return change_user(payload);
-    case sql_command::set_option:
+    case sql::command::set_option:
       dispatcher_->session().set_takes_many(payload.size() > 1 && payload[1] == '\0');
-      reply(sql_eof_packet(1, dispatcher_->status()));
+      reply(eof_packet(1, dispatcher_->status()));
       return executed();
-    case sql_command::reset:
+    case sql::command::reset:
       return dispatcher_->reset();
     default:
-      reply(sql_error_packet(1, unknown_command(command)));
+      reply(error_packet(1, unknown_command(command)));
       executed();
   }
 }
 
-void sql_client::change_user(std::string_view payload) {
+void server_client::change_user(std::string_view payload) {
   if (refusals_ >= refusals_max) {
-    reply(sql_error_packet(
+    reply(error_packet(
       1, {1047, "08S01", "Three changes of the user have failed; connect again"}));
     return executed();
   }
@@ -446,27 +446,26 @@ void sql_client::change_user(std::string_view payload) {
     begin_mysql_login();
 }
 
-void sql_client::kill(
+void server_client::kill(
   const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done) {
   all_.directory().kill(
     dispatcher_->servers(), dispatcher_->credentials(), x, std::move(done));
 }
 
-void sql_client::list_clients(
-  bool only_locking, std::function<void(sql_process_list)> done) {
+void server_client::list_clients(
+  bool only_locking, std::function<void(process_list)> done) {
   all_.directory().list(
     dispatcher_->servers(), dispatcher_->credentials(), only_locking, std::move(done));
 }
 
-sql_client_row sql_client::row() const {
-  auto result = sql_client_row{
-    .number = number_,
-    .host = sql_host_of(address_) + ':' + std::to_string(address_.port())};
+client_row server_client::row() const {
+  auto result = client_row{
+    .number = number_, .host = host_of(address_) + ':' + std::to_string(address_.port())};
   dispatcher_->describe(result);
   return result;
 }
 
-void sql_client::executed() {
+void server_client::executed() {
   if (phase_ == phase::closed)
     return;
   const auto self = shared_from_this(); // `leave` may remove its last owner.
@@ -478,7 +477,7 @@ void sql_client::executed() {
 
 // -- output
 
-void sql_client::reply(std::string_view bytes) {
+void server_client::reply(std::string_view bytes) {
   if (phase_ == phase::closed || bytes.empty())
     return;
   moved_at_ = all_.servers().now();
@@ -487,26 +486,26 @@ void sql_client::reply(std::string_view bytes) {
     close();
 }
 
-void sql_client::output_moved() {
+void server_client::output_moved() {
   moved_at_ = all_.servers().now();
   if (dispatcher_ && phase_ == phase::executing)
     dispatcher_->go_on();
-  else if (!input_.view().empty() && stream_.unsent_bytes() <= sql_unsent_max)
+  else if (!input_.view().empty() && stream_.unsent_bytes() <= unsent_max)
     process_soon();
 }
 
 // -- the end
 
-void sql_client::end(const sql_error* why) {
+void server_client::end(const sql_error* why) {
   const auto self = shared_from_this();
   if (phase_ == phase::ready)
     last_number_ = 0; // It will be the answer to the next command.
   if (why != nullptr)
-    reply(sql_error_packet(static_cast<std::uint8_t>(last_number_ + 1), *why));
+    reply(error_packet(static_cast<std::uint8_t>(last_number_ + 1), *why));
   close();
 }
 
-void sql_client::leave() {
+void server_client::leave() {
   is_leaving_ = true;
   const auto is_idle = phase_ == phase::ready && !dispatcher_->in_transaction();
   if (is_idle || phase_ <= phase::login)
@@ -514,7 +513,7 @@ void sql_client::leave() {
 }
 
 /// A session can shorten the time for being idle, and extend the others.
-duration sql_client::patience(bool is_idle) const {
+duration server_client::timeout(bool is_idle) const {
   const auto& config = all_.servers().config();
   const auto limit = duration{is_idle ? config.idle_max : config.client_deadline};
   if (!dispatcher_)
@@ -527,7 +526,7 @@ duration sql_client::patience(bool is_idle) const {
   return is_idle && own > duration{0} ? std::min(limit, own) : std::max(limit, own);
 }
 
-void sql_client::check(time_point now) {
+void server_client::check(time_point now) {
   if (phase_ == phase::accepted)
     return prepare_greeting(now);
   if (now - moved_at_ < std::chrono::milliseconds{100}) // No limit is shorter.
@@ -535,11 +534,11 @@ void sql_client::check(time_point now) {
   const auto is_idle = phase_ == phase::ready && input_.view().empty();
   const auto is_client_late = phase_ != phase::executing || stream_.unsent_bytes() > 0
                               || (dispatcher_ && dispatcher_->expects_upload());
-  if (is_client_late && now - moved_at_ >= patience(is_idle))
+  if (is_client_late && now - moved_at_ >= timeout(is_idle))
     close();
 }
 
-void sql_client::close() {
+void server_client::close() {
   if (std::exchange(phase_, phase::closed) == phase::closed)
     return;
   const auto self = shared_from_this();
@@ -549,4 +548,4 @@ void sql_client::close() {
   all_.forget(*this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

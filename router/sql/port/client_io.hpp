@@ -21,17 +21,17 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_clients;
+class clients;
 
-class sql_client final : public socket_stream_owner,
-                         public sql_executor_owner,
-                         public std::enable_shared_from_this<sql_client> {
+class server_client final : public actors::socket_stream_owner,
+                            public executor_owner,
+                            public std::enable_shared_from_this<server_client> {
 public:
   /// @param number its own in the cluster.
-  sql_client(
-    sql_clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
+  server_client(
+    clients& all, std::uint32_t number, boost::asio::ip::tcp::endpoint address);
 
   void start(boost::asio::ip::tcp::socket socket);
 
@@ -48,10 +48,10 @@ public:
   [[nodiscard]] std::uint32_t number() const override { return number_; }
 
   /// Null before the login.
-  [[nodiscard]] sql_dispatcher* dispatcher() const { return dispatcher_.get(); }
+  [[nodiscard]] sql::dispatcher* dispatcher() const { return dispatcher_.get(); }
 
   /// @pre it has a dispatcher.
-  [[nodiscard]] sql_client_row row() const;
+  [[nodiscard]] client_row row() const;
 
 private:
   enum class phase : std::uint8_t {
@@ -77,8 +77,7 @@ private:
   void opened(const sql_error* why) override;
   void kill(const sql_kill& x, std::function<void(const std::optional<sql_error>&)> done)
     override;
-  void
-  list_clients(bool only_locking, std::function<void(sql_process_list)> done) override;
+  void list_clients(bool only_locking, std::function<void(process_list)> done) override;
   void end(const sql_error* why) override;
 
   [[nodiscard]] bool look_for_tls();
@@ -92,49 +91,49 @@ private:
   void take_command(std::string_view payload, std::size_t size);
   void look_up_database();
   void look_up_account(bool must_be_new);
-  void take_account(const sql_account& x, bool is_new);
-  void begin_session(sql_credentials credentials, bool uses_slaves);
+  void take_account(const sql::account& x, bool is_new);
+  void begin_session(sql::credentials credentials, bool uses_slaves);
   void refuse_login(const sql_error& why);
   void change_user(std::string_view payload);
   void prepare_greeting(time_point now);
   void greet();
-  [[nodiscard]] duration patience(bool is_idle) const;
+  [[nodiscard]] duration timeout(bool is_idle) const;
   [[nodiscard]] std::string host() const;
 
   // In client_mysql_io.cpp:
   void begin_mysql_login();
-  [[nodiscard]] sql_mysql_login::facts mysql_facts(const sql_account& x) const;
-  void take_mysql_account(const sql_account& x, bool is_new);
-  void perform(sql_mysql_login::step next, const sql_account& account);
-  void check_password(sql_credentials credentials, const sql_account& account);
+  [[nodiscard]] mysql_login::info mysql_info(const sql::account& x) const;
+  void take_mysql_account(const sql::account& x, bool is_new);
+  void perform(mysql_login::step next, const sql::account& account);
+  void check_password(sql::credentials credentials, const sql::account& account);
   void refuse_mysql_login(const sql_error& why);
 
-  sql_clients& all_;
+  clients& all_;
   std::uint32_t number_;
   boost::asio::ip::tcp::endpoint address_;
-  socket_stream stream_;
+  actors::socket_stream stream_;
   phase phase_ = phase::accepted;
-  sql_input input_;
-  sql_client_login login_;
-  std::unique_ptr<sql_mysql_login> mysql_login_; // Only during such a login.
-  bool has_new_account_ = false;                 // It was read for that login.
-  std::shared_ptr<sql_dispatcher> dispatcher_;
-  std::vector<sql_servers*> groups_; // That may have the account. The last one is asked.
+  input input_;
+  client_login login_;
+  std::unique_ptr<mysql_login> mysql_login_; // Only during such a login.
+  bool has_new_account_ = false;             // It was read for that login.
+  std::shared_ptr<sql::dispatcher> dispatcher_;
+  std::vector<servers*> groups_; // That may have the account. The last one is asked.
 
   /// What the client goes on with if its change of the user fails.
   struct former_user {
     sql_login login;
-    sql_credentials credentials;
+    sql::credentials credentials;
     bool uses_slaves = false;
-    sql_servers* group = nullptr;
+    servers* group = nullptr;
   };
   std::optional<former_user> former_;
   std::optional<sql_error> refusal_; // Of that change, until the former user is back.
   std::size_t refusals_ = 0;
   bool uses_slaves_ = false;
-  std::unique_ptr<sql_compressor> compressor_;           // Null without compression.
-  std::uint8_t last_number_ = 0;                         // Of the client's packets.
-  std::shared_ptr<const tls_certificates> certificates_; // Null without TLS.
+  std::unique_ptr<compressor> compressor_; // Null without compression.
+  std::uint8_t last_number_ = 0;           // Of the client's packets.
+  std::shared_ptr<const actors::tls_certificates> certificates_; // Null without TLS.
   bool may_ask_for_tls_ = false;
   bool needs_tls_ = false;
   time_point moved_at_; // The last input or output.
@@ -144,4 +143,4 @@ private:
   bool is_logged_in_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -22,13 +22,13 @@ boost::asio::ip::tcp::endpoint address_of(const boost::asio::ip::tcp::socket& so
 
 } // namespace
 
-void sql_clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
+void clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*listener*/) {
   auto number = std::uint32_t{0};
   do {
-    last_number_ = (last_number_ + 1) % sql_range_size;
-    number = sql_first_number + range_ * sql_range_size + last_number_;
+    last_number_ = (last_number_ + 1) % range_size;
+    number = first_number + range_ * range_size + last_number_;
   } while (all_.contains(number));
-  const auto client = std::make_shared<sql_client>(*this, number, address_of(socket));
+  const auto client = std::make_shared<server_client>(*this, number, address_of(socket));
   if (all_.size() >= servers_.config().clients_max)
     return client->refuse(
       std::move(socket),
@@ -38,19 +38,19 @@ void sql_clients::serve(boost::asio::ip::tcp::socket socket, std::size_t /*liste
   client->start(std::move(socket));
 }
 
-void sql_clients::refuse(boost::asio::ip::tcp::socket socket) {
-  const auto client = std::make_shared<sql_client>(*this, 0, address_of(socket));
+void clients::refuse(boost::asio::ip::tcp::socket socket) {
+  const auto client = std::make_shared<server_client>(*this, 0, address_of(socket));
   client->refuse(
     std::move(socket),
     {1040, "08004",
      "Too many connections to troupe; raise the node's limit of file descriptors"});
 }
 
-void sql_clients::find_account(
-  sql_servers& group, const std::string& user, bool must_be_new,
+void clients::find_account(
+  sql::servers& group, const std::string& user, bool must_be_new,
   std::function<bool()> has_left, account_callback done) {
   if (!is_sql_user_name(user))
-    return done(sql_account{});
+    return done(sql::account{});
   const auto found = accounts_.find({&group, user});
   const auto is_fresh
     = found != accounts_.end()
@@ -63,7 +63,7 @@ void sql_clients::find_account(
 }
 
 // While the master changes, other servers may answer, or none for a while.
-void sql_clients::ask(account_question x) {
+void clients::ask(account_query x) {
   if (x.has_left())
     return;
   auto& group = *x.group;
@@ -73,8 +73,7 @@ void sql_clients::ask(account_question x) {
                                        : x.done(std::nullopt);
   ++asked;
   const auto is_mysql = group.is_mysql();
-  const auto query
-    = is_mysql ? sql_mysql_account_query(x.user) : sql_account_query(x.user);
+  const auto query = is_mysql ? mysql_account_query(x.user) : sql_account_query(x.user);
   group.ask(query, [this, is_mysql, x = std::move(x)](const auto& rows) {
     --asked_[x.group];
     if (!rows && servers_.now() < x.deadline)
@@ -90,13 +89,13 @@ void sql_clients::ask(account_question x) {
   });
 }
 
-sql_process_list sql_clients::answer(const sql_clients_question& x) {
-  auto result = sql_process_list{};
+process_list clients::answer(const clients_query& x) {
+  auto result = process_list{};
   if (x.servers != directory_.servers_name())
     return result;
   if (!x.kill && !x.only_locking)
     result.threads = groups_.threads_at(x.master);
-  auto named = std::vector<std::shared_ptr<sql_client>>{};
+  auto named = std::vector<std::shared_ptr<server_client>>{};
   for (const auto& [number, client] : all_) {
     auto* dispatcher = client->dispatcher();
     if (dispatcher == nullptr)
@@ -118,27 +117,27 @@ sql_process_list sql_clients::answer(const sql_clients_question& x) {
   return result;
 }
 
-std::uint32_t sql_clients::users_of_held() const {
+std::uint32_t clients::users_of_held() const {
   return static_cast<std::uint32_t>(std::ranges::count_if(all_, [](const auto& x) {
     return x.second->dispatcher() != nullptr && x.second->dispatcher()->uses_held();
   }));
 }
 
-void sql_clients::map_changed() {
+void clients::map_changed() {
   for (const auto& [_, x] : std::unordered_map{all_})
     if (x->dispatcher() != nullptr)
       x->dispatcher()->map_changed();
 }
 
-void sql_clients::forget(const sql_client& x) {
+void clients::forget(const server_client& x) {
   all_.erase(x.number());
   metrics_.clients.set(static_cast<double>(all_.size()));
   report_ended();
 }
 
-duration sql_clients::sweep_interval() const { return std::chrono::milliseconds{50}; }
+duration clients::sweep_interval() const { return std::chrono::milliseconds{50}; }
 
-void sql_clients::sweep() {
+void clients::sweep() {
   groups_.sweep();
   for (const auto& each : groups_.all())
     if (each.second->is_mysql())
@@ -152,16 +151,16 @@ void sql_clients::sweep() {
     ask(std::move(x));
 }
 
-void sql_clients::leave() {
+void clients::leave() {
   for (const auto& [_, x] : std::unordered_map{all_})
     x->leave();
 }
 
-void sql_clients::close() {
+void clients::close() {
   unanswered_.clear();
   for (const auto& [_, x] : std::unordered_map{all_})
     x->close();
   groups_.close();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

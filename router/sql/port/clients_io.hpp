@@ -26,24 +26,25 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_clients final : public actors::port_protocol {
+class clients final : public actors::port_protocol {
 public:
-  using account_callback = std::function<void(const std::optional<sql_account>&)>;
+  using account_callback = std::function<void(const std::optional<sql::account>&)>;
 
   /// Returns the certificates for a new connection. Null: no TLS.
-  using certificates_source = std::function<std::shared_ptr<const tls_certificates>()>;
+  using certificates_source
+    = std::function<std::shared_ptr<const actors::tls_certificates>()>;
 
   /// @pre everything that is passed outlives it.
   /// @param tls may be empty: no TLS.
-  sql_clients(
-    sql_port_groups& groups, metrics_registry& metrics, std::uint64_t seed,
-    certificates_source tls, sql_directory::asker ask_all)
+  clients(
+    port_groups& groups, metrics_registry& metrics, std::uint64_t seed,
+    certificates_source tls, sql::directory::asker ask_all)
       : groups_{groups}, servers_{groups.base()}, random_{seed}, metrics_{metrics},
         tls_{std::move(tls)}, directory_{servers_.config(), std::move(ask_all)},
-        last_number_{static_cast<std::uint32_t>(random_.between(0, sql_range_size - 1))},
-        range_{static_cast<std::uint32_t>(random_.between(0, sql_range_count - 1))} {}
+        last_number_{static_cast<std::uint32_t>(random_.between(0, range_size - 1))},
+        range_{static_cast<std::uint32_t>(random_.between(0, range_count - 1))} {}
 
   void serve(boost::asio::ip::tcp::socket socket, std::size_t listener) override;
   void refuse(boost::asio::ip::tcp::socket socket) override;
@@ -59,13 +60,13 @@ public:
   void sweep() override;
   void close() override;
 
-  /// New clients get their numbers from this range. See `sql_range_of`.
-  void use_range(std::uint32_t x) { range_ = x % sql_range_count; }
+  /// New clients get their numbers from this range. See `range_of`.
+  void use_range(std::uint32_t x) { range_ = x % range_count; }
 
   void each_sweep(std::function<void()> what) { on_sweep_ = std::move(what); }
 
   /// Lists or ends clients of this node.
-  [[nodiscard]] sql_process_list answer(const sql_clients_question& x);
+  [[nodiscard]] process_list answer(const clients_query& x);
 
   /// How many statements and transactions use schemas that are held.
   [[nodiscard]] std::uint32_t users_of_held() const;
@@ -73,58 +74,58 @@ public:
   /// Call it after each change of the map.
   void map_changed();
 
-  // For `sql_client`:
+  // For `server_client`:
 
   /// Finds an account in memory or at a server. None: no server answers within
   /// `sql.wait_max`.
   void find_account(
-    sql_servers& group, const std::string& user, bool must_be_new,
+    sql::servers& group, const std::string& user, bool must_be_new,
     std::function<bool()> has_left, account_callback done);
 
-  void forget(const sql_client& x);
+  void forget(const server_client& x);
 
-  [[nodiscard]] sql_port_groups& groups() { return groups_; }
+  [[nodiscard]] port_groups& groups() { return groups_; }
 
-  /// As `sql_port_groups::base`.
-  [[nodiscard]] sql_servers& servers() { return servers_; }
-  [[nodiscard]] sql_directory& directory() { return directory_; }
-  [[nodiscard]] sql_login_keys& login_keys() { return login_keys_; }
+  /// As `port_groups::base`.
+  [[nodiscard]] sql::servers& servers() { return servers_; }
+  [[nodiscard]] sql::directory& directory() { return directory_; }
+  [[nodiscard]] sql::login_keys& login_keys() { return login_keys_; }
   [[nodiscard]] random_source& random() { return random_; }
-  [[nodiscard]] sql_client_metrics& metrics() { return metrics_; }
-  [[nodiscard]] std::shared_ptr<const tls_certificates> certificates() const {
+  [[nodiscard]] client_metrics& metrics() { return metrics_; }
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificates() const {
     return tls_ ? tls_() : nullptr;
   }
 
 private:
   struct known_account {
-    sql_account account;
+    sql::account account;
     time_point read_at;
   };
 
-  struct account_question {
-    sql_servers* group = nullptr;
+  struct account_query {
+    sql::servers* group = nullptr;
     std::string user;
     std::function<bool()> has_left;
     account_callback done;
     time_point deadline;
   };
 
-  void ask(account_question x);
+  void ask(account_query x);
 
-  sql_port_groups& groups_;
-  sql_servers& servers_;
+  port_groups& groups_;
+  sql::servers& servers_;
   random_source random_;
-  sql_client_metrics metrics_;
+  client_metrics metrics_;
   certificates_source tls_;
-  sql_login_keys login_keys_;
-  std::unordered_map<std::uint32_t, std::shared_ptr<sql_client>> all_;
-  sql_directory directory_;
+  sql::login_keys login_keys_;
+  std::unordered_map<std::uint32_t, std::shared_ptr<server_client>> all_;
+  sql::directory directory_;
   std::uint32_t last_number_; // Within the range.
   std::uint32_t range_;
   std::function<void()> on_sweep_;
-  std::map<std::pair<const sql_servers*, std::string>, known_account> accounts_;
-  std::vector<account_question> unanswered_;        // Asked again by `sweep`.
-  std::map<const sql_servers*, std::size_t> asked_; // Questions that a server has.
+  std::map<std::pair<const sql::servers*, std::string>, known_account> accounts_;
+  std::vector<account_query> unanswered_;            // Asked again by `sweep`.
+  std::map<const sql::servers*, std::size_t> asked_; // Questions that a server has.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,8 +1,8 @@
 #include "router/sql/port/clients_wire.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
-sql::v1::ClientsQuery to_wire(const sql_clients_question& x) {
+sql::v1::ClientsQuery to_wire(const clients_query& x) {
   auto result = sql::v1::ClientsQuery{};
   result.set_servers(x.servers);
   result.set_master(x.master);
@@ -18,8 +18,8 @@ sql::v1::ClientsQuery to_wire(const sql_clients_question& x) {
   return result;
 }
 
-sql_clients_question from_wire(const sql::v1::ClientsQuery& x) {
-  auto result = sql_clients_question{
+clients_query from_wire(const sql::v1::ClientsQuery& x) {
+  auto result = clients_query{
     .servers = x.servers(), .master = x.master(), .only_locking = x.only_locking()};
   if (x.has_kill())
     result.kill = sql_kill{x.kill().number(), x.kill().user(), x.kill().is_query()};
@@ -28,7 +28,7 @@ sql_clients_question from_wire(const sql::v1::ClientsQuery& x) {
   return result;
 }
 
-sql::v1::ClientsQuery::Reply to_wire(const sql_process_list& x) {
+sql::v1::ClientsQuery::Reply to_wire(const process_list& x) {
   auto result = sql::v1::ClientsQuery::Reply{};
   for (const auto& each : x.clients) {
     auto& row = *result.add_clients();
@@ -46,8 +46,8 @@ sql::v1::ClientsQuery::Reply to_wire(const sql_process_list& x) {
   return result;
 }
 
-sql_process_list from_wire(const sql::v1::ClientsQuery::Reply& x) {
-  auto result = sql_process_list{.threads = {x.threads().begin(), x.threads().end()}};
+process_list from_wire(const sql::v1::ClientsQuery::Reply& x) {
+  auto result = process_list{.threads = {x.threads().begin(), x.threads().end()}};
   for (const auto& row : x.clients())
     result.clients.push_back(
       {row.number(), row.user(), row.host(), row.database(), row.is_executing(),
@@ -55,4 +55,4 @@ sql_process_list from_wire(const sql::v1::ClientsQuery::Reply& x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 sql_commit::sql_commit(
   const std::vector<std::string>& writers, const std::vector<std::string>& readers,
@@ -54,4 +54,4 @@ std::optional<sql_error> sql_commit::partial_failure() const {
       fmt::join(committed_, ", "), fmt::join(failed_, ", "), cause_)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 class sql_commit {
 public:
@@ -44,4 +44,4 @@ private:
   std::string cause_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -23,23 +23,23 @@ std::string proxy_header(const std::string& client) {
 
 } // namespace
 
-sql_connection::sql_connection(
-  boost::asio::io_context& context, socket_poller& poller, std::size_t server,
+client_connection::client_connection(
+  boost::asio::io_context& context, actors::socket_poller& poller, std::size_t server,
   std::uint64_t number, closed_callback closed)
     : server_{server}, number_{number}, closed_{std::move(closed)}, socket_{context},
       stream_{poller, *this} {}
 
 // -- login
 
-void sql_connection::secure(
-  std::shared_ptr<const sql_server_tls> tls, std::string host, bool is_required) {
+void client_connection::secure(
+  std::shared_ptr<const server_tls> tls, std::string host, bool is_required) {
   tls_ = std::move(tls);
   host_ = std::move(host);
   requires_tls_ = is_required;
 }
 
-void sql_connection::connect(
-  const boost::asio::ip::tcp::endpoint& where, sql_credentials credentials,
+void client_connection::connect(
+  const boost::asio::ip::tcp::endpoint& where, sql::credentials credentials,
   time_point deadline, connect_callback done) {
   credentials_ = std::move(credentials);
   end_by(deadline, "it does not answer");
@@ -55,19 +55,19 @@ void sql_connection::connect(
     });
 }
 
-void sql_connection::connected(bool success) {
+void client_connection::connected(bool success) {
   if (!success)
     return fail("the connection is broken");
   phase_ = phase::greeting;
   stream_.await_input();
 }
 
-void sql_connection::take_login_packets(std::string_view bytes) {
+void client_connection::take_login_packets(std::string_view bytes) {
   login_input_ += bytes;
   while (phase_ == phase::greeting || phase_ == phase::login) {
     if (login_input_.size() < sql_header_bytes)
       return;
-    const auto size = sql_payload_bytes(login_input_);
+    const auto size = payload_bytes(login_input_);
     if (login_input_.size() < sql_header_bytes + size)
       return;
     const auto number = static_cast<std::uint8_t>(login_input_[sql_header_bytes - 1]);
@@ -82,12 +82,12 @@ void sql_connection::take_login_packets(std::string_view bytes) {
   }
 }
 
-void sql_connection::take_greeting(std::string_view payload, std::uint8_t number) {
+void client_connection::take_greeting(std::string_view payload, std::uint8_t number) {
   auto greeting = read_sql_greeting(payload);
   if (!greeting)
     return fail("it is neither a MariaDB nor a MySQL server");
   greeting_ = std::move(*greeting);
-  if (const auto why = sql_version_trouble(dialect(), greeting_.version); !why.empty())
+  if (const auto why = version_failure(dialect(), greeting_.version); !why.empty())
     return fail(why);
   if (requires_tls_ && !greeting_.offers_tls)
     return finish_connect(sql_error{
@@ -105,8 +105,7 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
   if (!uses_tls)
     return send_login(header);
   phase_ = phase::handshake;
-  if (!send(
-        header + sql_packet(++login_number_, sql_tls_request_payload(login_->login()))))
+  if (!send(header + sql_packet(++login_number_, tls_request_payload(login_->login()))))
     return fail("the connection is broken");
   handshake_ = tls_->begin(host_);
   stream_.encrypt_as_client(handshake_);
@@ -114,14 +113,14 @@ void sql_connection::take_greeting(std::string_view payload, std::uint8_t number
   readable();
 }
 
-void sql_connection::send_login(const std::string& header) {
-  const auto payload = sql_login_payload(login_->login());
+void client_connection::send_login(const std::string& header) {
+  const auto payload = login_payload(login_->login());
   phase_ = phase::login;
   if (!send(header + sql_packet(++login_number_, payload)))
     fail("the connection is broken");
 }
 
-void sql_connection::take_login_reply(std::string_view payload, std::uint8_t number) {
+void client_connection::take_login_reply(std::string_view payload, std::uint8_t number) {
   const auto next = login_->received(payload);
   if (next.is_done || next.failure)
     finish_connect(next.failure);
@@ -131,7 +130,7 @@ void sql_connection::take_login_reply(std::string_view payload, std::uint8_t num
     fail("the connection is broken");
 }
 
-void sql_connection::finish_connect(const std::optional<sql_error>& why) {
+void client_connection::finish_connect(const std::optional<sql_error>& why) {
   const auto self = shared_from_this();
   const auto done = std::exchange(connect_done_, {});
   deadline_ = time_point::max();
@@ -146,34 +145,34 @@ void sql_connection::finish_connect(const std::optional<sql_error>& why) {
 
 // -- commands
 
-void sql_connection::ask(
-  std::string_view payload, sql_answer_kind kind, answer_callback done) {
+void client_connection::ask(
+  std::string_view payload, answer_kind kind, answer_callback done) {
   answer_done_ = std::move(done);
   begin(kind, 0, 0);
   if (!send(sql_packet(0, payload)))
     fail("the connection is broken");
-  else if (kind == sql_answer_kind::none)
+  else if (kind == answer_kind::none)
     deliver();
 }
 
-void sql_connection::begin(
-  sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
-  sql_reports reports) {
+void client_connection::begin(
+  answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
+  sql::reports reports) {
   output_.clear();
   answer_.begin(kind, last_number, statement, reports);
 }
 
-void sql_connection::readable() {
+void client_connection::readable() {
   const auto self = shared_from_this(); // Its user may leave it.
   if (paused_)
     return;
   const auto in = stream_.read();
-  if (in.end != socket_stream::ending::none && phase_ == phase::handshake)
+  if (in.end != actors::socket_stream::ending::none && phase_ == phase::handshake)
     return fail("TLS fails; its certificate must fit its host and sql.server_ca");
-  if (in.end != socket_stream::ending::none)
+  if (in.end != actors::socket_stream::ending::none)
     return fail("the server has closed the connection");
   if (phase_ == phase::handshake) {
-    if (sql_server_tls::is_established(handshake_))
+    if (server_tls::is_established(handshake_))
       send_login({});
   } else if (phase_ != phase::ready) {
     take_login_packets(in.bytes);
@@ -187,7 +186,7 @@ void sql_connection::readable() {
     stream_.await_input();
 }
 
-void sql_connection::deliver() {
+void client_connection::deliver() {
   if (!answer_done_) {
     if (user_ != nullptr)
       user_->answer_moved(*this);
@@ -199,29 +198,29 @@ void sql_connection::deliver() {
   }
 }
 
-void sql_connection::go_on() {
+void client_connection::go_on() {
   if (std::exchange(paused_, false) && stream_.is_open())
     stream_.await_input();
 }
 
-void sql_connection::output_moved() {
+void client_connection::output_moved() {
   if (user_ != nullptr)
     user_->command_moved(*this);
 }
 
 // -- the end
 
-void sql_connection::end_by(time_point deadline, std::string why) {
+void client_connection::end_by(time_point deadline, std::string why) {
   deadline_ = deadline;
   deadline_reason_ = std::move(why);
 }
 
-void sql_connection::check(time_point now) {
+void client_connection::check(time_point now) {
   if (now >= deadline_)
     fail(deadline_reason_);
 }
 
-void sql_connection::fail(const std::string& why) {
+void client_connection::fail(const std::string& why) {
   const auto self = shared_from_this();
   const auto done = std::exchange(connect_done_, {});
   auto* user = std::exchange(user_, nullptr);
@@ -234,7 +233,7 @@ void sql_connection::fail(const std::string& why) {
     user->connection_lost(*this, unreachable(why));
 }
 
-void sql_connection::close() {
+void client_connection::close() {
   if (std::exchange(phase_, phase::closed) == phase::closed)
     return;
   const auto self = shared_from_this();
@@ -247,4 +246,4 @@ void sql_connection::close() {
   closed_(*this);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

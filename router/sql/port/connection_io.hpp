@@ -22,52 +22,52 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_connection;
+class client_connection;
 
 /// The code of errors that mean: no connection to the server. MySQL clients know it.
 inline constexpr auto sql_unreachable = std::uint16_t{2003};
 
 /// Receives the events of a connection while it uses it.
-class sql_connection_user {
+class connection_user {
 public:
-  sql_connection_user() = default;
-  sql_connection_user(const sql_connection_user&) = delete;
-  sql_connection_user& operator=(const sql_connection_user&) = delete;
+  connection_user() = default;
+  connection_user(const connection_user&) = delete;
+  connection_user& operator=(const connection_user&) = delete;
 
   /// `output` has more of the answer.
-  virtual void answer_moved(sql_connection& /*from*/) {}
+  virtual void answer_moved(client_connection& /*from*/) {}
 
   /// The server accepts more of the command.
-  virtual void command_moved(sql_connection& /*from*/) {}
+  virtual void command_moved(client_connection& /*from*/) {}
 
   /// The connection is closed, and not by its user.
-  virtual void connection_lost(sql_connection& x, const sql_error& why) = 0;
+  virtual void connection_lost(client_connection& x, const sql_error& why) = 0;
 
   /// Whether `save` has to be called before another client gets this idle connection.
-  [[nodiscard]] virtual bool must_save(const sql_connection& /*x*/) const {
+  [[nodiscard]] virtual bool must_save(const client_connection& /*x*/) const {
     return false;
   }
 
   /// Reads from the connection what its user may still need. `done` says whether another
   /// client may have it then.
-  virtual void save(sql_connection& /*x*/, const std::function<void(bool)>& done) {
+  virtual void save(client_connection& /*x*/, const std::function<void(bool)>& done) {
     done(true);
   }
 
   /// Another client has got the connection while it was idle.
-  virtual void connection_taken(sql_connection& /*x*/) {}
+  virtual void connection_taken(client_connection& /*x*/) {}
 
 protected:
-  ~sql_connection_user() = default;
+  ~connection_user() = default;
 };
 
-class sql_connection final : public socket_stream_owner,
-                             public std::enable_shared_from_this<sql_connection> {
+class client_connection final : public actors::socket_stream_owner,
+                                public std::enable_shared_from_this<client_connection> {
 public:
   /// Called when the connection is closed, for whatever reason.
-  using closed_callback = std::function<void(sql_connection&)>;
+  using closed_callback = std::function<void(client_connection&)>;
 
   /// None: the connection is ready.
   using connect_callback = std::function<void(const std::optional<sql_error>&)>;
@@ -77,32 +77,31 @@ public:
     = std::function<void(const sql_answer& answer, const std::string& bytes)>;
 
   /// @param number its own in the process.
-  sql_connection(
-    boost::asio::io_context& context, socket_poller& poller, std::size_t server,
+  client_connection(
+    boost::asio::io_context& context, actors::socket_poller& poller, std::size_t server,
     std::uint64_t number, closed_callback closed);
 
   /// Uses TLS if the server offers it. Call it before `connect`.
   /// @param is_required otherwise the login fails.
-  void
-  secure(std::shared_ptr<const sql_server_tls> tls, std::string host, bool is_required);
+  void secure(std::shared_ptr<const server_tls> tls, std::string host, bool is_required);
 
   void connect(
-    const boost::asio::ip::tcp::endpoint& where, sql_credentials credentials,
+    const boost::asio::ip::tcp::endpoint& where, sql::credentials credentials,
     time_point deadline, connect_callback done);
 
   /// `user` receives the events from now on. Null: nobody does.
-  void use(sql_connection_user* user) { user_ = user; }
-  [[nodiscard]] sql_connection_user* user() const { return user_; }
+  void use(connection_user* user) { user_ = user; }
+  [[nodiscard]] connection_user* user() const { return user_; }
 
   /// Executes a command of troupe's own. `done` is not called if the connection is lost.
   /// @pre no command is in progress.
-  void ask(std::string_view payload, sql_answer_kind kind, answer_callback done);
+  void ask(std::string_view payload, answer_kind kind, answer_callback done);
 
   /// A command of the client follows, in any number of `send`.
   /// @pre no command is in progress.
   void begin(
-    sql_answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
-    sql_reports reports = {});
+    answer_kind kind, std::uint8_t last_number, std::uint32_t statement,
+    sql::reports reports = {});
 
   /// Returns false if the connection is broken.
   [[nodiscard]] bool send(std::string_view bytes) { return stream_.send(bytes, {}); }
@@ -130,10 +129,10 @@ public:
 
   [[nodiscard]] std::size_t server() const { return server_; }
   [[nodiscard]] std::uint64_t number() const { return number_; }
-  [[nodiscard]] const sql_credentials& credentials() const { return credentials_; }
+  [[nodiscard]] const sql::credentials& credentials() const { return credentials_; }
 
   /// What the server has said first: its version, and its number of this connection.
-  [[nodiscard]] const sql_greeting& greeting() const { return greeting_; }
+  [[nodiscard]] const sql::greeting& greeting() const { return greeting_; }
 
   /// Known once the server has sent its greeting, even if the login fails.
   [[nodiscard]] sql_dialect dialect() const { return greeting_.dialect; }
@@ -141,9 +140,9 @@ public:
   /// The node's address on this connection.
   [[nodiscard]] std::string own_address() const { return own_address_.to_string(); }
 
-  sql_connection_state state; ///< Of the session that it serves.
-  time_point idle_since;      ///< Set by its owner.
-  time_point rights_since;    ///< When the server has looked at the client's rights.
+  connection_state state;  ///< Of the session that it serves.
+  time_point idle_since;   ///< Set by its owner.
+  time_point rights_since; ///< When the server has looked at the client's rights.
 
 private:
   enum class phase : std::uint8_t {
@@ -170,26 +169,26 @@ private:
   std::uint64_t number_;
   closed_callback closed_;
   boost::asio::ip::tcp::socket socket_; // Until it is connected.
-  socket_stream stream_;
+  actors::socket_stream stream_;
   phase phase_ = phase::connecting;
   time_point deadline_ = time_point::max();
   std::string deadline_reason_;
   connect_callback connect_done_;
-  sql_credentials credentials_;
-  sql_greeting greeting_;
-  std::shared_ptr<const sql_server_tls> tls_; // Null: none is wanted.
+  sql::credentials credentials_;
+  sql::greeting greeting_;
+  std::shared_ptr<const server_tls> tls_; // Null: none is wanted.
   std::string host_;
   bool requires_tls_ = false;
-  SSL* handshake_ = nullptr;              // Belongs to `stream_`.
-  std::optional<sql_server_login> login_; // After the greeting.
+  SSL* handshake_ = nullptr;          // Belongs to `stream_`.
+  std::optional<server_login> login_; // After the greeting.
   std::uint8_t login_number_ = 0;
   boost::asio::ip::address own_address_;
   std::string login_input_;
-  sql_connection_user* user_ = nullptr;
+  connection_user* user_ = nullptr;
   sql_answer answer_;
   answer_callback answer_done_;
   std::string output_;
   bool paused_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -15,8 +15,8 @@ namespace {
 // the statements that are to be ended may occupy all of those. If the question fails, `done`
 // gets the cause instead of the rights.
 void find_rights(
-  sql_servers& servers, const sql_credentials& by,
-  std::function<void(std::optional<sql_rights>, const std::string&)> done) {
+  sql::servers& servers, const credentials& by,
+  std::function<void(std::optional<rights>, const std::string&)> done) {
   const auto& roles = servers.group().roles();
   if (!roles.master && roles.readers.empty())
     return done(std::nullopt, "none is available");
@@ -29,21 +29,21 @@ void find_rights(
 
 } // namespace
 
-std::string sql_directory::servers_name() const {
+std::string directory::servers_name() const {
   auto all = std::set<std::string>{};
   for (const auto& x : config_.servers)
     all.insert(to_string(x));
   return fmt::format("{}{}", config_.group, fmt::join(all, ","));
 }
 
-sql_clients_question sql_directory::question(sql_servers& servers) const {
+clients_query directory::question(sql::servers& servers) const {
   const auto master = servers.group().roles().master;
   return {servers_name(), master ? servers.metrics_of(*master).name : std::string{}};
 }
 
-void sql_directory::list(
-  sql_servers& servers, const sql_credentials& by, bool only_locking,
-  std::function<void(sql_process_list)> done) {
+void directory::list(
+  sql::servers& servers, const credentials& by, bool only_locking,
+  std::function<void(process_list)> done) {
   auto asked = question(servers);
   asked.only_locking = only_locking;
   if (only_locking) // Everybody may know who has a lock.
@@ -51,8 +51,8 @@ void sql_directory::list(
   find_rights(
     servers, by,
     [this, asked, user = by.user,
-     done = std::move(done)](std::optional<sql_rights> rights, const std::string&) {
-      ask_(asked, [user, rights, done](sql_process_list x) {
+     done = std::move(done)](std::optional<sql::rights> rights, const std::string&) {
+      ask_(asked, [user, rights, done](process_list x) {
         if (!rights || !rights->sees_all)
           x.only_of = user;
         done(std::move(x));
@@ -60,25 +60,25 @@ void sql_directory::list(
     });
 }
 
-void sql_directory::kill(
-  sql_servers& servers, const sql_credentials& by, const sql_kill& x,
+void directory::kill(
+  sql::servers& servers, const credentials& by, const sql_kill& x,
   std::function<void(const std::optional<sql_error>&)> done) {
   auto asked = question(servers);
   asked.kill = x;
   asked.only_of = by.user;
   ask_(
-    asked, [this, &servers, asked, by, x,
-            done = std::move(done)](const sql_process_list& found) {
+    asked,
+    [this, &servers, asked, by, x, done = std::move(done)](const process_list& found) {
       if (found.clients.empty() && x.number != 0)
         return done(sql_error{
-          sql_unknown_thread, "HY000", fmt::format("Unknown thread id: {}", x.number)});
+          unknown_thread, "HY000", fmt::format("Unknown thread id: {}", x.number)});
       if (std::ranges::all_of(
             found.clients, [&by](const auto& each) { return each.user == by.user; }))
         return done(std::nullopt);
       find_rights(
         servers, by,
         [this, asked, number = found.clients.front().number,
-         done](std::optional<sql_rights> rights, const std::string& why) {
+         done](std::optional<sql::rights> rights, const std::string& why) {
           if (!rights)
             return done(sql_error{
               1105, "HY000",
@@ -89,9 +89,9 @@ void sql_directory::kill(
               1095, "HY000", fmt::format("You are not owner of thread {}", number)});
           auto unlimited = asked;
           unlimited.only_of.reset();
-          ask_(unlimited, [done](const sql_process_list&) { done(std::nullopt); });
+          ask_(unlimited, [done](const process_list&) { done(std::nullopt); });
         });
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

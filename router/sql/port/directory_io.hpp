@@ -9,36 +9,36 @@
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_directory {
+class directory {
 public:
   /// Asks the ports of all nodes, and calls its second argument once, on the loop.
-  using asker = std::function<void(
-    const sql_clients_question&, std::function<void(sql_process_list)>)>;
+  using asker
+    = std::function<void(const clients_query&, std::function<void(process_list)>)>;
 
   /// @pre `config` outlives it.
-  sql_directory(const sql_config& config, asker ask)
+  directory(const sql::config& config, asker ask)
       : config_{config}, ask_{std::move(ask)} {}
 
   /// The clients that `by` may see, by its rights at `servers`.
   void list(
-    sql_servers& servers, const sql_credentials& by, bool only_locking,
-    std::function<void(sql_process_list)> done);
+    sql::servers& servers, const credentials& by, bool only_locking,
+    std::function<void(process_list)> done);
 
   /// Ends statements or connections, as far as `by` may. `done` gets an error if not.
   void kill(
-    sql_servers& servers, const sql_credentials& by, const sql_kill& x,
+    sql::servers& servers, const credentials& by, const sql_kill& x,
     std::function<void(const std::optional<sql_error>&)> done);
 
   /// Equal for ports before the same servers.
   [[nodiscard]] std::string servers_name() const;
 
 private:
-  [[nodiscard]] sql_clients_question question(sql_servers& servers) const;
+  [[nodiscard]] clients_query question(sql::servers& servers) const;
 
-  const sql_config& config_;
+  const sql::config& config_;
   asker ask_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,5 +1,5 @@
 // Gets the ids that a plan needs, and has those checked that its client gives. Part of
-// `sql_dispatcher`.
+// `dispatcher`.
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 
@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -15,16 +15,16 @@ namespace {
 constexpr auto id_look_ups_max = std::size_t{128'000};
 constexpr auto given_ids_max = std::size_t{10'000};
 
-sql_error no_ids(const std::string& trouble) {
+sql_error no_ids(const std::string& failure) {
   return {
     1105, "08S01",
     fmt::format(
       "The counter for the ids of this table does not answer ({}), so nothing was written. "
       "Repeat the statement",
-      trouble)};
+      failure)};
 }
 
-bool fits_column(std::uint64_t id, const sql_table_column& x) {
+bool fits_column(std::uint64_t id, const table_column& x) {
   const auto bits = x.is_unsigned ? x.size : x.size - 1;
   return bits >= 64 || id >> bits == 0;
 }
@@ -32,7 +32,7 @@ bool fits_column(std::uint64_t id, const sql_table_column& x) {
 } // namespace
 
 /// Returns false if `again` is called when the values are there, or the statement fails.
-bool sql_dispatcher::has_values(const sql_plan& x, const step& again) {
+bool dispatcher::has_values(const plan& x, const step& again) {
   if (x.what == kind::needs_insert_id) {
     find_insert_id(0, [this, again](std::uint64_t id) {
       now_.insert_id = id;
@@ -44,7 +44,7 @@ bool sql_dispatcher::has_values(const sql_plan& x, const step& again) {
     return true;
   const auto* layout = groups_.map().find(x.name, x.tables.front());
   const auto* column = layout != nullptr ? layout->id_column() : nullptr;
-  auto wish = sql_id_wish{x.name, x.tables.front()};
+  auto wish = id_wish{x.name, x.tables.front()};
   // The counter never goes back. So an id counts only if a server can accept it of this client.
   if (!x.given_ids.empty() && column != nullptr && fits_column(x.highest_id, *column)) {
     if (!may_insert(x.name, x.tables.front(), column->name, again))
@@ -68,12 +68,12 @@ bool sql_dispatcher::has_values(const sql_plan& x, const step& again) {
 }
 
 /// Returns false if a server is asked first. Then `again` is called, or the statement fails.
-bool sql_dispatcher::may_insert(
+bool dispatcher::may_insert(
   const std::string& database, const std::string& table, std::string_view column,
   const step& again) {
   auto text = fmt::format(
-    "INSERT INTO {}.{} ({}) VALUES (1)", sql_quoted_name(database),
-    sql_quoted_name(table), sql_quoted_name(column));
+    "INSERT INTO {}.{} ({}) VALUES (1)", quoted_name(database), quoted_name(table),
+    quoted_name(column));
   if (allowed_inserts_.contains(text))
     return true;
   auto* at = branch_of(groups_.map().group_of(database));
@@ -93,22 +93,22 @@ bool sql_dispatcher::may_insert(
   return false;
 }
 
-void sql_dispatcher::ask_for_ids(sql_id_wish wish, const step& again) {
+void dispatcher::ask_for_ids(id_wish wish, const step& again) {
   auto admitted = again;
   const auto* database = groups_.map().find(wish.database);
   const auto most
     = std::min(given_ids_max, id_look_ups_max / (database ? database->slots : 1));
   if (wish.given.size() > most) {
     auto given = std::exchange(wish.given, {});
-    const auto rest = std::make_shared<sql_id_wish>(wish);
+    const auto rest = std::make_shared<id_wish>(wish);
     while (wish.given.size() < most)
       wish.given.insert(given.extract(given.begin()));
     rest->given = std::move(given);
     admitted = [this, rest, again] { ask_for_ids(std::move(*rest), again); };
   }
-  const auto take = [this, wish, admitted](const sql_keeper_reply& reply) {
-    if (!reply.trouble.empty() || reply.failure)
-      return fail(reply.failure.value_or(no_ids(reply.trouble)));
+  const auto take = [this, wish, admitted](const keeper_reply& reply) {
+    if (!reply.unanswered.empty() || reply.failure)
+      return fail(reply.failure.value_or(no_ids(reply.unanswered)));
     if (reply.is_contested) {
       // Two rivals both withdraw. Chance lets one of them return first.
       for (const auto& each : wish.given)
@@ -131,8 +131,8 @@ void sql_dispatcher::ask_for_ids(sql_id_wish wish, const step& again) {
 /// Searches the other slots in the client's session, which passes its own locks and waits for
 /// those of others.
 /// @param index empty if the keeper has searched them.
-void sql_dispatcher::look_for_ids(
-  const sql_id_wish& x, const std::string& index, const step& then) {
+void dispatcher::look_for_ids(
+  const id_wish& x, const std::string& index, const step& then) {
   const auto admit = [this, given = x.given, then] {
     targets_.clear();
     for (const auto& [id, slot] : given)
@@ -143,19 +143,18 @@ void sql_dispatcher::look_for_ids(
   if (index.empty() || database == nullptr)
     return admit();
   for (auto i = std::uint32_t{0}; i < database->slots; ++i)
-    if (!add_target(sql_slot_schema(x.database, i, database->slots)))
+    if (!add_target(slot_schema(x.database, i, database->slots)))
       return;
   if (!admits_targets())
     return;
   if (in_transaction() || !is_autocommit())
     now_.touched_before = touched_.size(); // It keeps its locks.
-  auto reads
-    = batch{.is_of_client = true, .take = [index](std::size_t, const sql_result& found) {
-              return found.rows.empty()
-                       ? found.failure
-                       : sql_duplicate_id(found.rows[0][0].value_or(""), index);
-            }};
-  for (auto& [group, text] : sql_id_look_ups(
+  auto reads = batch{
+    .is_of_client = true, .take = [index](std::size_t, const query_result& found) {
+      return found.rows.empty() ? found.failure
+                                : duplicate_id(found.rows[0][0].value_or(""), index);
+    }};
+  for (auto& [group, text] : id_look_ups(
          groups_.map(), x.database, x.table, x.given, index, "LOCK IN SHARE MODE"))
     reads.orders.push_back({branch_of(group), std::move(text)});
   join(
@@ -167,4 +166,4 @@ void sql_dispatcher::look_for_ids(
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,4 +1,4 @@
-// Takes a command apart, and sends its answer. Part of `sql_dispatcher`.
+// Takes a command apart, and sends its answer. Part of `dispatcher`.
 #include "router/sql/port/dispatcher_io.hpp"
 
 #include "router/sql/map/refusal.hpp"
@@ -9,7 +9,7 @@
 
 #include <boost/asio/post.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -28,12 +28,11 @@ void shrink_buffer(std::string& x) {
 
 } // namespace
 
-sql_dispatcher::sql_dispatcher(
-  sql_port_groups& groups, sql_servers& servers, sql_executor_owner& client,
-  sql_login_facts login)
+dispatcher::dispatcher(
+  port_groups& groups, sql::servers& servers, executor_owner& client, login_info login)
     : groups_{groups}, login_servers_{&servers}, client_{&client}, login_{
                                                                      std::move(login)} {
-  branches_.push_back(std::make_unique<sql_branch>(
+  branches_.push_back(std::make_unique<sql::branch>(
     *this, client, servers, std::string{groups.name_of(servers)}, login_));
   leader_ = branches_.front().get();
   login_.start.database.clear(); // Other groups may lack it.
@@ -41,7 +40,7 @@ sql_dispatcher::sql_dispatcher(
 
 // -- for the client
 
-void sql_dispatcher::reset() {
+void dispatcher::reset() {
   if (!is_direct_) {
     auto& kept = home();
     kept.session().follow(session());
@@ -67,7 +66,7 @@ void sql_dispatcher::reset() {
   leader_->executor().reset();
 }
 
-void sql_dispatcher::execute(std::string_view payload, std::size_t size) {
+void dispatcher::execute(std::string_view payload, std::size_t size) {
   if (is_direct_ && !groups_.needs_plans()) {
     active_ = leader_;
     return leader_->pass_directly(payload, size);
@@ -76,7 +75,7 @@ void sql_dispatcher::execute(std::string_view payload, std::size_t size) {
   active_ = nullptr;
   is_busy_ = true;
   has_replied_ = is_interrupted_ = false;
-  command_ = static_cast<sql_command>(payload.front());
+  command_ = static_cast<command>(payload.front());
   payload_ = payload;
   size_ = size;
   uploaded_ = 0;
@@ -85,11 +84,11 @@ void sql_dispatcher::execute(std::string_view payload, std::size_t size) {
   settle([this] { take_command(); });
 }
 
-bool sql_dispatcher::expects_upload() const {
+bool dispatcher::expects_upload() const {
   return !upload_.ended() || (active_ != nullptr && active_->executor().expects_upload());
 }
 
-std::size_t sql_dispatcher::upload(std::string_view bytes) {
+std::size_t dispatcher::upload(std::string_view bytes) {
   if (upload_.ended())
     return active_->executor().upload(bytes);
   const auto self = shared_from_this();
@@ -106,13 +105,13 @@ std::size_t sql_dispatcher::upload(std::string_view bytes) {
   }
   const auto packets
     = (payload_.size() + uploaded_) / (sql_payload_max + sql_header_bytes);
-  if (command_ != sql_command::long_data)
-    deliver(sql_error_packet(static_cast<std::uint8_t>(packets + 1), *now_.swallowed));
+  if (command_ != command::long_data)
+    deliver(error_packet(static_cast<std::uint8_t>(packets + 1), *now_.swallowed));
   conclude(true);
   return count;
 }
 
-void sql_dispatcher::go_on() {
+void dispatcher::go_on() {
   const auto self = shared_from_this();
   if (active_ != nullptr)
     active_->executor().go_on();
@@ -120,13 +119,13 @@ void sql_dispatcher::go_on() {
     with_room(std::exchange(with_room_, {}));
 }
 
-void sql_dispatcher::interrupt(bool with_connection) {
+void dispatcher::interrupt(bool with_connection) {
   is_interrupted_ = is_busy_;
   for (const auto& x : branches_)
     x->interrupt(with_connection);
 }
 
-void sql_dispatcher::leave() {
+void dispatcher::leave() {
   client_ = nullptr;
   if (committing_) // Otherwise locks would end early, or only some groups commit.
     return;
@@ -134,30 +133,30 @@ void sql_dispatcher::leave() {
     x->executor().leave();
 }
 
-void sql_dispatcher::describe(sql_client_row& row) const {
+void dispatcher::describe(client_row& row) const {
   leader_->executor().describe(row);
   row.database = database();
   if (!is_busy_)
     return;
   row.is_executing = true;
-  row.statement = now_.text.substr(0, sql_listed_bytes_max);
+  row.statement = now_.text.substr(0, listed_bytes_max);
   row.milliseconds = static_cast<std::uint64_t>(
     std::chrono::duration_cast<std::chrono::milliseconds>(groups_.now() - now_.since)
       .count());
 }
 
-std::size_t sql_dispatcher::held_bytes() const {
+std::size_t dispatcher::held_bytes() const {
   auto result = payload_.capacity() + statements_.held_bytes();
   for (const auto& x : branches_)
     result += x->executor().held_bytes();
   return result;
 }
 
-bool sql_dispatcher::in_transaction() const {
+bool dispatcher::in_transaction() const {
   return is_direct_ ? session().in_transaction() : transaction_.is_open();
 }
 
-std::uint16_t sql_dispatcher::status() const {
+std::uint16_t dispatcher::status() const {
   auto result = static_cast<std::uint16_t>(session().status() & ~transaction_bits);
   if (!in_transaction())
     return result;
@@ -169,7 +168,7 @@ std::uint16_t sql_dispatcher::status() const {
   return result;
 }
 
-bool sql_dispatcher::may_have_lock() const {
+bool dispatcher::may_have_lock() const {
   return std::ranges::any_of(branches_, [](const auto& x) {
     return x->session().keeps_state() || !x->session().routines().empty();
   });
@@ -177,7 +176,7 @@ bool sql_dispatcher::may_have_lock() const {
 
 // -- a command
 
-void sql_dispatcher::take_command() {
+void dispatcher::take_command() {
   if (std::exchange(is_direct_, false)) {
     database_ = session().database();
     static_cast<void>(home());
@@ -190,8 +189,8 @@ void sql_dispatcher::take_command() {
   prepared_ = nullptr;
   worker_text_.reset();
   switch (command_) {
-    case sql_command::query:
-    case sql_command::prepare:
+    case command::query:
+    case command::prepare:
       // The rest may name a split table, whose model would take the statement.
       if (size_ > payload_.size() && !groups_.map().sharded.empty()) {
         if (size_ < sql_payload_max)
@@ -202,14 +201,14 @@ void sql_dispatcher::take_command() {
             "Send fewer rows at a time, or a long value as a parameter"));
       }
       [[fallthrough]];
-    case sql_command::use_database:
+    case command::use_database:
       return begin_statement(std::string_view{payload_}.substr(1), true);
-    case sql_command::execute:
-    case sql_command::execute_bulk:
-    case sql_command::long_data:
-    case sql_command::close_statement:
-    case sql_command::reset_statement:
-    case sql_command::fetch:
+    case command::execute:
+    case command::execute_bulk:
+    case command::long_data:
+    case command::close_statement:
+    case command::reset_statement:
+    case command::fetch:
       return take_prepared_command();
     default:
       return begin_statement({}, true);
@@ -218,19 +217,19 @@ void sql_dispatcher::take_command() {
 
 /// Reads the rest of a long command. Then it begins again as a whole, or gets the error: a client
 /// reads nothing before it has sent all.
-void sql_dispatcher::take_rest(std::optional<sql_error> why) {
+void dispatcher::take_rest(std::optional<sql_error> why) {
   now_.swallowed = std::move(why);
   now_.uses_relay = false;
   now_.text = {};
   auto header = std::string{};
   put_sql_integer(header, size_, sql_header_bytes);
-  upload_.begin(sql_upload::ending::short_packet, 0);
+  upload_.begin(sql::upload::ending::short_packet, 0);
   auto ignored = std::string{};
   static_cast<void>(upload_.take(header.append(payload_), ignored));
   client_->wants_upload();
 }
 
-void sql_dispatcher::begin_statement(std::string_view text, bool is_payload) {
+void dispatcher::begin_statement(std::string_view text, bool is_payload) {
   ++stamp_;
   now_ = {
     .text = text,
@@ -240,7 +239,7 @@ void sql_dispatcher::begin_statement(std::string_view text, bool is_payload) {
   review(false, nullptr, [this](const auto&) { route(); });
 }
 
-sql_plan_context sql_dispatcher::context() const {
+plan_context dispatcher::context() const {
   return {
     .map = &groups_.map(),
     .database = prepared_ != nullptr ? prepared_->database : database_,
@@ -248,16 +247,16 @@ sql_plan_context sql_dispatcher::context() const {
     .settings = session().settings(),
     .merge_bytes_max = groups_.config().merge_max.bytes,
     .needs_all_bits = prepared_ != nullptr && !prepared_->columns.is_exact_as_text,
-    .takes_many = command_ == sql_command::query && session().takes_many(),
+    .takes_many = command_ == command::query && session().takes_many(),
     .is_whole = prepared_ != nullptr || size_ == payload_.size(),
-    .has_parameters = now_.is_payload && command_ != sql_command::query,
+    .has_parameters = now_.is_payload && command_ != command::query,
     .has_set_insert_id = has_set_insert_id_,
     .first_id = now_.first_id,
     .insert_id = now_.insert_id};
 }
 
 /// Begins the statement, or begins it again.
-void sql_dispatcher::route() {
+void dispatcher::route() {
   touched_.resize(std::min(touched_.size(), now_.touched_before));
   targets_.clear();
   merged_values_ = 0;
@@ -267,7 +266,7 @@ void sql_dispatcher::route() {
     return fail(sql_interrupted());
   if (texts_.size() > 1)
     return plan_bulk();
-  if (command_ == sql_command::use_database)
+  if (command_ == command::use_database)
     plan_
       = {.what = kind::use, .length = now_.text.size(), .name = std::string{now_.text}};
   else if (now_.text.empty())
@@ -279,19 +278,19 @@ void sql_dispatcher::route() {
   follow_plan();
 }
 
-void sql_dispatcher::follow_plan() {
-  if (command_ == sql_command::prepare)
+void dispatcher::follow_plan() {
+  if (command_ == command::prepare)
     return prepare();
   if (prepared_ != nullptr && now_.is_payload && plan_.what != kind::plain)
     return put_parameters();
   now_.is_payload = now_.is_payload && !has_more();
-  if (pending_ && plan_.what != kind::rollback && command_ != sql_command::ping)
+  if (pending_ && plan_.what != kind::rollback && command_ != command::ping)
     return fail(*std::exchange(pending_, std::nullopt));
   if (has_values(plan_, [this] { route(); }))
     execute_plan();
 }
 
-void sql_dispatcher::execute_plan() {
+void dispatcher::execute_plan() {
   switch (plan_.what) {
     case kind::refused:
       return fail(plan_.why);
@@ -314,9 +313,10 @@ void sql_dispatcher::execute_plan() {
       // It also ends FLUSH TABLES WITH READ LOCK.
       return has_table_locks() ? unlock_all([this] { answer({}); }) : pass_plain(home());
     case kind::set_transactions:
-      transactions_ = plan_.name.empty()        ? std::nullopt
-                      : plan_.name == "several" ? std::optional{sql_transactions::several}
-                                                : std::optional{sql_transactions::one};
+      transactions_ = plan_.name.empty() ? std::nullopt
+                      : plan_.name == "several"
+                        ? std::optional{sql::transactions::several}
+                        : std::optional{sql::transactions::one};
       return answer({});
     case kind::create_database:
       return commit_implicitly(home(), [this] { create_database({}); });
@@ -339,7 +339,7 @@ void sql_dispatcher::execute_plan() {
 
 // -- the answer
 
-sql_relay_part sql_dispatcher::relay_part() const {
+sql_relay_part dispatcher::relay_part() const {
   const auto is_text_for_binary = prepared_ != nullptr && !now_.is_payload;
   const auto has_names = is_text_for_binary && !prepared_->columns.names.empty();
   return {
@@ -351,7 +351,7 @@ sql_relay_part sql_dispatcher::relay_part() const {
                                                                    : std::uint16_t{0}};
 }
 
-void sql_dispatcher::take_answer(std::string_view bytes) {
+void dispatcher::take_answer(std::string_view bytes) {
   const auto is_error
     = bytes.size() > sql_header_bytes && bytes[sql_header_bytes] == '\xff';
   if (is_error && !now_.has_sent && held_.empty() && size_ == payload_.size()) {
@@ -366,15 +366,13 @@ void sql_dispatcher::take_answer(std::string_view bytes) {
   const auto asks_for_file = held_.empty() && bytes.size() > sql_header_bytes
                              && bytes[sql_header_bytes] == '\xfb';
   held_ += bytes;
-  if (
-    asks_for_file
-    || (held_.size() > held_answer_max && command_ != sql_command::prepare)) {
+  if (asks_for_file || (held_.size() > held_answer_max && command_ != command::prepare)) {
     now_.holds_answer = false;
     deliver(std::exchange(held_, {}));
   }
 }
 
-void sql_dispatcher::deliver(std::string_view bytes) {
+void dispatcher::deliver(std::string_view bytes) {
   if (bytes.empty() || client_ == nullptr)
     return;
   if (now_.uses_relay) {
@@ -387,7 +385,7 @@ void sql_dispatcher::deliver(std::string_view bytes) {
 }
 
 /// Answers with a result that no server has sent as it is.
-void sql_dispatcher::answer(sql_result x) {
+void dispatcher::answer(query_result x) {
   const auto has_rows = !x.columns.empty();
   x.status = status();
   last_.row_count = has_rows ? -1 : static_cast<std::int64_t>(x.affected);
@@ -407,41 +405,41 @@ void sql_dispatcher::answer(sql_result x) {
   conclude(false);
 }
 
-void sql_dispatcher::fail(const sql_error& why) {
+void dispatcher::fail(const sql_error& why) {
   if (client_ == nullptr)
     return;
   held_.clear();
-  if (command_ == sql_command::prepare)
+  if (command_ == sql::command::prepare)
     session().refused({.command = command_});
   if (size_ > payload_.size() + uploaded_ && !now_.has_sent)
     return take_rest(
-      why.code == sql_not_supported && size_ < sql_payload_max ? std::nullopt
-                                                               : std::optional{why});
+      why.code == not_supported && size_ < sql_payload_max ? std::nullopt
+                                                           : std::optional{why});
   if (now_.has_sent && !now_.uses_relay)
     return end(nullptr);
-  if (why.code == sql_not_supported)
+  if (why.code == not_supported)
     groups_.base().refusals().add();
   if (!now_.warnings.rows.empty()) {
     last_ = {-1, last_.found_rows, print_sql_result(now_.warnings)};
     last_at_ = nullptr;
   }
   auto shown = why;
-  if (groups_.map().find(plan_.name) != nullptr && why.code != sql_not_supported)
-    shown.text = sql_without_slots(why.text, plan_.name);
+  if (groups_.map().find(plan_.name) != nullptr && why.code != not_supported)
+    shown.text = without_slots(why.text, plan_.name);
   out_.clear();
   relay_.fail(shown, out_);
-  if (command_ != sql_command::long_data)
+  if (command_ != sql::command::long_data)
     client_->reply(out_);
   conclude(true);
 }
 
-void sql_dispatcher::conclude(bool has_failed) {
+void dispatcher::conclude(bool has_failed) {
   if (client_ == nullptr)
     return;
   if (!in_transaction())
     transaction_.forget_accesses();
   if (!in_transaction() && !touched_.empty()) {
-    if (command_ != sql_command::prepare) // It does not use up SET TRANSACTION.
+    if (command_ != command::prepare) // It does not use up SET TRANSACTION.
       transaction_.end();
     if (!has_table_locks())
       touched_.clear();
@@ -450,7 +448,7 @@ void sql_dispatcher::conclude(bool has_failed) {
   results_ = {};
   now_.claim.reset();
   now_.admitted_ids.clear();
-  if (!has_failed && command_ == sql_command::query && has_more()) {
+  if (!has_failed && command_ == command::query && has_more()) {
     // Not at once: troupe may answer thousands of them itself.
     return boost::asio::post(
       groups_.base().poller().executor(), guarded([this] {
@@ -470,16 +468,16 @@ void sql_dispatcher::conclude(bool has_failed) {
 }
 
 /// Waits until the client has received enough.
-void sql_dispatcher::with_room(step then) {
+void dispatcher::with_room(step then) {
   if (client_ == nullptr)
     return;
-  if (client_->unsent_bytes() > sql_unsent_max)
+  if (client_->unsent_bytes() > unsent_max)
     with_room_ = std::move(then);
   else
     then();
 }
 
-void sql_dispatcher::end(const sql_error* why, bool is_unanswered) {
+void dispatcher::end(const sql_error* why, bool is_unanswered) {
   const auto stuck = is_unanswered ? std::exchange(committing_, nullptr) : nullptr;
   if (client_ != nullptr)
     client_->end(has_replied_ ? nullptr : why);
@@ -487,4 +485,4 @@ void sql_dispatcher::end(const sql_error* why, bool is_unanswered) {
     leave();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

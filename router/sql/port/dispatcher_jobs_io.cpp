@@ -1,4 +1,4 @@
-// Statements that concern all groups, or need a job of the keeper. Part of `sql_dispatcher`.
+// Statements that concern all groups, or need a job of the keeper. Part of `dispatcher`.
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
 
@@ -8,19 +8,19 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 // A change of a large table takes hours.
 constexpr auto job_wait_max = duration{std::chrono::hours{24}};
 
-sql_error no_keeper(const std::string& trouble) {
+sql_error no_keeper(const std::string& failure) {
   return {
     1105, "08S01",
     fmt::format(
       "The keeper of sharded databases does not answer ({}). Repeat the statement",
-      trouble)};
+      failure)};
 }
 
 sql_error job_is_in_the_way() {
@@ -48,16 +48,16 @@ bool is_denied(const sql_error& x) {
 
 // -- jobs
 
-void sql_dispatcher::open_job(
-  sql_job_opening x, std::function<void(std::uint64_t)> opened, outcome_step failed) {
+void dispatcher::open_job(
+  job_opening x, std::function<void(std::uint64_t)> opened, outcome_step failed) {
   if (x.ticket == 0)
     x.ticket = groups_.draw_ticket();
   groups_.ask_keeper(
     x, groups_.now() + groups_.config().wait_max,
     guarded([this, x, opened = std::move(opened),
-             failed = std::move(failed)](const sql_keeper_reply& reply) {
-      if (!reply.trouble.empty())
-        return failed(no_keeper(reply.trouble));
+             failed = std::move(failed)](const keeper_reply& reply) {
+      if (!reply.unanswered.empty())
+        return failed(no_keeper(reply.unanswered));
       if (reply.failure)
         return failed(reply.failure);
       if (reply.number != 0)
@@ -70,26 +70,26 @@ void sql_dispatcher::open_job(
     }));
 }
 
-void sql_dispatcher::finish_job(
+void dispatcher::finish_job(
   const std::string& database, std::uint64_t job,
-  const std::function<void(const sql_keeper_reply&)>& done) {
+  const std::function<void(const keeper_reply&)>& done) {
   groups_.ask_keeper(
-    sql_job_start{database, job}, groups_.now() + groups_.config().wait_max,
-    guarded([this, x = sql_job_wait{database, job}, done](const sql_keeper_reply& reply) {
-      if (reply.trouble.empty())
+    job_start{database, job}, groups_.now() + groups_.config().wait_max,
+    guarded([this, x = job_wait{database, job}, done](const keeper_reply& reply) {
+      if (reply.unanswered.empty())
         await_job(x, done);
       else
-        done({.failure = job_may_go_on(reply.trouble)});
+        done({.failure = job_may_go_on(reply.unanswered)});
     }));
 }
 
-void sql_dispatcher::await_job(
-  const sql_job_wait& x, const std::function<void(const sql_keeper_reply&)>& done) {
+void dispatcher::await_job(
+  const job_wait& x, const std::function<void(const keeper_reply&)>& done) {
   groups_.ask_keeper(
     x, groups_.now() + groups_.config().client_deadline,
-    guarded([this, x, done](const sql_keeper_reply& reply) {
-      if (!reply.trouble.empty())
-        return done({.failure = job_may_go_on(reply.trouble)});
+    guarded([this, x, done](const keeper_reply& reply) {
+      if (!reply.unanswered.empty())
+        return done({.failure = job_may_go_on(reply.unanswered)});
       // The client's next statement needs the new columns.
       if (reply.has_ended && reply.map_version <= groups_.map().version)
         return done(reply);
@@ -100,7 +100,7 @@ void sql_dispatcher::await_job(
 }
 
 /// For a job without a statement.
-void sql_dispatcher::run_job(sql_job_opening::kind what, const outcome_step& done) {
+void dispatcher::run_job(job_opening::kind what, const outcome_step& done) {
   if (groups_.map().find(plan_.name) == nullptr)
     return done(std::nullopt);
   open_job(
@@ -112,36 +112,35 @@ void sql_dispatcher::run_job(sql_job_opening::kind what, const outcome_step& don
 }
 
 // Nobody waits for it. If it fails, the keeper finds the difference itself, later.
-void sql_dispatcher::repair_copies() {
+void dispatcher::repair_copies() {
   const auto deadline = groups_.now() + groups_.config().wait_max;
   for (const auto& name : transaction_.with_copies())
     groups_.ask_keeper(
-      sql_job_opening{name, sql_job_opening::kind::copies, {}, groups_.draw_ticket()},
-      deadline, [groups = &groups_, name, deadline](const sql_keeper_reply& reply) {
+      job_opening{name, job_opening::kind::copies, {}, groups_.draw_ticket()}, deadline,
+      [groups = &groups_, name, deadline](const keeper_reply& reply) {
         if (reply.number != 0)
-          groups->ask_keeper(
-            sql_job_start{name, reply.number}, deadline, [](const auto&) {});
+          groups->ask_keeper(job_start{name, reply.number}, deadline, [](const auto&) {});
       });
 }
 
-void sql_dispatcher::define() {
+void dispatcher::define() {
   if (!add_target(plan_.name))
     return;
   auto settings = session().settings();
   settings.set("autocommit", "ON");
-  auto opening = sql_job_opening{
+  auto opening = job_opening{
     .database = plan_.name,
     .tables = plan_.tables,
     .statement = plan_.pieces.front().text,
     .settings = settings.assignments({}).substr(1)};
-  const auto tried = [this](std::uint64_t job, sql_result x) {
+  const auto tried = [this](std::uint64_t job, query_result x) {
     if (x.failure) {
       groups_.ask_keeper(
-        sql_job_start{plan_.name, job, true}, groups_.now(),
-        guarded([this, why = *x.failure](const sql_keeper_reply&) { fail(why); }));
+        job_start{plan_.name, job, true}, groups_.now(),
+        guarded([this, why = *x.failure](const keeper_reply&) { fail(why); }));
       return;
     }
-    finish_job(plan_.name, job, [this, x = std::move(x)](const sql_keeper_reply& reply) {
+    finish_job(plan_.name, job, [this, x = std::move(x)](const keeper_reply& reply) {
       if (reply.failure)
         return fail(*reply.failure);
       auto result = x;
@@ -158,13 +157,13 @@ void sql_dispatcher::define() {
       if (why)
         return tried(job, {.failure = why});
       session().use(plan_.pieces.front().schema);
-      const auto result = std::make_shared<sql_result>();
+      const auto result = std::make_shared<query_result>();
       run(
         {.orders = {{leader_, plan_.pieces.front().text}},
          .is_parallel = true, // So it stays in that schema.
          .is_of_client = true,
          .take =
-           [result](std::size_t, sql_result x) {
+           [result](std::size_t, query_result x) {
              *result = std::move(x);
              return result->failure;
            }},
@@ -182,7 +181,7 @@ void sql_dispatcher::define() {
 // -- databases and accounts
 
 /// @param groups those that are left to try, if no group has the database.
-void sql_dispatcher::create_database(std::vector<std::string> groups) {
+void dispatcher::create_database(std::vector<std::string> groups) {
   if (groups.empty()) {
     if (!std::exchange(now_.has_listed, true))
       return groups_.list_schemas(guarded([this] { route(); }));
@@ -195,7 +194,7 @@ void sql_dispatcher::create_database(std::vector<std::string> groups) {
   }
   auto* at = groups.empty() ? &home() : branch_of(groups.front());
   targets_.back().branch = at;
-  const auto created = [this, groups](const sql_result& x) {
+  const auto created = [this, groups](const query_result& x) {
     // A new group has no accounts yet.
     if (x.failure && is_denied(*x.failure) && groups.size() > 1)
       return create_database({groups.begin() + 1, groups.end()});
@@ -214,25 +213,24 @@ void sql_dispatcher::create_database(std::vector<std::string> groups) {
   });
 }
 
-void sql_dispatcher::drop_database() {
+void dispatcher::drop_database() {
   if (!add_target(plan_.name))
     return;
   auto*& at = targets_.back().branch;
   at = at != nullptr ? at : &home();
   if (!admits_targets())
     return;
-  const auto dropped = [this](const sql_result& x) {
+  const auto dropped = [this](const query_result& x) {
     if (x.failure)
       return fail(*x.failure);
     if (database_ == plan_.name)
       database_.clear();
     const auto finish = [this, x] {
-      run_job(
-        sql_job_opening::kind::drop, [this, x](const std::optional<sql_error>& why) {
-          if (why)
-            return fail(*why);
-          groups_.list_schemas(guarded([this, x] { answer(x); }));
-        });
+      run_job(job_opening::kind::drop, [this, x](const std::optional<sql_error>& why) {
+        if (why)
+          return fail(*why);
+        groups_.list_schemas(guarded([this, x] { answer(x); }));
+      });
     };
     if (x.warnings == 0)
       finish();
@@ -247,16 +245,16 @@ void sql_dispatcher::drop_database() {
   });
 }
 
-void sql_dispatcher::show_databases() {
+void dispatcher::show_databases() {
   auto each = batch{};
   auto groups = std::vector<std::string>{};
   for (const auto& x : groups_.all()) {
     each.orders.push_back({branch_of(x.first), std::string{own_text()}});
     groups.push_back(x.first);
   }
-  const auto all = std::make_shared<sql_result>();
+  const auto all = std::make_shared<query_result>();
   each.take
-    = [this, all, groups](std::size_t i, sql_result x) -> std::optional<sql_error> {
+    = [this, all, groups](std::size_t i, query_result x) -> std::optional<sql_error> {
     if (x.failure && is_denied(*x.failure))
       all->failure = x.failure;
     else if (x.failure)
@@ -280,7 +278,7 @@ void sql_dispatcher::show_databases() {
 }
 
 // The group of the database decides, because only it has the tables that a right may name.
-void sql_dispatcher::change_accounts() {
+void dispatcher::change_accounts() {
   const auto group = groups_.places().find(plan_.name).group;
   auto* first = group && !plan_.name.empty() ? branch_of(*group) : nullptr;
   auto all = std::vector{first != nullptr ? first : branches_.front().get()};
@@ -293,8 +291,8 @@ void sql_dispatcher::change_accounts() {
       each.orders.push_back({x, role_});
     each.orders.push_back({x, std::string{own_text()}});
   }
-  const auto result = std::make_shared<std::optional<sql_result>>();
-  each.take = [this, result, orders = each.orders](std::size_t i, sql_result x) {
+  const auto result = std::make_shared<std::optional<query_result>>();
+  each.take = [this, result, orders = each.orders](std::size_t i, query_result x) {
     auto why = std::optional<sql_error>{};
     if (!*result && (x.failure || orders[i].text != role_)) {
       why = x.failure;
@@ -313,7 +311,7 @@ void sql_dispatcher::change_accounts() {
       return fail(*refusal);
     now_.warnings.rows.resize(
       std::min<std::size_t>(now_.warnings.rows.size(), (*result)->warnings));
-    run_job(sql_job_opening::kind::rights, [this, result](const auto& why) {
+    run_job(job_opening::kind::rights, [this, result](const auto& why) {
       if (why || (*result)->failure)
         fail(why ? *why : *(*result)->failure);
       else
@@ -322,4 +320,4 @@ void sql_dispatcher::change_accounts() {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,4 +1,4 @@
-// Executes statements whose answers the client does not get. Part of `sql_dispatcher`.
+// Executes statements whose answers the client does not get. Part of `dispatcher`.
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/digits.hpp"
@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -17,10 +17,10 @@ constexpr std::size_t warnings_max = 64;
 
 constexpr std::size_t own_answer_max = std::size_t{16} << 20;
 
-sql_result result_in(const std::optional<std::string>& bytes, std::size_t bytes_max) {
+query_result result_in(const std::optional<std::string>& bytes, std::size_t bytes_max) {
   if (!bytes)
-    return {.failure = sql_merge_too_large(bytes_max)};
-  return read_sql_result(*bytes).value_or(sql_result{
+    return {.failure = merge_too_large(bytes_max)};
+  return read_sql_result(*bytes).value_or(query_result{
     .failure = sql_error{1105, "HY000", "The answer of a server is malformed"}});
 }
 
@@ -31,7 +31,7 @@ bool is_of_server(const sql_error& x) {
 
 } // namespace
 
-struct sql_dispatcher::batch_run {
+struct dispatcher::batch_run {
   batch what;
   outcome_step done;
   std::size_t chains = 0; // That have not ended.
@@ -40,7 +40,7 @@ struct sql_dispatcher::batch_run {
 };
 
 /// Waits until the sessions know what their last commands have changed.
-void sql_dispatcher::settle(step then) {
+void dispatcher::settle(step then) {
   for (const auto& x : branches_)
     if (x->executor().has_chores())
       return x->executor().after_chores(
@@ -49,7 +49,7 @@ void sql_dispatcher::settle(step then) {
 }
 
 /// Gives a branch the client's settings and database, and makes it the leader.
-void sql_dispatcher::enter(sql_branch& x, step then) {
+void dispatcher::enter(sql::branch& x, step then) {
   if (&x != leader_) {
     if (x.executor().has_chores() || leader_->executor().has_chores())
       return settle([this, &x, then = std::move(then)] { enter(x, then); });
@@ -64,8 +64,8 @@ void sql_dispatcher::enter(sql_branch& x, step then) {
   then();
 }
 
-void sql_dispatcher::ask(sql_branch& x, std::string_view text, result_step done) {
-  enter(x, [this, &x, payload = sql_query_payload(text), done = std::move(done)] {
+void dispatcher::ask(sql::branch& x, std::string_view text, result_step done) {
+  enter(x, [this, &x, payload = query_payload(text), done = std::move(done)] {
     last_at_ = nullptr;
     x.ask(payload, own_answer_max, [done](const std::optional<std::string>& bytes) {
       done(result_in(bytes, own_answer_max));
@@ -74,8 +74,8 @@ void sql_dispatcher::ask(sql_branch& x, std::string_view text, result_step done)
 }
 
 /// Lets a server check a statement without executing it.
-void sql_dispatcher::ask_to_prepare(
-  sql_branch& x, std::string_view text, outcome_step done) {
+void dispatcher::ask_to_prepare(
+  sql::branch& x, std::string_view text, outcome_step done) {
   const auto close
     = [&x, done = std::move(done)](const std::optional<std::string>& bytes) {
         if (!bytes || bytes->size() < sql_header_bytes + 5)
@@ -83,28 +83,28 @@ void sql_dispatcher::ask_to_prepare(
         if ((*bytes)[sql_header_bytes] == '\xff')
           return done(read_sql_error(bytes->substr(sql_header_bytes)));
         x.ask(
-          static_cast<char>(sql_command::close_statement)
+          static_cast<char>(command::close_statement)
             + bytes->substr(sql_header_bytes + 1, 4),
           0, [done](const auto&) { done(std::nullopt); });
       };
   enter(
-    x, [this, &x, close,
-        payload = static_cast<char>(sql_command::prepare) + std::string{text}] {
+    x,
+    [this, &x, close, payload = static_cast<char>(command::prepare) + std::string{text}] {
       last_at_ = nullptr;
       x.ask(payload, own_answer_max, close);
     });
 }
 
 /// Asked between the pieces of a statement, because a server limits only the time of each.
-std::optional<sql_error> sql_dispatcher::reason_to_stop() const {
+std::optional<sql_error> dispatcher::reason_to_stop() const {
   if (is_interrupted_)
     return sql_interrupted();
   if (plan_.time_max.count() > 0 && groups_.now() - now_.since > plan_.time_max)
-    return sql_out_of_time(session().syntax().is_mysql);
+    return out_of_time(session().syntax().is_mysql);
   return std::nullopt;
 }
 
-void sql_dispatcher::run(batch x, outcome_step done) {
+void dispatcher::run(batch x, outcome_step done) {
   auto firsts = std::vector<std::size_t>{};
   for (std::size_t i = 0; i < x.orders.size(); ++i) {
     const auto is_new = std::ranges::none_of(firsts, [&x, i](std::size_t k) {
@@ -123,7 +123,7 @@ void sql_dispatcher::run(batch x, outcome_step done) {
 }
 
 /// @pre the branches of a parallel batch have been entered.
-void sql_dispatcher::run_next(const std::shared_ptr<batch_run>& all, std::size_t from) {
+void dispatcher::run_next(const std::shared_ptr<batch_run>& all, std::size_t from) {
   const auto& orders = all->what.orders;
   while (all->what.skips && from < orders.size() && all->what.skips(from))
     ++from;
@@ -155,7 +155,7 @@ void sql_dispatcher::run_next(const std::shared_ptr<batch_run>& all, std::size_t
   };
   const auto send = [all, at, from, take] {
     at->ask(
-      sql_query_payload(all->what.orders[from].text),
+      query_payload(all->what.orders[from].text),
       all->what.bytes_max - std::min(all->bytes, all->what.bytes_max), take,
       all->what.is_of_client);
   };
@@ -166,12 +166,12 @@ void sql_dispatcher::run_next(const std::shared_ptr<batch_run>& all, std::size_t
 }
 
 /// The next piece would remove those of the last one.
-void sql_dispatcher::gather_warnings(sql_branch& at, step then) {
+void dispatcher::gather_warnings(sql::branch& at, step then) {
   const auto count = now_.warnings.rows.size();
   if (count >= warnings_max)
     return then();
   at.ask(
-    sql_query_payload("SHOW WARNINGS"), own_answer_max,
+    query_payload("SHOW WARNINGS"), own_answer_max,
     [this, then = std::move(then)](const std::optional<std::string>& bytes) {
       auto x = result_in(bytes, own_answer_max);
       auto& all = now_.warnings;
@@ -179,7 +179,7 @@ void sql_dispatcher::gather_warnings(sql_branch& at, step then) {
         all.columns = std::move(x.columns);
       for (auto& row : x.rows) {
         if (row.back())
-          row.back() = sql_without_slots(*row.back(), plan_.name);
+          row.back() = without_slots(*row.back(), plan_.name);
         if (all.rows.size() < warnings_max)
           all.rows.push_back(std::move(row));
       }
@@ -188,7 +188,7 @@ void sql_dispatcher::gather_warnings(sql_branch& at, step then) {
 }
 
 /// Finds the value of LAST_INSERT_ID(): the newest one that troupe or a server has generated.
-void sql_dispatcher::find_insert_id(
+void dispatcher::find_insert_id(
   std::size_t from, std::function<void(std::uint64_t)> done) {
   while (from < branches_.size() && branches_[from]->ids.newest() <= insert_id_stamp_)
     ++from;
@@ -197,7 +197,7 @@ void sql_dispatcher::find_insert_id(
   auto* at = branches_[from].get();
   ask(
     *at, "SELECT LAST_INSERT_ID() LIMIT 1",
-    [this, at, from, done = std::move(done)](const sql_result& x) {
+    [this, at, from, done = std::move(done)](const query_result& x) {
       if (x.failure)
         return fail(*x.failure);
       const auto text = x.rows.empty() ? std::string{} : x.rows[0][0].value_or("");
@@ -213,11 +213,11 @@ void sql_dispatcher::find_insert_id(
 }
 
 /// Gives that value to a branch, for a statement that may read or change it.
-void sql_dispatcher::give_insert_id(sql_branch& to, const step& then) {
+void dispatcher::give_insert_id(sql::branch& to, const step& then) {
   find_insert_id(0, [this, &to, then](std::uint64_t id) {
     ask(
       to, "DO LAST_INSERT_ID(" + std::to_string(id) + ")",
-      [this, &to, then, id](const sql_result& x) {
+      [this, &to, then, id](const query_result& x) {
         to.ids.add(id, insert_id_stamp_);
         if (x.failure)
           return fail(*x.failure);
@@ -226,4 +226,4 @@ void sql_dispatcher::give_insert_id(sql_branch& to, const step& then) {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

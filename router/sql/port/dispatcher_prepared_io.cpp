@@ -1,11 +1,11 @@
 // Prepared statements. A plain one is prepared in each group that executes it. Any other is
-// prepared on the models, and executed as a text with its values. Part of `sql_dispatcher`.
+// prepared on the models, and executed as a text with its values. Part of `dispatcher`.
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 
 #include <boost/asio/post.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -14,7 +14,7 @@ constexpr std::size_t bulk_turn_max = 200;
 
 } // namespace
 
-void sql_dispatcher::take_prepared_command() {
+void dispatcher::take_prepared_command() {
   number_ = session().read(payload_).prepared;
   prepared_ = statements_.find(number_);
   for (const auto& x : branches_) // It may have been prepared before there was a map.
@@ -24,21 +24,21 @@ void sql_dispatcher::take_prepared_command() {
   plan_ = {};
   now_.is_payload = true;
   now_.touched_before = touched_.size();
-  if (command_ == sql_command::close_statement)
+  if (command_ == command::close_statement)
     return close_prepared(0);
-  const auto pass_to = [this](sql_branch& to) {
+  const auto pass_to = [this](sql::branch& to) {
     enter(to, [this, &to] { pass(to, payload_, [this] { passed(); }); });
   };
   if (prepared_ == nullptr)
     return pass_to(*leader_); // Its session has the error.
   auto& at = *branch_of(prepared_->group);
   const auto& text = at.session().prepared(number_)->text;
-  if (command_ == sql_command::reset_statement)
+  if (command_ == command::reset_statement)
     statements_.reset(*prepared_);
-  if (command_ == sql_command::reset_statement || command_ == sql_command::fetch)
+  if (command_ == command::reset_statement || command_ == command::fetch)
     return pass_to(at);
   const auto is_mapped = prepared_->mapped_in == groups_.map().version;
-  if (command_ != sql_command::long_data) {
+  if (command_ != command::long_data) {
     now_.text = text;
     return is_mapped ? put_parameters() : begin_statement(text, true);
   }
@@ -49,12 +49,12 @@ void sql_dispatcher::take_prepared_command() {
   prepared_->mapped_in = groups_.map().version;
   statements_.keep_long_data(*prepared_, payload_, size_);
   if (size_ > payload_.size())
-    return fail(sql_too_many_values());
+    return fail(too_many_values());
   conclude(false);
 }
 
 // What troupe refuses may depend on the values, so it refuses when they come.
-void sql_dispatcher::prepare() {
+void dispatcher::prepare() {
   if (size_ > payload_.size() && plan_.what != kind::plain)
     return fail(sql_refusal("The statement is too long", "Prepare a shorter one"));
   auto databases = std::move(plan_.databases);
@@ -73,7 +73,7 @@ void sql_dispatcher::prepare() {
 }
 
 /// Returns false if its long data has gone to another group.
-bool sql_dispatcher::share_prepared(sql_branch& to) {
+bool dispatcher::share_prepared(sql::branch& to) {
   const auto has_sent_data = std::exchange(prepared_->has_sent_data, false);
   auto* from = branch_of(std::exchange(prepared_->group, to.group()));
   prepared_->parameters.types.clear(); // The session learns newer ones.
@@ -90,7 +90,7 @@ bool sql_dispatcher::share_prepared(sql_branch& to) {
   return !has_sent_data;
 }
 
-void sql_dispatcher::close_prepared(std::size_t from) {
+void dispatcher::close_prepared(std::size_t from) {
   while (from < branches_.size()
          && branches_[from]->session().prepared(number_) == nullptr)
     ++from;
@@ -99,16 +99,16 @@ void sql_dispatcher::close_prepared(std::size_t from) {
     statements_.close(number_);
     return conclude(false);
   }
-  auto payload = std::string{static_cast<char>(sql_command::close_statement)};
+  auto payload = std::string{static_cast<char>(command::close_statement)};
   put_sql_integer(payload, number_, 4);
   branches_[from]->ask(
     payload, 0, [this, from](const auto&) { close_prepared(from + 1); });
 }
 
-void sql_dispatcher::put_parameters() {
+void dispatcher::put_parameters() {
   prepared_->mapped_in = groups_.map().version;
   if (size_ > payload_.size())
-    return fail(sql_too_many_values());
+    return fail(too_many_values());
   auto texts = statements_.bind(
     *prepared_, *branch_of(prepared_->group)->session().prepared(number_), payload_,
     session().syntax());
@@ -121,7 +121,7 @@ void sql_dispatcher::put_parameters() {
   begin_statement(texts_.front(), false);
 }
 
-void sql_dispatcher::plan_bulk() {
+void dispatcher::plan_bulk() {
   if (pending_)
     return fail(*std::exchange(pending_, std::nullopt));
   const auto again = guarded([this] {
@@ -143,4 +143,4 @@ void sql_dispatcher::plan_bulk() {
   execute_pieces();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

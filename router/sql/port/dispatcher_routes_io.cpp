@@ -1,5 +1,5 @@
 // Finds the groups of a statement, and passes one on that needs no change. Part of
-// `sql_dispatcher`.
+// `dispatcher`.
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -37,10 +37,10 @@ sql_error group_is_silent(std::string_view group) {
 }
 
 /// Whether an error of it means that it has had no effect.
-bool fails_as_a_whole(std::string_view text, const sql_syntax& syntax) {
+bool fails_as_a_whole(std::string_view text, const sql::syntax& syntax) {
   const auto x = read_sql_statement(text, syntax);
   return !x.has(sql_many)
-         && (x.verb == sql_verb::select || x.verb == sql_verb::write || x.verb == sql_verb::show || x.has(sql_locks_tables));
+         && (x.verb == sql::verb::select || x.verb == sql::verb::write || x.verb == sql::verb::show || x.has(sql_locks_tables));
 }
 
 } // namespace
@@ -48,7 +48,7 @@ bool fails_as_a_whole(std::string_view text, const sql_syntax& syntax) {
 // -- groups
 
 /// Null if the supervisor has not told of the group yet.
-sql_branch* sql_dispatcher::branch_of(std::string_view group) {
+sql::branch* dispatcher::branch_of(std::string_view group) {
   for (const auto& x : branches_)
     if (x->group() == group)
       return x.get();
@@ -56,12 +56,12 @@ sql_branch* sql_dispatcher::branch_of(std::string_view group) {
   if (found == nullptr)
     return nullptr;
   branches_.push_back(
-    std::make_unique<sql_branch>(*this, *client_, *found, std::string{group}, login_));
+    std::make_unique<sql::branch>(*this, *client_, *found, std::string{group}, login_));
   return branches_.back().get();
 }
 
 /// For statements without tables.
-sql_branch& sql_dispatcher::home() {
+sql::branch& dispatcher::home() {
   const auto group
     = database_.empty() ? std::nullopt : groups_.places().find(database_).group;
   auto* found = group ? branch_of(*group) : home_;
@@ -69,14 +69,14 @@ sql_branch& sql_dispatcher::home() {
   return *home_;
 }
 
-bool sql_dispatcher::uses_held() const {
+bool dispatcher::uses_held() const {
   const auto& held = groups_.map().held;
   return !held.empty() && std::ranges::any_of(touched_, [&held](const auto& x) {
     return held.contains(x);
   });
 }
 
-void sql_dispatcher::map_changed() {
+void dispatcher::map_changed() {
   const auto* former = is_direct_ ? leader_ : home_;
   const auto group = groups_.map().group_of(database());
   if (former == nullptr || group.empty() || group == former->group())
@@ -89,7 +89,7 @@ void sql_dispatcher::map_changed() {
 }
 
 /// Returns false if the statement waits, or is refused.
-bool sql_dispatcher::add_target(std::string_view schema) {
+bool dispatcher::add_target(std::string_view schema) {
   if (auto doubt = groups_.places().doubt(schema)) {
     groups_.list_schemas(guarded([this, why = std::move(*doubt)] { wait(why); }));
     return false;
@@ -122,7 +122,7 @@ bool sql_dispatcher::add_target(std::string_view schema) {
 
 /// Returns false if the statement waits for a move, or is refused.
 /// @pre each target has a branch.
-bool sql_dispatcher::admits_targets() {
+bool dispatcher::admits_targets() {
   const auto& map = groups_.map();
   // A move waits for those who use its schemas already. Its fence would not stop CREATE TABLE.
   const auto may_wait
@@ -134,7 +134,7 @@ bool sql_dispatcher::admits_targets() {
       return false;
     }
     if (transaction_.is_newer_than_snapshot(x.schema, x.branch->group())) {
-      roll_back_all([this, why = sql_moved_in_transaction(x.schema)] { fail(why); });
+      roll_back_all([this, why = moved_in_transaction(x.schema)] { fail(why); });
       return false;
     }
     if (const auto why = check_session(x)) {
@@ -149,7 +149,7 @@ bool sql_dispatcher::admits_targets() {
 }
 
 /// An error if the session has something in another group that would apply on a single server.
-std::optional<sql_error> sql_dispatcher::check_session(const target& x) const {
+std::optional<sql_error> dispatcher::check_session(const target& x) const {
   for (const auto& other : branches_) {
     const auto& setting = other->session().local_setting();
     if (other.get() != x.branch && !setting.empty())
@@ -172,20 +172,20 @@ std::optional<sql_error> sql_dispatcher::check_session(const target& x) const {
 }
 
 /// Begins the statement again when something may have changed.
-void sql_dispatcher::wait(const sql_error& otherwise) {
+void dispatcher::wait(const sql_error& otherwise) {
   touched_.resize(std::min(touched_.size(), now_.touched_before));
   if (groups_.now() - now_.since >= groups_.config().wait_max)
     return fail(otherwise);
   groups_.later(guarded([this] { route(); }));
 }
 
-bool sql_dispatcher::can_be_repeated() const {
-  return command_ == sql_command::prepare || !plan_.pieces.empty()
-         || plan_.what == kind::use || fails_as_a_whole(own_text(), session().syntax());
+bool dispatcher::can_be_repeated() const {
+  return command_ == command::prepare || !plan_.pieces.empty() || plan_.what == kind::use
+         || fails_as_a_whole(own_text(), session().syntax());
 }
 
 /// A move fences its source before the map changes. So the statement may have met the fence.
-void sql_dispatcher::repeat_or_fail(const sql_error& why) {
+void dispatcher::repeat_or_fail(const sql_error& why) {
   if (!is_sql_missing_schema(why.code) || now_.has_sent || !can_be_repeated() || pending_)
     return fail(why);
   groups_.list_schemas(guarded([this, why] {
@@ -201,10 +201,10 @@ void sql_dispatcher::repeat_or_fail(const sql_error& why) {
 // -- statements that stay as they are
 
 /// Null: the statement waits, or is refused.
-sql_branch* sql_dispatcher::choose_for_plain() {
+sql::branch* dispatcher::choose_for_plain() {
   const auto is_use = plan_.what == kind::use;
   if (is_use && !groups_.map().database_of(plan_.name).empty()) {
-    fail(sql_slot_is_hidden());
+    fail(slot_is_hidden());
     return nullptr;
   }
   if (is_use && !is_sql_server_database(plan_.name) && !add_target(plan_.name))
@@ -234,19 +234,19 @@ sql_branch* sql_dispatcher::choose_for_plain() {
     return branch_of(prepared_->group);
   if (plan_.uses_variables && variables_at_ != nullptr)
     return variables_at_;
-  if (command_ == sql_command::ping)
+  if (command_ == command::ping)
     return leader_;
   return plan_.asks_last && last_at_ != nullptr ? last_at_ : &home();
 }
 
 /// Reads global tables in a slot while their home has no master. False: no slot has one either.
-bool sql_dispatcher::reads_a_copy() {
+bool dispatcher::reads_a_copy() {
   const auto& map = groups_.map();
   const auto* sharded = targets_.empty() ? nullptr : map.find(targets_.front().schema);
   if (sharded == nullptr || prepared_ != nullptr)
     return false;
   for (std::uint32_t i = 0; i < sharded->slots; ++i) {
-    const auto schema = sql_slot_schema(targets_.front().schema, i, sharded->slots);
+    const auto schema = slot_schema(targets_.front().schema, i, sharded->slots);
     auto* group = groups_.find(map.group_of(schema));
     if (group == nullptr || !group->group().roles().master)
       continue;
@@ -260,7 +260,7 @@ bool sql_dispatcher::reads_a_copy() {
   return false;
 }
 
-void sql_dispatcher::execute_plain() {
+void dispatcher::execute_plain() {
   auto* to = choose_for_plain();
   if (to == nullptr)
     return;
@@ -276,7 +276,7 @@ void sql_dispatcher::execute_plain() {
       "Put their values into the statement, or use another connection"));
   if (transaction_.is_beyond(to->group())) {
     if (plan_.may_end)
-      return fail(sql_may_end_unseen());
+      return fail(may_end_unseen());
     if (plan_.enables_autocommit && !is_autocommit())
       return commit_first([this] { route(); });
     if (plan_.commits)
@@ -287,7 +287,7 @@ void sql_dispatcher::execute_plain() {
     && read_sql_statement(own_text(), session().syntax()).has(sql_locks_tables)) {
     if (has_table_locks() && branches_.size() > 1)
       return commit_implicitly(*to, [this] { unlock_all([this] { route(); }); });
-    has_listed_locks_ = sql_words{own_text(), session().syntax()}.next().is("lock");
+    has_listed_locks_ = lexer{own_text(), session().syntax()}.next().is("lock");
   }
   if (!admits_targets())
     return;
@@ -301,14 +301,14 @@ void sql_dispatcher::execute_plain() {
     return;
   if (needs_watch(*to))
     return watch_function(*to);
-  if (plan_.uses_variables && command_ != sql_command::prepare)
+  if (plan_.uses_variables && command_ != command::prepare)
     variables_at_ = to;
   if (!plan_.asks_insert_id || (branches_.size() == 1 && insert_id_stamp_ == 0))
     return pass_plain(*to);
   give_insert_id(*to, [this, to] { pass_plain(*to); });
 }
 
-void sql_dispatcher::pass_plain(sql_branch& to) {
+void dispatcher::pass_plain(sql::branch& to) {
   join({&to}, false, [this, &to](const std::optional<sql_error>& why) {
     if (why)
       return fail(*why);
@@ -319,9 +319,9 @@ void sql_dispatcher::pass_plain(sql_branch& to) {
     if (home_ == &to)
       to.session().use(database_);
     const auto part = relay_part();
-    const auto has_status
-      = command_ == sql_command::query || command_ == sql_command::ping
-        || command_ == sql_command::use_database || command_ == sql_command::execute;
+    const auto has_status = command_ == command::query || command_ == command::ping
+                            || command_ == command::use_database
+                            || command_ == command::execute;
     now_.uses_relay = !now_.is_payload
                       || (part.status_mask != 0 && has_status && size_ < sql_payload_max);
     if (now_.uses_relay)
@@ -350,12 +350,12 @@ void sql_dispatcher::pass_plain(sql_branch& to) {
     if (now_.is_payload)
       pass(to, payload_, then);
     else
-      pass(to, sql_query_payload(own_text()), then);
+      pass(to, query_payload(own_text()), then);
   });
 }
 
 /// @pre `to` is the leader.
-void sql_dispatcher::pass(sql_branch& to, std::string_view payload, step then) {
+void dispatcher::pass(sql::branch& to, std::string_view payload, step then) {
   if (last_at_ != &to)
     to.session().take_over(last_);
   active_ = last_at_ = &to;
@@ -371,14 +371,14 @@ void sql_dispatcher::pass(sql_branch& to, std::string_view payload, step then) {
 }
 
 /// Ends a statement whose answer a server has given.
-void sql_dispatcher::passed() {
+void dispatcher::passed() {
   review(now_.ending.error != 0, leader_, [this](const std::optional<sql_error>& why) {
     if (why)
       return now_.has_sent ? end(nullptr) : fail(*why);
     if (now_.swallowed)
       return repeat_or_fail(*now_.swallowed);
     const auto number = session().next_prepared() - 1;
-    if (command_ == sql_command::prepare && now_.ending.error == 0)
+    if (command_ == command::prepare && now_.ending.error == 0)
       if (const auto* there = session().prepared(number))
         statements_.add(
           number, {leader_->group(),
@@ -390,4 +390,4 @@ void sql_dispatcher::passed() {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,4 +1,4 @@
-// Executes the pieces of a statement on tables of the map. Part of `sql_dispatcher`.
+// Executes the pieces of a statement on tables of the map. Part of `dispatcher`.
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
@@ -9,41 +9,39 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 // Of the answer to a prepare, which has a definition for each column.
 constexpr std::size_t prepared_answer_max = std::size_t{4} << 20;
 
-std::string payload_about(sql_command command, std::string_view prepared_answer) {
+std::string payload_about(sql::command command, std::string_view prepared_answer) {
   return std::string{static_cast<char>(command)}.append(
     prepared_answer.substr(sql_header_bytes + 1, 4));
 }
 
 /// Where a write to several slots changes rows is known only afterwards.
-sql_access::kind access_of(const sql_plan& x, std::string_view schema) {
+sql_access::kind access_of(const plan& x, std::string_view schema) {
   using kind = sql_access::kind;
-  if (x.what == sql_plan::kind::copies)
+  if (x.what == plan::kind::copies)
     return schema == x.name ? kind::original : kind::copy;
-  if (x.what == sql_plan::kind::one && x.writes)
+  if (x.what == plan::kind::one && x.writes)
     return kind::write;
-  return x.what == sql_plan::kind::write ? kind::search
-         : x.locks                       ? kind::lock
-                                         : kind::read;
+  return x.what == plan::kind::write ? kind::search : x.locks ? kind::lock : kind::read;
 }
 
 } // namespace
 
-std::vector<sql_branch*> sql_dispatcher::branches_of_targets() const {
-  auto result = std::vector<sql_branch*>{};
+std::vector<sql::branch*> dispatcher::branches_of_targets() const {
+  auto result = std::vector<sql::branch*>{};
   for (const auto& x : targets_)
     if (std::ranges::count(result, x.branch) == 0)
       result.push_back(x.branch);
   return result;
 }
 
-void sql_dispatcher::execute_pieces() {
+void dispatcher::execute_pieces() {
   if (in_transaction() && plan_.commits)
     return commit_implicitly(home(), [this] { route(); });
   if (plan_.what == kind::lock_tables && has_table_locks())
@@ -104,7 +102,7 @@ void sql_dispatcher::execute_pieces() {
   });
 }
 
-void sql_dispatcher::note_ids(const sql_ending& x) {
+void dispatcher::note_ids(const sql_ending& x) {
   // The assigned value may be 0, and an id counts as generated only for a new row.
   if (plan_.assigns_insert_id && (x.insert_id == 0 || last_.row_count != 1))
     return leader_->ids.add(x.insert_id, stamp_);
@@ -125,7 +123,7 @@ void sql_dispatcher::note_ids(const sql_ending& x) {
 // -- reads
 
 /// @pre its branch is the leader.
-void sql_dispatcher::pass_piece(std::size_t i, sql_relay_part part, step then) {
+void dispatcher::pass_piece(std::size_t i, sql_relay_part part, step then) {
   auto* at = targets_[i].branch;
   const auto& text = plan_.pieces[i].text;
   part.database = plan_.name;
@@ -134,11 +132,11 @@ void sql_dispatcher::pass_piece(std::size_t i, sql_relay_part part, step then) {
   part.to_binary = part.to_binary && !is_native;
   if (!is_native) {
     relay_.begin_part(part);
-    return pass(*at, sql_query_payload(text), std::move(then));
+    return pass(*at, query_payload(text), std::move(then));
   }
   last_at_ = nullptr;
   at->ask(
-    static_cast<char>(sql_command::prepare) + text, prepared_answer_max,
+    static_cast<char>(command::prepare) + text, prepared_answer_max,
     [this, at, part, then = std::move(then)](const std::optional<std::string>& bytes) {
       if (!bytes || bytes->size() < sql_header_bytes + 5)
         return fail(sql_too_long());
@@ -146,17 +144,17 @@ void sql_dispatcher::pass_piece(std::size_t i, sql_relay_part part, step then) {
         return end_reading(read_sql_error(bytes->substr(sql_header_bytes)), {});
       relay_.begin_part(part);
       // No cursor, and one iteration.
-      const auto execution = payload_about(sql_command::execute, *bytes)
-                               .append({'\0', '\1', '\0', '\0', '\0'});
+      const auto execution
+        = payload_about(command::execute, *bytes).append({'\0', '\1', '\0', '\0', '\0'});
       pass(
         *at, execution,
-        [at, then, closing = payload_about(sql_command::close_statement, *bytes)] {
+        [at, then, closing = payload_about(command::close_statement, *bytes)] {
           at->ask(closing, 0, [then](const auto&) { then(); });
         });
     });
 }
 
-void sql_dispatcher::append_from(std::size_t i) {
+void dispatcher::append_from(std::size_t i) {
   if (const auto why = reason_to_stop())
     return end_reading(why, {});
   const auto is_last = i + 1 == targets_.size();
@@ -184,15 +182,15 @@ void sql_dispatcher::append_from(std::size_t i) {
   });
 }
 
-void sql_dispatcher::read_round(const sql_merge_round& round) {
+void dispatcher::read_round(const sql::merge_round& round) {
   if (const auto why = reason_to_stop())
     return end_reading(why, {});
-  const auto is_everywhere = round.at == sql_merge_round::where::slots;
+  const auto is_everywhere = round.at == sql::merge_round::where::slots;
   auto reads = batch{
     .is_parallel = !plan_.locks, // As for writes.
     .is_of_client = is_everywhere,
     .bytes_max = round.bytes_max,
-    .take = [this](std::size_t, sql_result x) {
+    .take = [this](std::size_t, query_result x) {
       merged_values_ += x.rows.size() * x.columns.size();
       return x.failure ? x.failure : plan_.merge->take(std::move(x));
     }};
@@ -208,7 +206,7 @@ void sql_dispatcher::read_round(const sql_merge_round& round) {
 }
 
 /// Ends a statement that has nothing to undo. `otherwise` answers it if there is no error.
-void sql_dispatcher::end_reading(const std::optional<sql_error>& why, step otherwise) {
+void dispatcher::end_reading(const std::optional<sql_error>& why, step otherwise) {
   review(
     why.has_value(), nullptr, [this, why, otherwise = std::move(otherwise)](const auto&) {
       if (why)
@@ -220,7 +218,7 @@ void sql_dispatcher::end_reading(const std::optional<sql_error>& why, step other
 
 // -- writes
 
-void sql_dispatcher::write_pieces() {
+void dispatcher::write_pieces() {
   const auto all = branches_of_targets();
   if (in_transaction() || !is_autocommit())
     return join(all, true, [this, all](const std::optional<sql_error>& refusal) {
@@ -228,7 +226,7 @@ void sql_dispatcher::write_pieces() {
         return fail(*refusal);
       auto marks = batch{};
       for (auto* x : all)
-        marks.orders.push_back({x, fmt::format("SAVEPOINT {}", sql_own_savepoint)});
+        marks.orders.push_back({x, fmt::format("SAVEPOINT {}", own_savepoint)});
       run(std::move(marks), [this](const std::optional<sql_error>& why) {
         if (why)
           return end_reading(why, {});
@@ -274,14 +272,14 @@ void sql_dispatcher::write_pieces() {
 
 /// Executes the pieces in the order of the slots, so that two such statements do not wait for
 /// each other in two groups.
-void sql_dispatcher::write_within(const outcome_step& done) {
+void dispatcher::write_within(const outcome_step& done) {
   const auto write_at = [this, done](const std::string& seconds) {
     const auto has_copies = plan_.what == kind::copies;
     const auto changes
       = std::make_shared<std::vector<sql_access>>(); // One for each group.
     auto writes = batch{.is_of_client = true};
     writes.skips = [this](std::size_t i) { return results_.skips(plan_, i); };
-    writes.take = [this, changes](std::size_t i, sql_result x) {
+    writes.take = [this, changes](std::size_t i, query_result x) {
       const auto change = sql_access{
         sql_access::kind::write, targets_[i].schema, targets_[i].branch->group()};
       auto why
@@ -297,7 +295,7 @@ void sql_dispatcher::write_within(const outcome_step& done) {
       const auto& text = plan_.pieces[i].text;
       writes.orders.push_back(
         {targets_[i].branch,
-         has_copies ? sql_at_time(text, seconds, session().syntax()) : text});
+         has_copies ? at_time(text, seconds, session().syntax()) : text});
     }
     run(std::move(writes), [this, changes, done](const std::optional<sql_error>& why) {
       if (!why)
@@ -310,7 +308,7 @@ void sql_dispatcher::write_within(const outcome_step& done) {
     return write_at({});
   ask(
     *targets_.front().branch, "SELECT CAST(@@timestamp AS DECIMAL(20, 6)) LIMIT 1",
-    [done, write_at](const sql_result& x) {
+    [done, write_at](const query_result& x) {
       if (x.failure || x.rows.empty())
         return done(x.failure.value_or(sql_lost_transaction("it has not told its time")));
       write_at(x.rows[0][0].value_or("0"));
@@ -318,15 +316,14 @@ void sql_dispatcher::write_within(const outcome_step& done) {
 }
 
 /// Within the client's transaction.
-void sql_dispatcher::undo_pieces(const sql_error& why) {
+void dispatcher::undo_pieces(const sql_error& why) {
   const auto all = branches_of_targets();
   for (const auto* x : all)
     if (transaction_.has_ended_in(x->group(), x->transaction()))
       return end_reading(why, {});
   auto undo = batch{};
   for (auto* x : all)
-    undo.orders.push_back(
-      {x, fmt::format("ROLLBACK TO SAVEPOINT {}", sql_own_savepoint)});
+    undo.orders.push_back({x, fmt::format("ROLLBACK TO SAVEPOINT {}", own_savepoint)});
   run(std::move(undo), [this, why](const std::optional<sql_error>& failure) {
     if (failure)
       return roll_back_all(
@@ -340,7 +337,7 @@ void sql_dispatcher::undo_pieces(const sql_error& why) {
   });
 }
 
-void sql_dispatcher::answer_write() {
+void dispatcher::answer_write() {
   auto result
     = sum_sql_writes(results_.answers, plan_.pieces.front().text, session().syntax());
   if (plan_.what == kind::copies) // Each copy has had the same.
@@ -353,11 +350,11 @@ void sql_dispatcher::answer_write() {
   answer(std::move(result));
 }
 
-void sql_dispatcher::lock_tables() {
+void dispatcher::lock_tables() {
   has_listed_locks_ = true;
   auto locks = batch{.is_of_client = true};
   auto all = branches_of_targets();
-  std::ranges::sort(all, {}, &sql_branch::group);
+  std::ranges::sort(all, {}, &sql::branch::group);
   for (auto* x : all) {
     auto text = std::string{};
     for (std::size_t i = 0; i < targets_.size(); ++i)
@@ -372,4 +369,4 @@ void sql_dispatcher::lock_tables() {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,4 +1,4 @@
-// Keeps the branches of a transaction together. Part of `sql_dispatcher`.
+// Keeps the branches of a transaction together. Part of `dispatcher`.
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/digits.hpp"
@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -19,33 +19,33 @@ constexpr auto write_counts_query
     "'Com_replace', 'Com_replace_select', 'Com_update', 'Com_update_multi', "
     "'Com_delete', 'Com_delete_multi')";
 
-sql_error lost_in(sql_branch& x) {
+sql_error lost_in(branch& x) {
   return x.executor().take_pending().value_or(
     sql_lost_transaction("in the group '" + x.group() + "'"));
 }
 
 } // namespace
 
-std::vector<sql_branch*> sql_dispatcher::joined() const {
-  auto result = std::vector<sql_branch*>{};
+std::vector<sql::branch*> dispatcher::joined() const {
+  auto result = std::vector<sql::branch*>{};
   for (const auto& x : branches_)
     if (transaction_.has_joined(x->group()))
       result.push_back(x.get());
   return result;
 }
 
-bool sql_dispatcher::has_table_locks() const {
+bool dispatcher::has_table_locks() const {
   return std::ranges::any_of(
     branches_, [](const auto& x) { return x->session().has_table_locks(); });
 }
 
 /// Returns false if the statement is refused.
-bool sql_dispatcher::admits_accesses(std::span<sql_access> all) {
+bool dispatcher::admits_accesses(std::span<sql_access> all) {
   if (
     (in_transaction() || !is_autocommit())
     && transaction_.locks_reads(session().settings()))
     for (auto& x : all)
-      if (x.what == sql_access::kind::read && command_ != sql_command::prepare)
+      if (x.what == sql_access::kind::read && command_ != command::prepare)
         x.what = sql_access::kind::lock;
   if (const auto why = transaction_.check(all, allows_several())) {
     fail(*why);
@@ -57,7 +57,7 @@ bool sql_dispatcher::admits_accesses(std::span<sql_access> all) {
 }
 
 /// Whether a write of a stored function would limit where the transaction may write.
-bool sql_dispatcher::needs_watch(const sql_branch& at) const {
+bool dispatcher::needs_watch(const sql::branch& at) const {
   return plan_.calls_function && !plan_.commits && !plan_.may_end && !now_.write_counts
          && !targets_.empty() && (in_transaction() || !is_autocommit())
          && groups_.all().size() > 1 && !allows_several() && !transaction_.is_read_only()
@@ -65,10 +65,10 @@ bool sql_dispatcher::needs_watch(const sql_branch& at) const {
 }
 
 /// Prepares `judge_function`, and begins the statement again.
-void sql_dispatcher::watch_function(sql_branch& at) {
+void dispatcher::watch_function(sql::branch& at) {
   auto marks = batch{
-    {{&at, "SAVEPOINT " + std::string{sql_own_savepoint}}, {&at, write_counts_query}}};
-  marks.take = [this](std::size_t, sql_result x) {
+    {{&at, "SAVEPOINT " + std::string{own_savepoint}}, {&at, write_counts_query}}};
+  marks.take = [this](std::size_t, query_result x) {
     now_.write_counts = std::move(x.rows);
     return x.failure;
   };
@@ -80,8 +80,8 @@ void sql_dispatcher::watch_function(sql_branch& at) {
 }
 
 /// Ends a statement that has called a stored function. Undoes it if that has written in a second group.
-void sql_dispatcher::judge_function() {
-  const auto judge = [this](const sql_result& x) {
+void dispatcher::judge_function() {
+  const auto judge = [this](const query_result& x) {
     constexpr auto counters = std::size_t{8}; // `sql_select_limit` can hide some.
     if (x.rows == now_.write_counts && x.rows.size() == counters)
       return passed();
@@ -98,7 +98,7 @@ void sql_dispatcher::judge_function() {
       = now_.warnings.rows.empty() ? std::string{} : print_sql_result(now_.warnings);
     if (last_.found_rows)
       return ask(*leader_, write_counts_query, judge);
-    ask(*leader_, "SELECT FOUND_ROWS() LIMIT 1", [this, judge](const sql_result& x) {
+    ask(*leader_, "SELECT FOUND_ROWS() LIMIT 1", [this, judge](const query_result& x) {
       if (!x.rows.empty())
         last_.found_rows = parse_sql_number(x.rows[0][0].value_or(""));
       ask(*leader_, write_counts_query, judge);
@@ -106,15 +106,15 @@ void sql_dispatcher::judge_function() {
   });
 }
 
-void sql_dispatcher::note_joined(sql_branch& x) {
+void dispatcher::note_joined(sql::branch& x) {
   if (x.transaction() != 0)
     transaction_.join(
       x.group(), x.transaction(), groups_.places().map(), x.session().settings());
 }
 
 /// Enters each, and lets it join the transaction if there is one. The first is then the leader.
-void sql_dispatcher::join(
-  std::vector<sql_branch*> all, bool needs_begin, outcome_step done) {
+void dispatcher::join(
+  std::vector<sql::branch*> all, bool needs_begin, outcome_step done) {
   if (all.empty())
     return done(std::nullopt);
   auto* x = all.back();
@@ -123,9 +123,7 @@ void sql_dispatcher::join(
   if (x->role != role_)
     orders.push_back({x, role_});
   const auto is_needed = needs_begin || transaction_.has_begun() || !targets_.empty();
-  if (
-    is_needed && !transaction_.has_joined(x->group())
-    && command_ != sql_command::prepare) {
+  if (is_needed && !transaction_.has_joined(x->group()) && command_ != command::prepare) {
     // Without a BEGIN, the session would not keep the connection that has its savepoints.
     const auto begins = needs_begin || transaction_.has_savepoints()
                         || (in_transaction() && is_autocommit());
@@ -151,15 +149,15 @@ void sql_dispatcher::join(
 /// roll back, because a server does not tell a commit from a rollback. `done` gets an error if
 /// the answer to the statement would hide that.
 /// @param executed_at the branch whose statement may have ended it on purpose. Null: none.
-void sql_dispatcher::review(
-  bool has_failed, const sql_branch* executed_at, outcome_step done) {
+void dispatcher::review(
+  bool has_failed, const sql::branch* executed_at, outcome_step done) {
   const auto has_chores = std::ranges::any_of(
     branches_, [](const auto& x) { return x->executor().has_chores(); });
   if (has_chores)
     return settle([this, has_failed, executed_at, done = std::move(done)] {
       review(has_failed, executed_at, done);
     });
-  sql_branch* ended = nullptr;
+  sql::branch* ended = nullptr;
   for (const auto& x : branches_) {
     if (!transaction_.has_ended_in(x->group(), x->transaction()))
       continue;
@@ -185,12 +183,12 @@ void sql_dispatcher::review(
   done(std::nullopt);
 }
 
-void sql_dispatcher::commit_all(outcome_step done) {
+void dispatcher::commit_all(outcome_step done) {
   for (const auto& x : branches_)
     if (transaction_.has_ended_in(x->group(), x->transaction()))
       return roll_back_all([why = lost_in(*x), done = std::move(done)] { done(why); });
   const auto commit = std::make_shared<sql_commit>(transaction_.commit());
-  auto steps = batch{.take = [commit](std::size_t i, const sql_result& x) {
+  auto steps = batch{.take = [commit](std::size_t i, const query_result& x) {
     return commit->take(i, x.failure);
   }};
   for (const auto& x : commit->steps())
@@ -211,9 +209,9 @@ void sql_dispatcher::commit_all(outcome_step done) {
     });
 }
 
-void sql_dispatcher::roll_back_all(step then) {
+void dispatcher::roll_back_all(step then) {
   auto rollbacks
-    = batch{.take = [](std::size_t, const sql_result&) { return std::nullopt; }};
+    = batch{.take = [](std::size_t, const query_result&) { return std::nullopt; }};
   for (const auto& x : branches_) {
     static_cast<void>(x->executor().take_pending());
     if (x->session().in_transaction())
@@ -236,7 +234,7 @@ void sql_dispatcher::roll_back_all(step then) {
 }
 
 /// For a statement that troupe has read completely, and before which a server commits.
-void sql_dispatcher::commit_first(step then) {
+void dispatcher::commit_first(step then) {
   if (!in_transaction())
     return then();
   commit_all([this, then = std::move(then)](const std::optional<sql_error>& why) {
@@ -247,27 +245,27 @@ void sql_dispatcher::commit_first(step then) {
 }
 
 /// The same for DDL and the like, before which a server commits only if it can parse them.
-void sql_dispatcher::commit_implicitly(sql_branch& parser, step then) {
+void dispatcher::commit_implicitly(sql::branch& parser, step then) {
   if (!in_transaction() || prepared_ != nullptr)
     return commit_first(std::move(then));
   if (plan_.may_end)
-    return fail(sql_may_end_unseen());
+    return fail(may_end_unseen());
   ask_to_prepare(
     parser, own_text(),
     [this, then = std::move(then)](const std::optional<sql_error>& failure) {
-      auto why = failure ? sql_failure_before_commit(*failure) : std::nullopt;
+      auto why = failure ? failure_before_commit(*failure) : std::nullopt;
       if (!why)
         return commit_first(then);
       // More statements may follow the body of a routine, and no server prepares several.
       const auto text = own_text();
       if (why->code == 1064 && text.find(';') < text.find_last_not_of("; \t\r\n"))
-        why = sql_may_end_unseen(" (" + why->text + ")");
+        why = may_end_unseen(" (" + why->text + ")");
       last_at_ = leader_;
       end_reading(why, {});
     });
 }
 
-void sql_dispatcher::unlock_all(step then) {
+void dispatcher::unlock_all(step then) {
   if (!has_table_locks())
     return then();
   commit_first([this, then = std::move(then)] {
@@ -288,7 +286,7 @@ void sql_dispatcher::unlock_all(step then) {
 // -- the client's statements
 
 // In a sharded database, only the first statement tells which group is needed.
-void sql_dispatcher::begin_transaction() {
+void dispatcher::begin_transaction() {
   if (in_transaction())
     return commit_first([this] { begin_transaction(); });
   if (has_table_locks())
@@ -297,7 +295,7 @@ void sql_dispatcher::begin_transaction() {
   const auto is_sharded = map.find(database_) != nullptr;
   transaction_.begin(
     std::string{own_text()}, plan_.is_read_only || session().is_read_only());
-  auto all = std::vector<sql_branch*>{};
+  auto all = std::vector<sql::branch*>{};
   if (!is_sharded || plan_.takes_snapshot)
     all.push_back(&home());
   if (plan_.takes_snapshot)
@@ -314,7 +312,7 @@ void sql_dispatcher::begin_transaction() {
   });
 }
 
-void sql_dispatcher::end_transaction() {
+void dispatcher::end_transaction() {
   pending_.reset();
   const auto all = joined();
   if (all.size() == 1)
@@ -338,7 +336,7 @@ void sql_dispatcher::end_transaction() {
     roll_back_all([then] { then(std::nullopt); });
 }
 
-void sql_dispatcher::pass_savepoint() {
+void dispatcher::pass_savepoint() {
   if (!in_transaction() && is_autocommit())
     return pass_plain(home());
   auto all = joined();
@@ -364,4 +362,4 @@ void sql_dispatcher::pass_savepoint() {
   });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

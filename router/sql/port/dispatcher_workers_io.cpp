@@ -1,4 +1,4 @@
-// The plans and merges that take too long for the loop. Part of `sql_dispatcher`.
+// The plans and merges that take too long for the loop. Part of `dispatcher`.
 #include "actors/net/connection_failure.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
@@ -8,10 +8,10 @@
 #include <string>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 // Either takes some milliseconds.
-bool sql_dispatcher::is_long_work() const {
+bool dispatcher::is_long_work() const {
   constexpr auto text_bytes_max = std::size_t{32} << 10;
   constexpr auto values_max = std::size_t{10'000};
   return (now_.text.size() > text_bytes_max || merged_values_ > values_max)
@@ -19,7 +19,7 @@ bool sql_dispatcher::is_long_work() const {
 }
 
 /// @pre `work` owns all that it uses, because the client may leave meanwhile.
-void sql_dispatcher::in_worker(std::function<void()> work, step then) {
+void dispatcher::in_worker(std::function<void()> work, step then) {
   groups_.in_worker(
     std::move(work), [weak = weak_from_this(), then = std::move(then)](bool has_run) {
       const auto self = weak.lock();
@@ -33,11 +33,11 @@ void sql_dispatcher::in_worker(std::function<void()> work, step then) {
     });
 }
 
-void sql_dispatcher::plan_in_worker() {
+void dispatcher::plan_in_worker() {
   // The statements of one query share a copy.
-  if (!worker_text_ || command_ != sql_command::query)
+  if (!worker_text_ || command_ != command::query)
     worker_text_ = std::make_shared<const std::string>(now_.text);
-  const auto made = std::make_shared<sql_plan>();
+  const auto made = std::make_shared<plan>();
   const auto map = groups_.places().map();
   in_worker(
     [made, map, text = worker_text_, size = now_.text.size(), terms = context(),
@@ -53,10 +53,10 @@ void sql_dispatcher::plan_in_worker() {
     });
 }
 
-void sql_dispatcher::merge_round() {
+void dispatcher::merge_round() {
   struct outcome {
-    std::optional<sql_merge_round> round;
-    sql_result rows;
+    std::optional<sql::merge_round> round;
+    query_result rows;
   };
   const auto x = std::make_shared<outcome>();
   const auto work = [x, merge = plan_.merge] {
@@ -77,4 +77,4 @@ void sql_dispatcher::merge_round() {
   proceed();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

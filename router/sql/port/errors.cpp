@@ -7,12 +7,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 /// @param info "Rows matched: 1  Changed: 0  Warnings: 1", in any language.
-bool sql_has_matched(std::string_view info) {
+bool has_matched(std::string_view info) {
   const auto first = info.find_first_of("0123456789");
   return first != info.npos && info[first] != '0';
 }
@@ -34,10 +34,10 @@ bool is_sql_missing_schema(std::uint16_t code) {
   return code == unknown_database || code == unknown_table || code == invalid_view;
 }
 
-std::optional<sql_error> sql_failure_of_other_slot(const sql_result& x) {
+std::optional<sql_error> failure_of_other_slot(const query_result& x) {
   // A constraint fails only for a row that it has tried to change, and IGNORE makes that a warning.
   const auto has_tried
-    = x.failure ? x.failure->state == "23000" : x.affected > 0 || sql_has_matched(x.info);
+    = x.failure ? x.failure->state == "23000" : x.affected > 0 || has_matched(x.info);
   if (!has_tried)
     return x.failure;
   return sql_refusal(
@@ -47,7 +47,7 @@ std::optional<sql_error> sql_failure_of_other_slot(const sql_result& x) {
 
 sql_error sql_interrupted() { return {1317, "70100", "Query execution was interrupted"}; }
 
-sql_error sql_out_of_time(bool is_mysql) {
+sql_error out_of_time(bool is_mysql) {
   if (is_mysql)
     return {
       3024, "HY000",
@@ -55,7 +55,7 @@ sql_error sql_out_of_time(bool is_mysql) {
   return {1969, "70100", "Query execution was interrupted (max_statement_time exceeded)"};
 }
 
-std::optional<sql_error> sql_failure_before_commit(const sql_error& x) {
+std::optional<sql_error> failure_before_commit(const sql_error& x) {
   // The table exists, is forbidden, or is missing. Such statements cannot be prepared.
   constexpr auto after_parser = std::array{1050, 1142, 1146, 1295};
   // The syntax, an unknown type, a lost transaction.
@@ -64,22 +64,22 @@ std::optional<sql_error> sql_failure_before_commit(const sql_error& x) {
     return std::nullopt;
   return std::ranges::count(without_commit, x.code) > 0
            ? x
-           : sql_may_end_unseen(fmt::format(" ({})", x.text));
+           : may_end_unseen(fmt::format(" ({})", x.text));
 }
 
-sql_error sql_may_end_unseen(std::string_view detail) {
+sql_error may_end_unseen(std::string_view detail) {
   return sql_refusal(
     fmt::format(
       "This statement may end the transaction in only one of its groups{}", detail),
     "Send COMMIT or ROLLBACK before it");
 }
 
-sql_error sql_slot_is_hidden() {
+sql_error slot_is_hidden() {
   return sql_refusal(
     "This schema is a part of a sharded database", "Use the name of that database");
 }
 
-sql_error sql_moved_in_transaction(std::string_view schema) {
+sql_error moved_in_transaction(std::string_view schema) {
   return {
     1213, "40001",
     fmt::format(
@@ -88,4 +88,4 @@ sql_error sql_moved_in_transaction(std::string_view schema) {
       schema)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

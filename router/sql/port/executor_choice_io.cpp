@@ -1,11 +1,11 @@
-// Chooses the server for a command, and sets up its connection. Part of `sql_executor`.
+// Chooses the server for a command, and sets up its connection. Part of `executor`.
 #include "router/sql/port/executor_io.hpp"
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/queries.hpp"
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -15,7 +15,7 @@ constexpr auto unknown_database = std::uint16_t{1049};
 
 /// Chooses between master and slave, and leaves connections to servers whose role has
 /// changed. Null: `work` is called again later, or the command is refused.
-sql_executor::slot* sql_executor::choose() {
+executor::slot* executor::choose() {
   if (
     writer_.connection && !session_.keeps_writer()
     && writer_.connection->server() != servers_.group().roles().master)
@@ -24,7 +24,7 @@ sql_executor::slot* sql_executor::choose() {
   if (place_ == sql_place::conflict || (place_ == sql_place::snapshot && use_master_)) {
     servers_.keep_transactions(credentials().user);
     session_.abort_transaction();
-    refuse(sql_lost_snapshot());
+    refuse(lost_snapshot());
     return nullptr;
   }
   if (place_ == sql_place::snapshot)
@@ -56,7 +56,7 @@ sql_executor::slot* sql_executor::choose() {
   return knows_needed_writes(!tables.missing) ? choose_reader() : nullptr;
 }
 
-sql_executor::slot* sql_executor::choose_reader() {
+executor::slot* executor::choose_reader() {
   const auto* present = reader_.connection.get();
   const auto reader = servers_.reader_for(wish_.own, present);
   if (reader && present != nullptr && present->server() != *reader)
@@ -65,19 +65,19 @@ sql_executor::slot* sql_executor::choose_reader() {
 }
 
 /// Puts the writes that the read must see into `wish_`. False: the master is asked for them.
-bool sql_executor::knows_needed_writes(bool may_guess) {
+bool executor::knows_needed_writes(bool may_guess) {
   if (std::exchange(knows_writes_, true))
     return true;
   const auto level = session_.reads_of(request_, servers_.config().reads);
   if (
     level == sql_reads::any
     || (level == sql_reads::own && session_.position() != nullptr)) {
-    wish_.own = level == sql_reads::any ? sql_position{} : *session_.position();
+    wish_.own = level == sql_reads::any ? sql::position{} : *session_.position();
     return true;
   }
   if (may_guess && guesses_needed_writes())
     return true;
-  servers_.ask_newest([self = shared_from_this()](const sql_position* newest) {
+  servers_.ask_newest([self = shared_from_this()](const sql::position* newest) {
     self->take_newest(newest);
     self->work();
   });
@@ -86,7 +86,7 @@ bool sql_executor::knows_needed_writes(bool may_guess) {
 
 /// While writes are rare, a slave executes the read while the master is asked. The client gets
 /// the answer only if the master has had no write that the slave might have lacked.
-bool sql_executor::guesses_needed_writes() {
+bool executor::guesses_needed_writes() {
   const auto* last = servers_.steady_position();
   if (
     last == nullptr || session_.in_transaction()
@@ -95,14 +95,14 @@ bool sql_executor::guesses_needed_writes() {
   wish_.own = *last;
   guess_ = guess::unchecked;
   servers_.ask_newest(
-    [self = shared_from_this(), command = commands_](const sql_position* newest) {
+    [self = shared_from_this(), command = commands_](const position* newest) {
       if (self->commands_ == command && self->is_busy_ && !self->has_left())
         self->check_guess(newest);
     });
   return true;
 }
 
-void sql_executor::check_guess(const sql_position* newest) {
+void executor::check_guess(const position* newest) {
   const auto is_right = newest != nullptr && wish_.own.covers(*newest);
   const auto is_at_slave = active_ == &reader_ && sent_;
   guess_ = is_right || !is_at_slave ? guess::right : guess::wrong;
@@ -117,7 +117,7 @@ void sql_executor::check_guess(const sql_position* newest) {
   answer_moved(*connection);
 }
 
-void sql_executor::take_newest(const sql_position* newest) {
+void executor::take_newest(const position* newest) {
   if (newest != nullptr) {
     wish_.own = *newest;
     session_.has_seen(*newest);
@@ -128,7 +128,7 @@ void sql_executor::take_newest(const sql_position* newest) {
 
 /// Holds the answer of a slave back until the guess has proved right. If it was wrong, the read
 /// is repeated.
-bool sql_executor::waits_for_check() {
+bool executor::waits_for_check() {
   if (guess_ == guess::right || active_ != &reader_)
     return false;
   auto& connection = active();
@@ -138,7 +138,7 @@ bool sql_executor::waits_for_check() {
   if (guess_ == guess::wrong && (has_ended || is_large)) {
     guess_ = guess::right;
     connection.end_by(time_point::max(), {});
-    drop_answer(has_ended && sql_session::is_final(connection.answer().outcome()));
+    drop_answer(has_ended && client_session::is_final(connection.answer().outcome()));
   } else if (is_large && !has_ended) {
     connection.pause();
   }
@@ -146,7 +146,7 @@ bool sql_executor::waits_for_check() {
 }
 
 /// Lets the slave catch up, and looks up the tables. Returns false if both are done.
-bool sql_executor::prepares_slave() {
+bool executor::prepares_slave() {
   const auto server = active().server();
   const auto is_late
     = place_ == sql_place::reader && !servers_.group().position(server).covers(wish_.own);
@@ -162,11 +162,11 @@ bool sql_executor::prepares_slave() {
   }
   const auto text
     = is_late
-        ? sql_wait_query(active().dialect(), wish_.own, servers_.config().own_writes_wait)
-        : sql_known_tables::query_for(*tables.missing);
+        ? wait_query(active().dialect(), wish_.own, servers_.config().own_writes_wait)
+        : sql::known_tables::query_for(*tables.missing);
   active().state.interrupt();
   active().ask(
-    sql_query_payload(text), sql_answer_kind::result,
+    query_payload(text), answer_kind::result,
     [this, self = shared_from_this(), server, is_late, awaited = wish_.own,
      table = tables.missing](const sql_answer&, const std::string& bytes) {
       const auto rows = read_sql_rows(bytes);
@@ -184,7 +184,7 @@ bool sql_executor::prepares_slave() {
 
 /// Whether no step can make the connection fit. No command leaves a database, and a reset
 /// would undo `init_connect`.
-bool sql_executor::is_unfit() const {
+bool executor::is_unfit() const {
   const auto& there = active().state;
   if (keeps(*active_) || is_resetting_ || omits_init_connect_)
     return false;
@@ -193,14 +193,14 @@ bool sql_executor::is_unfit() const {
   return !has_stepped_ && session_.database().empty() && !there.database.empty();
 }
 
-void sql_executor::seek(bool of_master) {
+void executor::seek(bool of_master) {
   wish_.of_master = of_master;
   wish_.has_database = !session_.database().empty() && !request_.lacks_database;
   wish_.deadline = since_ + servers_.config().wait_max;
   servers_.seek(shared_from_this());
 }
 
-void sql_executor::found(std::shared_ptr<sql_connection> x) {
+void executor::found(std::shared_ptr<client_connection> x) {
   const auto is_master = x->server() == servers_.group().roles().master;
   auto& to = wish_.of_master || is_master ? writer_ : reader_;
   use_master_ = use_master_ || is_master;
@@ -215,14 +215,14 @@ void sql_executor::found(std::shared_ptr<sql_connection> x) {
   work();
 }
 
-void sql_executor::not_found(const sql_error& why) {
+void executor::not_found(const sql_error& why) {
   if (wish_.of_master)
     return refuse(why);
   use_master_ = true; // A slave may lack a new account or password yet.
   work();
 }
 
-void sql_executor::take_step(const sql_step& x) {
+void executor::take_step(const sql_step& x) {
   has_stepped_ = true;
   active().ask(
     x.payload, x.answer,
@@ -237,7 +237,7 @@ void sql_executor::take_step(const sql_step& x) {
     });
 }
 
-void sql_executor::step_failed(const sql_step& x, const sql_error& why) {
+void executor::step_failed(const sql_step& x, const sql_error& why) {
   auto& there = active().state;
   there.interrupt();
   there.has_warnings = true;
@@ -265,4 +265,4 @@ void sql_executor::step_failed(const sql_step& x, const sql_error& why) {
   work();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

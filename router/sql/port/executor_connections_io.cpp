@@ -1,20 +1,20 @@
-// Keeps, gives up and loses the two connections of a client. Part of `sql_executor`.
+// Keeps, gives up and loses the two connections of a client. Part of `executor`.
 #include "router/sql/port/executor_io.hpp"
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/queries.hpp"
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 // -- between two commands
 
-bool sql_executor::must_save(const sql_connection& x) const {
+bool executor::must_save(const client_connection& x) const {
   const auto& from = &x == writer_.connection.get() ? writer_ : reader_;
   return keeps(from) || session_.next_chore(x.state, from.side, true).has_value();
 }
 
-void sql_executor::save(sql_connection& x, const std::function<void(bool)>& done) {
+void executor::save(client_connection& x, const std::function<void(bool)>& done) {
   auto& from = slot_of(x);
   from.saved = done;
   from.has_chore = true;
@@ -31,20 +31,20 @@ void sql_executor::save(sql_connection& x, const std::function<void(bool)>& done
   const auto is_mysql = x.dialect() == sql_dialect::mysql;
   if (is_mysql && &from == &writer_ && session_.may_hide_state())
     return servers_.ask_at(
-      x.server(), sql_mysql_hidden_query(x.greeting().connection),
+      x.server(), mysql_hidden_query(x.greeting().connection),
       [go](const auto& rows) { go(!has_nothing_hidden(rows)); });
   if (
     &from == &reader_ || is_mysql || session_.routines().empty()
     || servers_.known_tables().knows_locking())
     return go();
-  servers_.ask(sql_known_tables::locking_query(), [this, go](const auto& rows) {
+  servers_.ask(sql::known_tables::locking_query(), [this, go](const auto& rows) {
     if (rows)
       servers_.known_tables().learn_locking(*rows);
     go();
   });
 }
 
-void sql_executor::do_chores(slot& x) {
+void executor::do_chores(slot& x) {
   const auto chore = session_.next_chore(x.connection->state, x.side, bool{x.saved});
   if (!chore)
     return end_chores(x);
@@ -62,7 +62,7 @@ void sql_executor::do_chores(slot& x) {
     });
 }
 
-void sql_executor::end_chores(slot& x) {
+void executor::end_chores(slot& x) {
   x.has_chore = false;
   if (const auto saved = std::exchange(x.saved, {}))
     saved(x.connection && !keeps(x));
@@ -75,32 +75,31 @@ void sql_executor::end_chores(slot& x) {
 }
 
 /// Whether the session needs this very connection.
-bool sql_executor::keeps(const slot& x) const {
-  return x.side == sql_side::writer ? session_.keeps_writer()
-                                    : x.connection->state.transaction != 0;
+bool executor::keeps(const slot& x) const {
+  return x.side == sql::side::writer ? session_.keeps_writer()
+                                     : x.connection->state.transaction != 0;
 }
 
 /// Lets others take the connection, if the session can do without it.
-void sql_executor::rest(slot& x) {
+void executor::rest(slot& x) {
   if (x.connection && !keeps(x) && active_ != &x && servers_.is_busy(*x.connection))
     servers_.idle(*x.connection, &x == &writer_ && session_.is_attached());
 }
 
 // -- connections that are lost
 
-void sql_executor::connection_taken(sql_connection& x) {
+void executor::connection_taken(client_connection& x) {
   auto& from = slot_of(x);
   from.connection.reset();
   session_.gave_up(from.side);
 }
 
-void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
+void executor::connection_lost(client_connection& x, const sql_error& why) {
   const auto self = shared_from_this();
   auto& from = slot_of(x);
   const auto was_active = &from == active_;
   const auto sent = was_active && std::exchange(sent_, false);
-  const auto how
-    = session_.after_loss(is_busy_ ? request_ : sql_request{}, sent, from.side);
+  const auto how = session_.after_loss(is_busy_ ? request_ : request{}, sent, from.side);
   const auto kept = keeps(from);
   if (was_active)
     active_ = nullptr;
@@ -118,11 +117,11 @@ void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
   }
   if (was_active && (relayed_ || !upload_.ended()))
     client_->end(nullptr); // It is in the middle of an answer or a command.
-  else if (was_active && is_second && how == sql_recovery::repeat)
-    refuse(sql_lost_two_servers()); // Otherwise it could end them one after the other.
-  else if ((was_active && !is_deferred_) || (kept && how == sql_recovery::lost_session))
+  else if (was_active && is_second && how == recovery::repeat)
+    refuse(lost_two_servers()); // Otherwise it could end them one after the other.
+  else if ((was_active && !is_deferred_) || (kept && how == recovery::lost_session))
     recover(how, why.text);
-  else if (kept && how != sql_recovery::repeat)
+  else if (kept && how != recovery::repeat)
     pending_ = sql_lost_transaction(why.text);
   if (from.has_chore && !from.connection)
     end_chores(from);
@@ -132,26 +131,26 @@ void sql_executor::connection_lost(sql_connection& x, const sql_error& why) {
     do_chores(other);
 }
 
-void sql_executor::recover(sql_recovery how, const std::string& why) {
+void executor::recover(recovery how, const std::string& why) {
   switch (how) {
-    case sql_recovery::repeat:
+    case recovery::repeat:
       return work();
-    case sql_recovery::lost_transaction:
+    case recovery::lost_transaction:
       return refuse(sql_lost_transaction(why));
-    case sql_recovery::unknown_outcome:
+    case recovery::unknown_outcome:
       return refuse(sql_unknown_outcome(why));
-    case sql_recovery::lost_session:
+    case recovery::lost_session:
       return end(sql_lost_session(why));
   }
 }
 
 /// Ends the connection of the client, with an error if it can still receive one.
-void sql_executor::end(const sql_error& why) {
+void executor::end(const sql_error& why) {
   client_->end(active_ != nullptr && relayed_ ? nullptr : &why);
 }
 
 /// Leaves the connection to others.
-void sql_executor::release(slot& x) {
+void executor::release(slot& x) {
   if (active_ == &x)
     active_ = nullptr;
   if (const auto connection = std::exchange(x.connection, nullptr)) {
@@ -160,12 +159,12 @@ void sql_executor::release(slot& x) {
   }
 }
 
-void sql_executor::discard(slot& x) {
+void executor::discard(slot& x) {
   x.connection->state.is_spoiled = true;
   release(x);
 }
 
-void sql_executor::leave() {
+void executor::leave() {
   const auto self = shared_from_this();
   client_ = nullptr;
   after_chores_ = {};
@@ -178,4 +177,4 @@ void sql_executor::leave() {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

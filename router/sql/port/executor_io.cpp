@@ -7,7 +7,7 @@
 #include <chrono>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -18,16 +18,16 @@ constexpr auto refuses_writes = std::uint16_t{1290};
 
 } // namespace
 
-sql_executor::sql_executor(
-  sql_servers& servers, sql_executor_owner& client, sql_credentials credentials,
-  bool uses_slaves, sql_session session)
+executor::executor(
+  sql::servers& servers, executor_owner& client, sql::credentials credentials,
+  bool uses_slaves, client_session session)
     : servers_{servers}, client_{&client},
       uses_slaves_{uses_slaves || servers.group().stops_administrators()},
       session_{std::move(session)}, wish_{.credentials = std::move(credentials)} {}
 
 // -- a command
 
-void sql_executor::begin() {
+void executor::begin() {
   ++commands_;
   since_ = servers_.now();
   is_busy_ = is_small_ = true;
@@ -38,7 +38,7 @@ void sql_executor::begin() {
   ending_ = {};
 }
 
-void sql_executor::open(bool omits_init_connect) {
+void executor::open(bool omits_init_connect) {
   begin();
   omits_init_connect_ = omits_init_connect && servers_.defaults().has_init_connect;
   opening_ = true;
@@ -46,24 +46,24 @@ void sql_executor::open(bool omits_init_connect) {
   work();
 }
 
-void sql_executor::reset() {
+void executor::reset() {
   pending_.reset();
   is_resetting_ = true;
   open(true);
 }
 
-void sql_executor::execute(std::string_view payload, std::size_t size) {
+void executor::execute(std::string_view payload, std::size_t size) {
   begin();
   payload_ = payload;
   size_ = size;
   awaits_rest_ = size > payload_.size();
   request_.command
-    = sql_command::quit; // It is read when the chores have found the syntax.
+    = sql::command::quit; // It is read when the chores have found the syntax.
   work();
 }
 
 /// Takes the next step towards the execution. Called again after each one.
-void sql_executor::work() {
+void executor::work() {
   if (has_left())
     return;
   is_deferred_ = reader_.has_chore || writer_.has_chore;
@@ -72,7 +72,7 @@ void sql_executor::work() {
   if (
     session_.syntax().is_mysql != servers_.is_mysql()
     && !servers_.group().version().empty())
-    return refuse(sql_other_dialect(servers_.group().dialect()));
+    return refuse(other_dialect(servers_.group().dialect()));
   auto* chosen = choose();
   if (chosen == nullptr)
     return;
@@ -107,7 +107,7 @@ void sql_executor::work() {
 }
 
 /// Returns true if the command is answered, or waits for something else than a server.
-bool sql_executor::answers_without_server() {
+bool executor::answers_without_server() {
   if (opening_) {
     if (is_resetting_ && !has_stepped_) {
       use_master_ = writer_.connection != nullptr; // That ends its locks.
@@ -117,31 +117,31 @@ bool sql_executor::answers_without_server() {
     }
     return false;
   }
-  if (request_.command == sql_command::quit) {
+  if (request_.command == sql::command::quit) {
     request_ = session_.read(payload_, !awaits_rest_);
-    if (request_.what.verb == sql_verb::rollback)
+    if (request_.what.verb == sql::verb::rollback)
       pending_.reset(); // The client expects nothing else.
-    if (request_.command == sql_command::close_statement) {
+    if (request_.command == sql::command::close_statement) {
       close_statement();
       return true;
     }
-    if (request_.command == sql_command::ping && !session_.keeps_writer()) {
+    if (request_.command == sql::command::ping && !session_.keeps_writer()) {
       session_.answered_itself();
-      client_->reply(sql_ok_packet(1, session_.status()));
+      client_->reply(ok_packet(1, session_.status()));
       conclude();
       return true;
     }
-    if (request_.executes() && request_.what.verb == sql_verb::kill && !pending_) {
+    if (request_.executes() && request_.what.verb == sql::verb::kill && !pending_) {
       const auto target = read_sql_kill(
         session_.text_of(request_, payload_), session_.syntax(), client_->number());
       // Lower numbers are those of the master's own connections.
-      if (target && (target->number == 0 || target->number >= sql_first_number)) {
+      if (target && (target->number == 0 || target->number >= first_number)) {
         kill(*target);
         return true;
       }
     }
   }
-  if (pending_ && request_.answer != sql_answer_kind::none) {
+  if (pending_ && request_.answer != answer_kind::none) {
     refuse(*std::exchange(pending_, std::nullopt));
     return true;
   }
@@ -169,33 +169,32 @@ bool sql_executor::answers_without_server() {
     || request_.clients)
     return false;
   client_->list_clients(
-    !request_.what.has(sql_asks_clients),
-    [self = shared_from_this()](sql_process_list x) {
+    !request_.what.has(sql_asks_clients), [self = shared_from_this()](process_list x) {
       self->request_.clients = std::move(x);
       self->work();
     });
   return true;
 }
 
-void sql_executor::kill(const sql_kill& x) {
+void executor::kill(const sql_kill& x) {
   client_->kill(
     x, [self = shared_from_this(),
         of_user = x.number == 0](const std::optional<sql_error>& why) {
       if (self->has_left())
         return;
-      if (why && why->code != sql_unknown_thread)
+      if (why && why->code != unknown_thread)
         return self->refuse(*why);
       // The master may have other connections of the user, and says in the client's language
       // that it does not know a number.
       if (why || of_user || self->is_interrupted_)
         return self->work();
       self->session_.answered_itself();
-      self->client_->reply(sql_ok_packet(1, self->session_.status()));
+      self->client_->reply(ok_packet(1, self->session_.status()));
       self->conclude();
     });
 }
 
-void sql_executor::forward() {
+void executor::forward() {
   if (opening_)
     return finish();
   auto& connection = active();
@@ -213,24 +212,24 @@ void sql_executor::forward() {
       return end(sql_too_long());
     auto header = std::string{};
     put_sql_integer(header, size, sql_header_bytes);
-    upload_.begin(sql_upload::ending::short_packet, 0);
+    upload_.begin(sql::upload::ending::short_packet, 0);
     static_cast<void>(upload_.take(header.append(payload), bytes));
   }
   if (!connection.send(bytes))
     connection.fail("the connection is broken");
   else if (!upload_.ended())
     client_->wants_upload();
-  else if (request_.answer == sql_answer_kind::none)
+  else if (request_.answer == answer_kind::none)
     finish();
 }
 
 // Each connection may have prepared it. No server answers this.
-void sql_executor::close_statement() {
+void executor::close_statement() {
   for (const auto& x : {reader_.connection, writer_.connection})
     if (x && x->state.statements.contains(request_.prepared)) {
       const auto payload = session_.payload_there(request_, payload_, x->state);
       x->state.statements.erase(request_.prepared);
-      x->begin(sql_answer_kind::none, 0, 0);
+      x->begin(answer_kind::none, 0, 0);
       if (payload && !x->send(sql_packet(0, *payload)))
         x->fail("the connection is broken");
     }
@@ -238,8 +237,8 @@ void sql_executor::close_statement() {
   conclude();
 }
 
-std::size_t sql_executor::upload(std::string_view bytes) {
-  if (active_ == nullptr || active().unsent_bytes() > sql_unsent_max)
+std::size_t executor::upload(std::string_view bytes) {
+  if (active_ == nullptr || active().unsent_bytes() > unsent_max)
     return 0;
   auto numbered = std::string{};
   const auto count = upload_.take(bytes, numbered);
@@ -252,19 +251,19 @@ std::size_t sql_executor::upload(std::string_view bytes) {
   awaits_rest_ = false;
   if (active().answer().wants_file())
     active().file_sent();
-  else if (request_.answer == sql_answer_kind::none)
+  else if (request_.answer == answer_kind::none)
     finish();
   return count;
 }
 
-void sql_executor::command_moved(sql_connection& from) {
+void executor::command_moved(client_connection& from) {
   if (active_ != nullptr && &from == &active() && !upload_.ended())
     client_->wants_upload();
 }
 
 // -- the answer
 
-void sql_executor::answer_moved(sql_connection& from) {
+void executor::answer_moved(client_connection& from) {
   const auto self = shared_from_this();
   if (active_ == nullptr || &from != &active() || !sent_)
     return;
@@ -287,21 +286,21 @@ void sql_executor::answer_moved(sql_connection& from) {
     return finish();
   if (answer.wants_file()) {
     upload_.begin(
-      sql_upload::ending::empty_packet,
+      sql::upload::ending::empty_packet,
       static_cast<std::uint8_t>(answer.last_number() + 1));
     client_->wants_upload();
-  } else if (client_->unsent_bytes() > sql_unsent_max) {
+  } else if (client_->unsent_bytes() > unsent_max) {
     from.pause();
   }
 }
 
-void sql_executor::go_on() {
-  if (active_ != nullptr && client_->unsent_bytes() <= sql_unsent_max)
+void executor::go_on() {
+  if (active_ != nullptr && client_->unsent_bytes() <= unsent_max)
     active().go_on();
 }
 
 /// Lets the master execute what a slave or a former master cannot.
-bool sql_executor::try_elsewhere(const sql_outcome& x) {
+bool executor::try_elsewhere(const sql_outcome& x) {
   if (active_ == &writer_) {
     const auto is_refused = x.failure && x.failure->code == refuses_writes
                             && x.failure->text.find("read-only") != std::string::npos;
@@ -309,7 +308,7 @@ bool sql_executor::try_elsewhere(const sql_outcome& x) {
       master_is_gone();
     return is_refused;
   }
-  if (place_ == sql_place::snapshot || sql_session::is_final(x))
+  if (place_ == sql_place::snapshot || client_session::is_final(x))
     return false;
   use_master_ = true;
   // Otherwise it has a setting that the session will not know, or a transaction.
@@ -318,7 +317,7 @@ bool sql_executor::try_elsewhere(const sql_outcome& x) {
 }
 
 /// Drops the answer of the slave, and begins the command again.
-void sql_executor::drop_answer(bool keeps_reader) {
+void executor::drop_answer(bool keeps_reader) {
   sent_ = false;
   active().state.interrupt();
   active().state.has_warnings = true;
@@ -328,26 +327,26 @@ void sql_executor::drop_answer(bool keeps_reader) {
 }
 
 /// The server has refused the statement because it is not the master any more.
-void sql_executor::master_is_gone() {
+void executor::master_is_gone() {
   const auto server = active().server();
   const auto how = std::exchange(sent_, false)
                      ? session_.after_read_only(request_, active().answer().outcome())
-                     : session_.after_loss(request_, false, sql_side::writer);
+                     : session_.after_loss(request_, false, sql::side::writer);
   discard(writer_);
-  if (how == sql_recovery::unknown_outcome)
-    session_.lost(sql_side::writer, true);
+  if (how == recovery::unknown_outcome)
+    session_.lost(sql::side::writer, true);
   // Not before: it may choose another master, and end the connections to this one.
   servers_.master_refuses(server);
   if (!has_left())
     recover(how, "the server has become read-only");
 }
 
-void sql_executor::finish() {
+void executor::finish() {
   if (std::exchange(sent_, false)) {
     const auto& what = request_.what;
     const auto& out = active().answer().outcome();
     const auto is_of_transaction
-      = what.verb == sql_verb::begin || what.verb == sql_verb::savepoint;
+      = what.verb == sql::verb::begin || what.verb == sql::verb::savepoint;
     ending_ = {
       out.failure ? out.failure->code : std::uint16_t{0}, out.insert_id,
       request_.executes() && !what.is_harmless() && !is_of_transaction};
@@ -363,7 +362,7 @@ void sql_executor::finish() {
 }
 
 /// Answers the command with an error. The session does not change.
-void sql_executor::refuse(const sql_error& why) {
+void executor::refuse(const sql_error& why) {
   const auto self = shared_from_this();
   if (awaits_rest_ || (opening_ && is_resetting_))
     return client_->end(&why);
@@ -373,13 +372,13 @@ void sql_executor::refuse(const sql_error& why) {
   ending_.error = why.code;
   servers_.refusals().add();
   session_.refused(request_);
-  if (request_.answer != sql_answer_kind::none)
-    client_->reply(sql_error_packet(1, why));
+  if (request_.answer != answer_kind::none)
+    client_->reply(error_packet(1, why));
   conclude();
 }
 
 /// The client has its answer.
-void sql_executor::conclude() {
+void executor::conclude() {
   const auto self = shared_from_this();
   active_ = nullptr;
   is_busy_ = is_resetting_ = omits_init_connect_ = false;
@@ -401,7 +400,7 @@ void sql_executor::conclude() {
 
 // By another connection of the same user. Meanwhile the statement may end, and another client
 // may get the connection.
-void sql_executor::interrupt(bool with_connection) {
+void executor::interrupt(bool with_connection) {
   is_interrupted_ = is_busy_;
   if (active_ == nullptr || !sent_)
     return;
@@ -412,7 +411,7 @@ void sql_executor::interrupt(bool with_connection) {
     });
 }
 
-void sql_executor::describe(sql_client_row& row) const {
+void executor::describe(client_row& row) const {
   row.user = credentials().user;
   row.database = session_.database();
   row.is_executing = is_busy_;
@@ -420,11 +419,11 @@ void sql_executor::describe(sql_client_row& row) const {
     std::chrono::duration_cast<std::chrono::milliseconds>(servers_.now() - since_)
       .count());
   if (is_busy_ && !opening_)
-    row.statement = session_.text_of(request_, payload_).substr(0, sql_listed_bytes_max);
+    row.statement = session_.text_of(request_, payload_).substr(0, listed_bytes_max);
   if (writer_.connection)
     row.thread = writer_.connection->greeting().connection;
   if (active_ == &reader_)
     row.slave = servers_.metrics_of(active().server()).name;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

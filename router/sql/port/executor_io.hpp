@@ -22,17 +22,17 @@
 #include <string_view>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Output that a client or server has not accepted. Beyond it, the other side waits.
-inline constexpr std::size_t sql_unsent_max = std::size_t{256} << 10;
+inline constexpr std::size_t unsent_max = std::size_t{256} << 10;
 
 /// The client of an executor.
-class sql_executor_owner {
+class executor_owner {
 public:
-  sql_executor_owner() = default;
-  sql_executor_owner(const sql_executor_owner&) = delete;
-  sql_executor_owner& operator=(const sql_executor_owner&) = delete;
+  executor_owner() = default;
+  executor_owner(const executor_owner&) = delete;
+  executor_owner& operator=(const executor_owner&) = delete;
 
   /// Sends a part of the answer. May end the executor.
   virtual void reply(std::string_view bytes) = 0;
@@ -55,7 +55,7 @@ public:
     = 0;
 
   /// Finds the clients of all nodes.
-  virtual void list_clients(bool only_locking, std::function<void(sql_process_list)> done)
+  virtual void list_clients(bool only_locking, std::function<void(process_list)> done)
     = 0;
 
   /// The connection of the client must end, after this error. An idle client gets it as the
@@ -63,7 +63,7 @@ public:
   virtual void end(const sql_error* why) = 0;
 
 protected:
-  ~sql_executor_owner() = default;
+  ~executor_owner() = default;
 };
 
 /// How the last command has ended.
@@ -73,20 +73,20 @@ struct sql_ending {
   bool may_have_written = false;
 };
 
-class sql_executor final : public sql_connection_user,
-                           public sql_seeker,
-                           public std::enable_shared_from_this<sql_executor> {
+class executor final : public connection_user,
+                       public seeker,
+                       public std::enable_shared_from_this<executor> {
 public:
   /// @param uses_slaves whether slaves may answer the client's reads.
-  sql_executor(
-    sql_servers& servers, sql_executor_owner& client, sql_credentials credentials,
-    bool uses_slaves, sql_session session);
+  executor(
+    sql::servers& servers, executor_owner& client, sql::credentials credentials,
+    bool uses_slaves, client_session session);
 
   /// Logs in to a server. Calls `opened` or `end`.
   /// @param omits_init_connect as after a reset or a change of the user.
   void open(bool omits_init_connect);
 
-  /// As `sql_session::reset`, followed by `open`.
+  /// As `client_session::reset`, followed by `open`.
   void reset();
 
   /// Executes a command. `payload` is its beginning if `size` is larger; then the rest
@@ -111,7 +111,7 @@ public:
   void leave();
 
   /// Fills in what it knows.
-  void describe(sql_client_row& row) const;
+  void describe(client_row& row) const;
 
   /// Whether it still reads from a server what the last command has changed.
   [[nodiscard]] bool has_chores() const { return reader_.has_chore || writer_.has_chore; }
@@ -129,15 +129,15 @@ public:
   [[nodiscard]] std::size_t held_bytes() const {
     return payload_.capacity() + session_.held_bytes();
   }
-  [[nodiscard]] sql_session& session() { return session_; }
-  [[nodiscard]] const sql_credentials& credentials() const { return wish_.credentials; }
+  [[nodiscard]] client_session& session() { return session_; }
+  [[nodiscard]] const sql::credentials& credentials() const { return wish_.credentials; }
   [[nodiscard]] bool has_left() const override { return client_ == nullptr; }
 
 private:
   /// One of the two connections.
   struct slot {
-    sql_side side;
-    std::shared_ptr<sql_connection> connection{};
+    sql::side side;
+    std::shared_ptr<client_connection> connection{};
     bool has_chore = false;
     std::function<void(bool)> saved{}; ///< Somebody waits for the end of `save`.
   };
@@ -145,15 +145,15 @@ private:
   /// What the master says of the writes that the read at the slave was thought to need.
   enum class guess : std::uint8_t { right, unchecked, wrong };
 
-  [[nodiscard]] const sql_wish& wish() const override { return wish_; }
-  void found(std::shared_ptr<sql_connection> x) override;
+  [[nodiscard]] const sql::wish& wish() const override { return wish_; }
+  void found(std::shared_ptr<client_connection> x) override;
   void not_found(const sql_error& why) override;
-  void answer_moved(sql_connection& from) override;
-  void command_moved(sql_connection& from) override;
-  void connection_lost(sql_connection& x, const sql_error& why) override;
-  void connection_taken(sql_connection& x) override;
-  [[nodiscard]] bool must_save(const sql_connection& x) const override;
-  void save(sql_connection& x, const std::function<void(bool)>& done) override;
+  void answer_moved(client_connection& from) override;
+  void command_moved(client_connection& from) override;
+  void connection_lost(client_connection& x, const sql_error& why) override;
+  void connection_taken(client_connection& x) override;
+  [[nodiscard]] bool must_save(const client_connection& x) const override;
+  void save(client_connection& x, const std::function<void(bool)>& done) override;
 
   void begin();
   void kill(const sql_kill& x);
@@ -163,8 +163,8 @@ private:
   [[nodiscard]] slot* choose_reader();
   [[nodiscard]] bool knows_needed_writes(bool may_guess);
   [[nodiscard]] bool guesses_needed_writes();
-  void check_guess(const sql_position* newest);
-  void take_newest(const sql_position* newest);
+  void check_guess(const position* newest);
+  void take_newest(const position* newest);
   [[nodiscard]] bool waits_for_check();
   [[nodiscard]] bool prepares_slave();
   [[nodiscard]] bool is_unfit() const;
@@ -176,7 +176,7 @@ private:
   [[nodiscard]] bool try_elsewhere(const sql_outcome& x);
   void drop_answer(bool keeps_reader);
   void master_is_gone();
-  void recover(sql_recovery how, const std::string& why);
+  void recover(recovery how, const std::string& why);
   void end(const sql_error& why);
   void refuse(const sql_error& why);
   void finish();
@@ -187,29 +187,29 @@ private:
   void release(slot& x);
   void discard(slot& x);
   [[nodiscard]] bool keeps(const slot& x) const;
-  [[nodiscard]] slot& slot_of(const sql_connection& x) {
+  [[nodiscard]] slot& slot_of(const client_connection& x) {
     return &x == writer_.connection.get() ? writer_ : reader_;
   }
-  [[nodiscard]] sql_connection& active() const { return *active_->connection; }
+  [[nodiscard]] client_connection& active() const { return *active_->connection; }
 
-  sql_servers& servers_;
-  sql_executor_owner* client_; // Null when it has left.
+  sql::servers& servers_;
+  executor_owner* client_; // Null when it has left.
   bool uses_slaves_;
-  sql_session session_;
-  sql_wish wish_;
-  slot reader_{sql_side::reader};
-  slot writer_{sql_side::writer};
+  client_session session_;
+  sql::wish wish_;
+  slot reader_{sql::side::reader};
+  slot writer_{sql::side::writer};
   std::optional<sql_error> pending_; // For the next command.
   std::uint64_t commands_ = 0;
   std::function<void()> after_chores_;
   sql_ending ending_;
 
   // The present command:
-  sql_request request_;
+  request request_;
   std::string payload_;
   std::size_t size_ = 0;
   time_point since_;
-  sql_upload upload_;
+  sql::upload upload_;
   slot* active_ = nullptr; // It has a connection, which is busy.
   sql_place place_ = sql_place::writer;
   guess guess_ = guess::right;
@@ -229,4 +229,4 @@ private:
   std::optional<std::size_t> lost_at_; // The server that was lost while it executed it.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,7 +10,7 @@
 
 #include <caf/actor_cast.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 using namespace std::chrono_literals;
 
@@ -22,18 +22,18 @@ constexpr auto subscription_deadline = 10s;
 std::string group_of_key(const std::string& key) {
   const auto first = key.find('/') + 1;
   auto result = key.substr(first, key.rfind('/') - first);
-  return key == sql_roles_key(result) ? result : std::string{};
+  return key == roles_key(result) ? result : std::string{};
 }
 
 void tell_map(
   const registry::push& x, const actors::actor_context& context,
-  const sql_follower_callbacks& to) {
+  const follower_callbacks& to) {
   for (const auto& change : *x.changes) {
     const auto& entry = change.entry;
-    if (!entry.owner.is_catalog() || change.removed || entry.key.name != sql_map_key)
+    if (!entry.owner.is_catalog() || change.removed || entry.key.name != map_key)
       continue;
     if (auto map = read_sql_map(as_text(entry.value)))
-      to.mapped(std::make_shared<const sql_map>(std::move(*map)));
+      to.mapped(std::make_shared<const sharding_map>(std::move(*map)));
     else
       context.log.error(
         "the map of databases cannot be read; the former one stays", "why", map.error());
@@ -42,10 +42,10 @@ void tell_map(
 
 } // namespace
 
-sql_follower_actor::behavior_type make_sql_follower(
-  sql_follower_actor::stateful_pointer<sql_follower_state> self,
+follower_actor::behavior_type make_sql_follower(
+  follower_actor::stateful_pointer<follower_state> self,
   const actors::actor_context* context, const registry::registry_actor& registry,
-  const std::string& group, sql_follower_callbacks to) {
+  const std::string& group, follower_callbacks to) {
   actors::install_defaults(self, context);
   auto wanted = registry::subscribe_entries{
     {registry::entry_kind::config, {}},
@@ -58,7 +58,7 @@ sql_follower_actor::behavior_type make_sql_follower(
       auto name = group_of_key(change.entry.key.name);
       if (
         !change.entry.owner.is_catalog() || change.removed || name.empty()
-        || (name != group && group != sql_all_groups))
+        || (name != group && group != all_groups))
         continue;
       if (auto roles = read_sql_roles(as_text(change.entry.value)))
         to.decided(std::move(name), std::move(*roles));
@@ -71,4 +71,4 @@ sql_follower_actor::behavior_type make_sql_follower(
   }};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

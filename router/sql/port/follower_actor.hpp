@@ -15,27 +15,27 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-using sql_follower_actor = caf::typed_actor<
+using follower_actor = caf::typed_actor<
   // From the registry.
   caf::replies_to<registry::push>::with<std::uint64_t>>;
 
-struct sql_follower_state {
+struct follower_state {
   static inline constexpr const char* name = "sql-follower";
 };
 
-struct sql_follower_callbacks {
-  std::function<void(std::string group, sql_published_roles)> decided;
-  std::function<void(std::shared_ptr<const sql_map>)> mapped;
+struct follower_callbacks {
+  std::function<void(std::string group, published_roles)> decided;
+  std::function<void(std::shared_ptr<const sharding_map>)> mapped;
 };
 
 /// Spawn function. `group` is `sql.group`. The map is told before the first decision, so that no
 /// client is served without it.
 /// @pre `context` outlives the actor.
-sql_follower_actor::behavior_type make_sql_follower(
-  sql_follower_actor::stateful_pointer<sql_follower_state> self,
+follower_actor::behavior_type make_sql_follower(
+  follower_actor::stateful_pointer<follower_state> self,
   const actors::actor_context* context, const registry::registry_actor& registry,
-  const std::string& group, sql_follower_callbacks to);
+  const std::string& group, follower_callbacks to);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <iterator>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -21,7 +21,7 @@ constexpr auto schemas_query
 constexpr auto marks_query = "SELECT db, version FROM mysql.troupe_map ORDER BY version";
 
 /// 0 is best.
-int health_of(sql_servers& x) {
+int health_of(servers& x) {
   const auto& roles = x.group().roles();
   return roles.master                   ? 0
          : !roles.readers.empty()       ? 1
@@ -31,10 +31,10 @@ int health_of(sql_servers& x) {
 
 } // namespace
 
-sql_port_groups::sql_port_groups(
-  boost::asio::io_context& context, const sql_config& config, servers_maker make,
-  sql_keeper_asker ask_keeper, std::uint64_t seed)
-    : serves_all_{config.group == sql_all_groups}, make_{std::move(make)},
+port_groups::port_groups(
+  boost::asio::io_context& context, const sql::config& config, servers_maker make,
+  keeper_asker ask_keeper, std::uint64_t seed)
+    : serves_all_{config.group == all_groups}, make_{std::move(make)},
       ask_keeper_{std::move(ask_keeper)}, random_{seed},
       without_servers_{make_()}, base_{without_servers_.get()},
       places_{serves_all_ ? std::nullopt : std::optional{config.group}},
@@ -43,7 +43,7 @@ sql_port_groups::sql_port_groups(
     all_.emplace(config.group, std::move(without_servers_));
 }
 
-void sql_port_groups::follow(const std::string& group, const sql_published_roles& roles) {
+void port_groups::follow(const std::string& group, const published_roles& roles) {
   if (is_closed_)
     return;
   auto& servers = all_[group];
@@ -54,38 +54,38 @@ void sql_port_groups::follow(const std::string& group, const sql_published_roles
 }
 
 /// The best one last.
-std::vector<sql_servers*> sql_port_groups::by_health() const {
-  auto result = std::vector<sql_servers*>{};
+std::vector<servers*> port_groups::by_health() const {
+  auto result = std::vector<servers*>{};
   result.reserve(all_.size());
   for (const auto& x : all_)
     result.push_back(x.second.get());
   std::ranges::reverse(result);
   std::ranges::stable_sort(
-    result, std::greater{}, [](sql_servers* x) { return health_of(*x); });
+    result, std::greater{}, [](servers* x) { return health_of(*x); });
   return result;
 }
 
-sql_servers& sql_port_groups::first() const {
+servers& port_groups::first() const {
   return all_.empty() ? *base_ : *by_health().back();
 }
 
-sql_servers* sql_port_groups::find(std::string_view group) const {
+servers* port_groups::find(std::string_view group) const {
   const auto found = all_.find(group);
   return found == all_.end() ? nullptr : found->second.get();
 }
 
-std::string_view sql_port_groups::name_of(const sql_servers& x) const {
+std::string_view port_groups::name_of(const servers& x) const {
   const auto found = std::ranges::find_if(
     all_, [&x](const auto& each) { return each.second.get() == &x; });
   return found == all_.end() ? std::string_view{} : found->first;
 }
 
-void sql_port_groups::find_for_login(
+void port_groups::find_for_login(
   const std::string& database,
-  const std::function<void(std::vector<sql_servers*>, const sql_error&)>& done) {
+  const std::function<void(std::vector<sql::servers*>, const sql_error&)>& done) {
   const auto answer = [this, database, done] {
     if (!map().database_of(database).empty())
-      return done({}, sql_slot_is_hidden());
+      return done({}, slot_is_hidden());
     const auto place = places_.find(database);
     if (place.why && !places_.doubt(database))
       return done({}, *place.why);
@@ -93,7 +93,7 @@ void sql_port_groups::find_for_login(
       return done({servers}, {});
     // Otherwise a wrong password would wait for a group that is down.
     auto groups = by_health();
-    std::erase_if(groups, [](sql_servers* x) { return health_of(*x) > 1; });
+    std::erase_if(groups, [](sql::servers* x) { return health_of(*x) > 1; });
     done(groups.empty() ? std::vector{&first()} : std::move(groups), {});
   };
   if (
@@ -106,14 +106,13 @@ void sql_port_groups::find_for_login(
 
 // -- schemas
 
-void sql_port_groups::list_schemas(std::function<void()> done) {
+void port_groups::list_schemas(std::function<void()> done) {
   if (config().group.empty())
     return done();
-  listing_.ask([done = std::move(done)](const sql_places*) { done(); });
+  listing_.ask([done = std::move(done)](const sql::places*) { done(); });
 }
 
-void sql_port_groups::send_listing(
-  const sql_master_question<sql_places>::callback& done) {
+void port_groups::send_listing(const master_query<sql::places>::callback& done) {
   const auto one_less
     = [this, missing = std::make_shared<std::size_t>(all_.size() + 1), done] {
         if (--*missing == 0)
@@ -124,7 +123,7 @@ void sql_port_groups::send_listing(
       schemas_query, [this, one_less, group = each.first](const auto& rows) {
         if (!rows)
           return one_less();
-        auto names = sql_places::names{};
+        auto names = sql::places::names{};
         for (const auto& row : *rows)
           names.insert(value_of(row, "name"));
         if (names.erase("") == 0) {
@@ -133,7 +132,7 @@ void sql_port_groups::send_listing(
         }
         find(group)->ask(marks_query, [this, one_less, group, names](const auto& found) {
           if (found) {
-            auto marks = sql_places::versions{};
+            auto marks = sql::places::versions{};
             for (const auto& row : *found)
               marks[value_of(row, "db")]
                 = number_of<std::uint64_t>(row, "version").value_or(0);
@@ -148,21 +147,19 @@ void sql_port_groups::send_listing(
 
 // -- the keeper
 
-void sql_port_groups::ask_keeper(
-  const sql_keeper_question& x, time_point deadline, reply_callback done) {
-  ask_keeper_(
-    x, [this, x, deadline, done = std::move(done)](const sql_keeper_reply& reply) {
-      if (is_closed_)
-        return;
-      if (reply.trouble.empty() || now() >= deadline)
-        return done(reply);
-      later([this, x, deadline, done] { ask_keeper(x, deadline, done); });
-    });
+void port_groups::ask_keeper(
+  const keeper_query& x, time_point deadline, reply_callback done) {
+  ask_keeper_(x, [this, x, deadline, done = std::move(done)](const keeper_reply& reply) {
+    if (is_closed_)
+      return;
+    if (reply.unanswered.empty() || now() >= deadline)
+      return done(reply);
+    later([this, x, deadline, done] { ask_keeper(x, deadline, done); });
+  });
 }
 
-void sql_port_groups::take_ids(
-  const sql_id_wish& x, std::shared_ptr<sql_id_claim>& claim,
-  const reply_callback& done) {
+void port_groups::take_ids(
+  const id_wish& x, std::shared_ptr<id_claim>& claim, const reply_callback& done) {
   auto& ids = ids_[{x.database, x.table}];
   if (!claim)
     claim = ids.add_claim();
@@ -178,7 +175,7 @@ void sql_port_groups::take_ids(
   if (
     map().find(x.database) == nullptr
     || places_.is_outdated(x.database)) // So may the counter be.
-    return done({.trouble = sql_text_for_outdated(x.database)});
+    return done({.unanswered = text_for_outdated(x.database)});
   if (ids.contests(x.given))
     return done({.is_contested = true});
   claim->given.insert(x.given.begin(), x.given.end());
@@ -188,14 +185,14 @@ void sql_port_groups::take_ids(
   ask_keeper(
     asked, now() + config().wait_max,
     [&ids, claim, count = asked.count, used = x.count, above = x.above, since = now(),
-     done](sql_keeper_reply reply) {
+     done](keeper_reply reply) {
       if (reply.settled > 0) {
         ids.settled = reply.settled;
         ids.map_version = reply.map_version;
       }
-      if (reply.trouble.empty())
+      if (reply.unanswered.empty())
         ids.floor = std::max(ids.floor, above);
-      if (reply.trouble.empty() && used > 0) {
+      if (reply.unanswered.empty() && used > 0) {
         ids.block.granted(reply.number, count, used, since);
         reply.is_contested
           = reply.number <= ids.floor; // A given id has overtaken the answer.
@@ -206,7 +203,7 @@ void sql_port_groups::take_ids(
     });
 }
 
-bool sql_port_groups::yield_ids(const sql_id_wish& x) {
+bool port_groups::yield_ids(const id_wish& x) {
   auto& ids = ids_[{x.database, x.table}];
   ids.floor = std::max(ids.floor, x.above);
   return ids.contests(x.given);
@@ -214,19 +211,19 @@ bool sql_port_groups::yield_ids(const sql_id_wish& x) {
 
 // -- all groups
 
-std::vector<std::uint32_t> sql_port_groups::threads_at(std::string_view server) const {
+std::vector<std::uint32_t> port_groups::threads_at(std::string_view server) const {
   auto result = std::vector<std::uint32_t>{};
   for (const auto& x : all_)
     std::ranges::copy(x.second->threads_at(server), std::back_inserter(result));
   return result;
 }
 
-void sql_port_groups::wake() {
+void port_groups::wake() {
   for (const auto& what : std::exchange(waiting_, {}))
     what();
 }
 
-void sql_port_groups::sweep() {
+void port_groups::sweep() {
   for (const auto& x : all_)
     x.second->sweep();
   if (now() >= listing_due_) {
@@ -236,7 +233,7 @@ void sql_port_groups::sweep() {
   wake();
 }
 
-void sql_port_groups::close() {
+void port_groups::close() {
   is_closed_ = true;
   waiting_.clear();
   for (const auto& x : all_)
@@ -245,4 +242,4 @@ void sql_port_groups::close() {
     without_servers_->close();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

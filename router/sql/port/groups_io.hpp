@@ -7,7 +7,7 @@
 #include "router/sql/map/map.hpp"
 #include "router/sql/port/ids.hpp"
 #include "router/sql/port/keeper_messages.hpp"
-#include "router/sql/port/master_question_io.hpp"
+#include "router/sql/port/master_query_io.hpp"
 #include "router/sql/port/places.hpp"
 #include "router/sql/port/servers_io.hpp"
 
@@ -22,22 +22,22 @@
 
 #include <boost/asio/io_context.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_port_groups {
+class port_groups {
 public:
-  using servers_maker = std::function<std::unique_ptr<sql_servers>()>;
-  using by_name = std::map<std::string, std::unique_ptr<sql_servers>, std::less<>>;
-  using reply_callback = std::function<void(const sql_keeper_reply&)>;
+  using servers_maker = std::function<std::unique_ptr<servers>()>;
+  using by_name = std::map<std::string, std::unique_ptr<servers>, std::less<>>;
+  using reply_callback = std::function<void(const keeper_reply&)>;
 
   /// @pre `config` outlives it.
   /// @param ask_keeper calls back on the loop.
-  sql_port_groups(
-    boost::asio::io_context& context, const sql_config& config, servers_maker make,
-    sql_keeper_asker ask_keeper, std::uint64_t seed);
+  port_groups(
+    boost::asio::io_context& context, const sql::config& config, servers_maker make,
+    keeper_asker ask_keeper, std::uint64_t seed);
 
-  void follow(const std::string& group, const sql_published_roles& roles);
-  void follow(std::shared_ptr<const sql_map> x) { places_.follow(std::move(x)); }
+  void follow(const std::string& group, const published_roles& roles);
+  void follow(std::shared_ptr<const sharding_map> x) { places_.follow(std::move(x)); }
 
   /// Whether statements have to be planned. Otherwise all go to the port's only group.
   [[nodiscard]] bool needs_plans() const {
@@ -45,20 +45,20 @@ public:
   }
 
   /// Has the settings, the clock and the poller for clients. It may have no servers.
-  [[nodiscard]] sql_servers& base() const { return *base_; }
+  [[nodiscard]] servers& base() const { return *base_; }
 
   /// The group whose version and defaults a greeting has.
-  [[nodiscard]] sql_servers& first() const;
+  [[nodiscard]] servers& first() const;
 
   /// Null if the supervisor has not told of it yet.
-  [[nodiscard]] sql_servers* find(std::string_view group) const;
-  [[nodiscard]] std::string_view name_of(const sql_servers& x) const;
+  [[nodiscard]] servers* find(std::string_view group) const;
+  [[nodiscard]] std::string_view name_of(const servers& x) const;
 
   /// Finds the groups that may check a login, the best one last. If there is none, the error
   /// says why.
   void find_for_login(
     const std::string& database,
-    const std::function<void(std::vector<sql_servers*>, const sql_error&)>& done);
+    const std::function<void(std::vector<servers*>, const sql_error&)>& done);
 
   /// Asks all groups for their schemas. What a group has told stays known if it does not answer.
   void list_schemas(std::function<void()> done);
@@ -68,32 +68,31 @@ public:
   void wake();
 
   /// Repeats the question until the keeper answers, or `deadline` has passed.
-  void ask_keeper(const sql_keeper_question& x, time_point deadline, reply_callback done);
+  void ask_keeper(const keeper_query& x, time_point deadline, reply_callback done);
 
   /// As `TakeSqlIds`, from this node's block if possible.
   /// @param claim that of the statement. It gets the ids, and is made if it is null.
   /// @pre `x` has either a count or given ids.
   void take_ids(
-    const sql_id_wish& x, std::shared_ptr<sql_id_claim>& claim,
-    const reply_callback& done);
+    const id_wish& x, std::shared_ptr<id_claim>& claim, const reply_callback& done);
 
   /// Leaves the ids up to `x.above` to programs. Returns whether a claim contests `x.given`.
-  [[nodiscard]] bool yield_ids(const sql_id_wish& x);
+  [[nodiscard]] bool yield_ids(const id_wish& x);
 
   [[nodiscard]] std::uint64_t draw_ticket() {
     return random_.between(1, ~std::uint64_t{1});
   }
 
-  /// As `sql_servers::threads_at`.
+  /// As `servers::threads_at`.
   [[nodiscard]] std::vector<std::uint32_t> threads_at(std::string_view server) const;
 
   void sweep();
   void close();
 
   [[nodiscard]] const by_name& all() const { return all_; }
-  [[nodiscard]] const sql_places& places() const { return places_; }
-  [[nodiscard]] const sql_map& map() const { return *places_.map(); }
-  [[nodiscard]] const sql_config& config() const { return base_->config(); }
+  [[nodiscard]] const sql::places& places() const { return places_; }
+  [[nodiscard]] const sharding_map& map() const { return *places_.map(); }
+  [[nodiscard]] const sql::config& config() const { return base_->config(); }
   [[nodiscard]] time_point now() const { return base_->now(); }
 
   /// Runs `work` on a worker, and later `then` on the loop: with false if `work` could not run, or
@@ -102,22 +101,22 @@ public:
     in_worker;
 
 private:
-  void send_listing(const sql_master_question<sql_places>::callback& done);
-  [[nodiscard]] std::vector<sql_servers*> by_health() const;
+  void send_listing(const master_query<sql::places>::callback& done);
+  [[nodiscard]] std::vector<servers*> by_health() const;
 
   bool serves_all_;
   servers_maker make_;
-  sql_keeper_asker ask_keeper_;
+  keeper_asker ask_keeper_;
   random_source random_;
   by_name all_;
-  std::unique_ptr<sql_servers> without_servers_; // Null unless it serves all.
-  sql_servers* base_;
-  sql_places places_;
-  sql_master_question<sql_places> listing_;
+  std::unique_ptr<servers> without_servers_; // Null unless it serves all.
+  servers* base_;
+  sql::places places_;
+  master_query<sql::places> listing_;
   time_point listing_due_;
   std::vector<std::function<void()>> waiting_;
-  std::map<std::pair<std::string, std::string>, sql_table_ids> ids_;
+  std::map<std::pair<std::string, std::string>, table_ids> ids_;
   bool is_closed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

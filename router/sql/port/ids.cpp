@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -14,7 +14,7 @@ constexpr std::size_t history_max = 64;
 } // namespace
 
 std::optional<std::uint64_t>
-sql_id_block::take(std::uint64_t count, std::uint64_t above, time_point now) {
+id_block::take(std::uint64_t count, std::uint64_t above, time_point now) {
   if (above >= end_)
     return std::nullopt;
   next_ = std::max(next_, above + 1);
@@ -25,14 +25,14 @@ sql_id_block::take(std::uint64_t count, std::uint64_t above, time_point now) {
   return next_ - count;
 }
 
-std::uint64_t sql_id_block::wanted(std::uint64_t count, time_point now) const {
+std::uint64_t id_block::wanted(std::uint64_t count, time_point now) const {
   if (count == 0 || now - since_ >= 2 * life)
     return count;
   const auto expected = now - since_ < life ? 2 * taken_ : taken_;
   return std::max(count, std::min(expected, block_ids_max));
 }
 
-void sql_id_block::granted(
+void id_block::granted(
   std::uint64_t first, std::uint64_t count, std::uint64_t used, time_point now) {
   if (first + count <= end_) // A later answer has come first.
     return;
@@ -42,7 +42,7 @@ void sql_id_block::granted(
   since_ = now;
 }
 
-bool sql_id_claim::contests(const sql_given_ids& ids) const {
+bool id_claim::contests(const sql_given_ids& ids) const {
   return std::ranges::any_of(ids, [this](const auto& x) {
     const auto same = given.find(x.first);
     const auto range = generated.lower_bound(x.first);
@@ -51,21 +51,21 @@ bool sql_id_claim::contests(const sql_given_ids& ids) const {
   });
 }
 
-std::shared_ptr<sql_id_claim> sql_table_ids::add_claim() {
+std::shared_ptr<id_claim> table_ids::add_claim() {
   std::erase_if(claims, [](const auto& x) { return x.expired(); });
-  auto result = std::make_shared<sql_id_claim>();
+  auto result = std::make_shared<id_claim>();
   claims.emplace_back(result);
   return result;
 }
 
-bool sql_table_ids::contests(const sql_given_ids& ids) const {
+bool table_ids::contests(const sql_given_ids& ids) const {
   return !ids.empty() && std::ranges::any_of(claims, [&ids](const auto& x) {
     return !x.expired() && x.lock()->contests(ids);
   });
 }
 
-std::map<std::string, std::string> sql_id_look_ups(
-  const sql_map& map, std::string_view database, std::string_view table,
+std::map<std::string, std::string> id_look_ups(
+  const sharding_map& map, std::string_view database, std::string_view table,
   const sql_given_ids& ids, std::string_view index, std::string_view lock) {
   const auto* layout = map.find(database, table);
   const auto* column = layout != nullptr ? layout->id_column() : nullptr;
@@ -85,25 +85,24 @@ std::map<std::string, std::string> sql_id_look_ups(
         others += list;
     if (others.empty())
       continue;
-    const auto schema = sql_slot_schema(database, i, slots);
+    const auto schema = slot_schema(database, i, slots);
     auto& text = result[std::string{map.group_of(schema)}];
     // A scan would lock other rows, too.
     text += fmt::format(
       "{0}(SELECT {1} FROM {2}.{3} FORCE INDEX ({4}) WHERE {1} IN ({5}) {6})",
-      text.empty() ? "" : " UNION ALL ", sql_quoted_name(column->name),
-      sql_quoted_name(schema), sql_quoted_name(table), sql_quoted_name(index),
-      others.substr(1), lock);
+      text.empty() ? "" : " UNION ALL ", quoted_name(column->name), quoted_name(schema),
+      quoted_name(table), quoted_name(index), others.substr(1), lock);
   }
   for (auto& x : result)
     x.second += " LIMIT 1";
   return result;
 }
 
-sql_error sql_duplicate_id(std::string_view id, std::string_view index) {
+sql_error duplicate_id(std::string_view id, std::string_view index) {
   return {1062, "23000", fmt::format("Duplicate entry '{}' for key '{}'", id, index)};
 }
 
-void sql_id_history::add(std::uint64_t id, std::uint64_t stamp) {
+void id_history::add(std::uint64_t id, std::uint64_t stamp) {
   all_.push_back({id, stamp});
   newest_ = std::max(newest_, stamp);
   if (all_.size() > history_max) {
@@ -112,10 +111,10 @@ void sql_id_history::add(std::uint64_t id, std::uint64_t stamp) {
   }
 }
 
-std::uint64_t sql_id_history::stamp_of(std::uint64_t value) const {
+std::uint64_t id_history::stamp_of(std::uint64_t value) const {
   const auto found = std::find_if(
     all_.rbegin(), all_.rend(), [value](const entry& x) { return x.id == value; });
   return found != all_.rend() ? found->stamp : value != 0 ? unknown_ : 0;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -15,13 +15,13 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The ids of one table that this node has reserved.
 ///
 /// A block lasts a second. So a node that is cut off soon stops using it, and ids stay dense while
 /// inserts are rare.
-class sql_id_block {
+class id_block {
 public:
   static constexpr auto life = duration{std::chrono::seconds{1}};
 
@@ -45,7 +45,7 @@ private:
 };
 
 /// The ids that a statement is about to write. No look-up finds their rows yet.
-struct sql_id_claim {
+struct id_claim {
   sql_given_ids given;
   std::map<std::uint64_t, std::uint64_t>
     generated; ///< The first id of each range, by its last.
@@ -55,31 +55,31 @@ struct sql_id_claim {
 };
 
 /// What a node knows about the ids of one table.
-struct sql_table_ids {
-  sql_id_block block;
+struct table_ids {
+  id_block block;
   std::uint64_t floor
     = 0; ///< Programs may give ids up to this one, so none of them is generated.
   std::uint64_t settled = 0; ///< This and the next are as in `TakeSqlIds`.
   std::uint64_t map_version = 0;
-  std::vector<std::weak_ptr<const sql_id_claim>> claims;
+  std::vector<std::weak_ptr<const id_claim>> claims;
 
   /// The claim counts as long as the caller keeps it.
-  [[nodiscard]] std::shared_ptr<sql_id_claim> add_claim();
+  [[nodiscard]] std::shared_ptr<id_claim> add_claim();
   [[nodiscard]] bool contests(const sql_given_ids& ids) const;
 };
 
 /// A query for each group, which returns one of `ids` that a slot other than its own has.
 /// @param index the unique index of the id.
 /// @param lock the locking clause.
-[[nodiscard]] std::map<std::string, std::string> sql_id_look_ups(
-  const sql_map& map, std::string_view database, std::string_view table,
+[[nodiscard]] std::map<std::string, std::string> id_look_ups(
+  const sharding_map& map, std::string_view database, std::string_view table,
   const sql_given_ids& ids, std::string_view index, std::string_view lock);
 
-[[nodiscard]] sql_error sql_duplicate_id(std::string_view id, std::string_view index);
+[[nodiscard]] sql_error duplicate_id(std::string_view id, std::string_view index);
 
 /// The ids that the answers of one server have had. An answer does not say whether its id was
 /// generated, and only such an id changes LAST_INSERT_ID().
-class sql_id_history {
+class id_history {
 public:
   /// @param stamp counts the statements of the client in all groups.
   void add(std::uint64_t id, std::uint64_t stamp);
@@ -103,4 +103,4 @@ private:
   std::uint64_t newest_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

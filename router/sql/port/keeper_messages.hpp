@@ -12,9 +12,9 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_job_opening {
+struct job_opening {
   enum class kind : std::uint8_t { define, rights, copies, drop };
 
   std::string database;
@@ -25,18 +25,18 @@ struct sql_job_opening {
   std::string settings{};
 };
 
-struct sql_job_start {
+struct job_start {
   std::string database;
   std::uint64_t job = 0;
   bool gives_up = false;
 };
 
-struct sql_job_wait {
+struct job_wait {
   std::string database;
   std::uint64_t job = 0;
 };
 
-struct sql_id_wish {
+struct id_wish {
   std::string database;
   std::string table;
   std::uint64_t count = 0;
@@ -45,11 +45,10 @@ struct sql_id_wish {
   bool has_table_locks = false;
 };
 
-using sql_keeper_question
-  = std::variant<sql_job_opening, sql_job_start, sql_job_wait, sql_id_wish>;
+using keeper_query = std::variant<job_opening, job_start, job_wait, id_wish>;
 
-struct sql_keeper_reply {
-  std::string trouble{};    ///< Why the keeper has not answered. Empty: it has.
+struct keeper_reply {
+  std::string unanswered{}; ///< Why the keeper has not answered. Empty: it has.
   std::uint64_t number = 0; ///< The job, or the first id.
   std::optional<sql_error> failure{};
   bool has_ended = false;
@@ -61,7 +60,7 @@ struct sql_keeper_reply {
 };
 
 /// Calls its second argument once.
-using sql_keeper_asker = std::function<void(
-  const sql_keeper_question&, std::function<void(sql_keeper_reply)>)>;
+using keeper_asker
+  = std::function<void(const keeper_query&, std::function<void(keeper_reply)>)>;
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-[[nodiscard]] inline sql::v1::TakeSqlIds sql_ids_to_wire(const sql_id_wish& x) {
+[[nodiscard]] inline sql::v1::TakeSqlIds ids_to_wire(const id_wish& x) {
   auto result = sql::v1::TakeSqlIds{};
   result.set_database(x.database);
   result.set_table(x.table);
@@ -21,8 +21,8 @@ namespace troupe::router {
   return result;
 }
 
-[[nodiscard]] inline sql_id_wish sql_ids_from_wire(const sql::v1::TakeSqlIds& x) {
-  auto result = sql_id_wish{x.database(), x.table(), x.count(), x.above()};
+[[nodiscard]] inline id_wish ids_from_wire(const sql::v1::TakeSqlIds& x) {
+  auto result = id_wish{x.database(), x.table(), x.count(), x.above()};
   result.given.insert(x.given().begin(), x.given().end());
   result.has_table_locks = x.has_table_locks();
   return result;
@@ -47,4 +47,4 @@ void put_sql_failure(const std::optional<sql_error>& x, Message& to) {
   to.mutable_failure()->set_text(x->text);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,26 +2,26 @@
 
 #include "router/sql/protocol/certificate.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
-void sql_login_keys::prepare() {
+void login_keys::prepare() {
   if (!rsa_.valid())
-    rsa_ = std::async(std::launch::async | std::launch::deferred, sql_rsa_key::make);
+    rsa_ = std::async(std::launch::async | std::launch::deferred, rsa_key::make);
 }
 
-const sql_rsa_key* sql_login_keys::rsa() {
+const rsa_key* login_keys::rsa() {
   prepare();
   const auto& key = rsa_.get();
   return key ? &*key : nullptr;
 }
 
-std::shared_ptr<const tls_certificates> sql_login_keys::certificate() {
+std::shared_ptr<const actors::tls_certificates> login_keys::certificate() {
   if (certificate_)
     return certificate_;
   if (const auto text = make_server_certificate())
-    if (const auto made = tls_certificates::from_pem(*text))
+    if (const auto made = actors::tls_certificates::from_pem(*text))
       certificate_ = *made;
   return certificate_;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,22 +9,22 @@
 #include <memory>
 #include <optional>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_login_keys {
+class login_keys {
 public:
   /// Begins to make the RSA key on another thread, unless that has been done.
   void prepare();
 
   /// Null if OpenSSL has failed. Within about 0.2 s after `prepare`, it waits for the key.
-  [[nodiscard]] const sql_rsa_key* rsa();
+  [[nodiscard]] const rsa_key* rsa();
 
   /// A self-signed one, for a node that has no other. Null if OpenSSL has failed.
-  [[nodiscard]] std::shared_ptr<const tls_certificates> certificate();
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificate();
 
 private:
-  std::shared_future<std::optional<sql_rsa_key>> rsa_;
-  std::shared_ptr<const tls_certificates> certificate_;
+  std::shared_future<std::optional<rsa_key>> rsa_;
+  std::shared_ptr<const actors::tls_certificates> certificate_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

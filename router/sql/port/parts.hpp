@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// One MySQL address in front of a master and its slaves.
 [[nodiscard]] parts::part sql_part();
@@ -15,4 +15,4 @@ namespace troupe::router {
 /// ec::invalid_config.
 [[nodiscard]] expected<std::string> read_sql_password(const std::string& path);
 
-} // namespace troupe::router
+} // namespace troupe::sql

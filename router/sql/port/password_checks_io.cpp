@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -20,19 +20,19 @@ constexpr auto chosen_account_query = "SELECT CURRENT_USER() AS account LIMIT 1"
 
 } // namespace
 
-void sql_password_checks::check(question x) {
+void password_checks::check(question x) {
   const auto user = x.credentials.user;
   x.deadline = servers_.now() + servers_.config().wait_max;
   users_[user].waiting.push_back(std::move(x));
   go_on(user);
 }
 
-void sql_password_checks::wait_for_turn(guesser x) {
+void password_checks::wait_for_turn(guesser x) {
   x.deadline = servers_.now() + servers_.config().wait_max;
   guessers_.push_back(std::move(x));
 }
 
-void sql_password_checks::sweep() {
+void password_checks::sweep() {
   for (auto& x : std::exchange(guessers_, {})) {
     const auto has_turn = known_.may_guess(x.user, x.address, servers_.now());
     if (has_turn || servers_.now() >= x.deadline)
@@ -48,7 +48,7 @@ void sql_password_checks::sweep() {
 }
 
 // `done` may add a question, so the line is looked up anew each time.
-void sql_password_checks::go_on(const std::string& user) {
+void password_checks::go_on(const std::string& user) {
   for (auto at = users_.find(user); at != users_.end() && !at->second.is_busy;
        at = users_.find(user)) {
     auto& waiting = at->second.waiting;
@@ -72,27 +72,26 @@ void sql_password_checks::go_on(const std::string& user) {
   }
 }
 
-std::optional<sql_password_checks::verdict>
-sql_password_checks::verdict_without_server(const question& x) {
+std::optional<password_checks::verdict>
+password_checks::verdict_without_server(const question& x) {
   const auto& user = x.credentials.user;
   for (const auto& each : known_.of(user, x.stamp))
     if (each.key == x.credentials.key && (each.password || !x.credentials.password))
       return each;
   if (!known_.may_guess(user, x.address, servers_.now()))
-    return sql_too_many_guesses(user, x.address);
+    return too_many_guesses(user, x.address);
   if (servers_.now() >= x.deadline)
-    return sql_no_server_for_login();
+    return no_server_for_login();
   return std::nullopt;
 }
 
-void sql_password_checks::ask_server(
-  std::size_t server, const sql_credentials& credentials) {
+void password_checks::ask_server(
+  std::size_t server, const sql::credentials& credentials) {
   auto plain = credentials;
-  plain.charset = sql_own_charset; // The client's may be one that troupe cannot read.
+  plain.charset = own_charset; // The client's may be one that troupe cannot read.
   servers_.log_in_once(
     server, plain, chosen_account_query,
-    [this, server, user = plain.user,
-     secret = sql_known_password{plain.key, plain.password}](
+    [this, server, user = plain.user, secret = known_password{plain.key, plain.password}](
       const std::optional<std::vector<sql_row>>& rows, const sql_error& why) {
       if (!rows || rows->empty())
         return answered(user, why);
@@ -102,24 +101,23 @@ void sql_password_checks::ask_server(
         return answered(user, sql_error{wrong_password, {}, {}});
       accepted(
         server, user,
-        sql_known_password{secret.key, secret.password, account.substr(user.size() + 1)});
+        known_password{secret.key, secret.password, account.substr(user.size() + 1)});
     });
 }
 
 // The verdict is about the account as this server has it now. The question may have another
 // stamp: one from before the account was unlocked, or one that a slave has not reached yet.
-void sql_password_checks::accepted(
-  std::size_t server, const std::string& user, const sql_known_password& x) {
-  servers_.ask_at(
-    server, sql_mysql_account_query(user), [this, user, x](const auto& rows) {
-      if (rows)
-        answered(user, x, read_sql_mysql_account(*rows).stamp);
-      else
-        answered(user, sql_error{sql_unreachable, {}, {}});
-    });
+void password_checks::accepted(
+  std::size_t server, const std::string& user, const known_password& x) {
+  servers_.ask_at(server, mysql_account_query(user), [this, user, x](const auto& rows) {
+    if (rows)
+      answered(user, x, read_sql_mysql_account(*rows).stamp);
+    else
+      answered(user, sql_error{sql_unreachable, {}, {}});
+  });
 }
 
-void sql_password_checks::answered(
+void password_checks::answered(
   const std::string& user, const verdict& x, const std::string& stamp) {
   const auto at = users_.find(user);
   if (at == users_.end())
@@ -133,7 +131,7 @@ void sql_password_checks::answered(
   if (why != nullptr)
     known_.guessed_wrong(user, first.address, servers_.now());
   else if (stamp == first.stamp)
-    known_.add(user, stamp, std::get<sql_known_password>(x));
+    known_.add(user, stamp, std::get<known_password>(x));
   // The server's error names the node. If it has no account for the node, it pretends one
   // with any method.
   if (why != nullptr && (why->code == wrong_password || why->code == other_login_method || (why->code == method_is_off && first.credentials.password)))
@@ -143,4 +141,4 @@ void sql_password_checks::answered(
   go_on(user);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

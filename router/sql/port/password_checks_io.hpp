@@ -16,18 +16,18 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_servers;
+class servers;
 
 /// Checks one password of each user at a time. So many clients with the right one cause one
 /// login, and those that guess cannot occupy the server.
-class sql_password_checks {
+class password_checks {
 public:
-  using verdict = std::variant<sql_known_password, sql_error>;
+  using verdict = std::variant<known_password, sql_error>;
 
   struct question {
-    sql_credentials credentials;
+    sql::credentials credentials;
     std::string stamp;   ///< Of the account.
     std::string address; ///< Of the client.
     std::function<bool()> has_left;
@@ -43,11 +43,11 @@ public:
   };
 
   /// @pre `servers` outlives it.
-  explicit sql_password_checks(sql_servers& servers) : servers_{servers} {}
+  explicit password_checks(sql::servers& servers) : servers_{servers} {}
 
   void check(question x);
 
-  /// Waits until `sql_known_passwords::may_guess` holds.
+  /// Waits until `known_passwords::may_guess` holds.
   void wait_for_turn(guesser x);
 
   /// Goes on with those for which no server has answered. Call it regularly.
@@ -57,7 +57,7 @@ public:
     guessers_.clear();
   }
 
-  [[nodiscard]] sql_known_passwords& known() { return known_; }
+  [[nodiscard]] known_passwords& known() { return known_; }
 
 private:
   struct line {
@@ -67,15 +67,15 @@ private:
 
   void go_on(const std::string& user);
   [[nodiscard]] std::optional<verdict> verdict_without_server(const question& x);
-  void ask_server(std::size_t server, const sql_credentials& credentials);
-  void accepted(std::size_t server, const std::string& user, const sql_known_password& x);
+  void ask_server(std::size_t server, const sql::credentials& credentials);
+  void accepted(std::size_t server, const std::string& user, const known_password& x);
   /// @param stamp of the account at the server that has accepted the password.
   void answered(const std::string& user, const verdict& x, const std::string& stamp = {});
 
-  sql_servers& servers_;
-  sql_known_passwords known_;
+  sql::servers& servers_;
+  known_passwords known_;
   std::map<std::string, line> users_;
   std::vector<guesser> guessers_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,22 +8,22 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-void sql_places::follow(std::shared_ptr<const sql_map> x) {
+void places::follow(std::shared_ptr<const sharding_map> x) {
   if (x->version >= map_->version)
     map_ = std::move(x);
   find_outdated();
 }
 
-void sql_places::listed(const std::string& group, names schemas, versions marks) {
+void places::listed(const std::string& group, names schemas, versions marks) {
   marks_[group] = std::move(marks);
   std::erase_if(schemas, is_sql_server_database);
   listed_[group] = std::move(schemas);
   find_outdated();
 }
 
-void sql_places::find_outdated() {
+void places::find_outdated() {
   outdated_.clear();
   for (const auto& [group, marks] : marks_)
     for (const auto& [database, version] : marks)
@@ -36,18 +36,18 @@ void sql_places::find_outdated() {
       all.insert(schemas->begin(), schemas->end());
   for (const auto x : all)
     if (
-      all.contains(sql_trial_schema(x)) && map_->group_of(x).empty()
+      all.contains(trial_schema(x)) && map_->group_of(x).empty()
       && std::ranges::any_of(
         all, [x](auto each) { return is_named_as_sql_slot(each, x); }))
       outdated_.emplace(x);
 }
 
-std::optional<sql_error> sql_places::doubt(std::string_view schema) const {
+std::optional<sql_error> places::doubt(std::string_view schema) const {
   if (!has_doubts())
     return std::nullopt;
   for (const auto& x : outdated_)
     if (schema == x || schema.starts_with(x + "__"))
-      return sql_error{1105, "HY000", "troupe: " + sql_text_for_outdated(x)};
+      return sql_error{1105, "HY000", "troupe: " + text_for_outdated(x)};
   const auto group = find(schema).group;
   // Global tables can be read while their home is down.
   if (
@@ -62,7 +62,7 @@ std::optional<sql_error> sql_places::doubt(std::string_view schema) const {
       *group)};
 }
 
-sql_place_of_schema sql_places::find(std::string_view schema) const {
+place_of_schema places::find(std::string_view schema) const {
   const auto mapped = map_->group_of(schema);
   if (only_ && !mapped.empty() && mapped != *only_)
     return {
@@ -75,7 +75,7 @@ sql_place_of_schema sql_places::find(std::string_view schema) const {
     return {*only_};
   if (!mapped.empty())
     return {mapped};
-  auto result = sql_place_of_schema{};
+  auto result = place_of_schema{};
   for (const auto& [group, schemas] : listed_) {
     if (!schemas || !schemas->contains(schema))
       continue;
@@ -91,17 +91,17 @@ sql_place_of_schema sql_places::find(std::string_view schema) const {
   return result;
 }
 
-bool sql_places::has(std::string_view group, std::string_view database) const {
+bool places::has(std::string_view group, std::string_view database) const {
   return is_sql_server_database(database) || find(database).group == group
          || map_->uses(database, group);
 }
 
-bool sql_places::shows(std::string_view group, std::string_view schema) const {
+bool places::shows(std::string_view group, std::string_view schema) const {
   const auto mapped = map_->group_of(schema);
   return map_->database_of(schema).empty() && (mapped.empty() || mapped == group);
 }
 
-std::vector<std::string> sql_places::emptiest() const {
+std::vector<std::string> places::emptiest() const {
   auto counted = std::vector<std::pair<std::size_t, std::string>>{};
   for (const auto& [group, schemas] : listed_)
     if (schemas)
@@ -114,10 +114,10 @@ std::vector<std::string> sql_places::emptiest() const {
   return result;
 }
 
-std::string_view sql_places::silent_group() const {
+std::string_view places::silent_group() const {
   const auto found
     = std::ranges::find_if(listed_, [](const auto& x) { return !x.second; });
   return found == listed_.end() ? std::string_view{} : found->first;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -14,24 +14,24 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// With neither: no group has it, as far as they have told.
-struct sql_place_of_schema {
+struct place_of_schema {
   std::optional<std::string_view> group{}; ///< Valid until the places change.
   std::optional<sql_error> why{};
 };
 
-class sql_places {
+class places {
 public:
   using names = std::set<std::string, std::less<>>;
   using versions = std::map<std::string, std::uint64_t, std::less<>>; ///< By database.
 
   /// @param only the one group that the port serves. None: it serves all.
-  explicit sql_places(std::optional<std::string> only) : only_{std::move(only)} {}
+  explicit places(std::optional<std::string> only) : only_{std::move(only)} {}
 
   /// Ignores an older one.
-  void follow(std::shared_ptr<const sql_map> x);
+  void follow(std::shared_ptr<const sharding_map> x);
 
   void add(const std::string& group) { listed_.try_emplace(group); }
 
@@ -47,7 +47,7 @@ public:
     return outdated_.contains(database);
   }
 
-  [[nodiscard]] sql_place_of_schema find(std::string_view schema) const;
+  [[nodiscard]] place_of_schema find(std::string_view schema) const;
 
   /// Whether a connection to the group can have this current database.
   [[nodiscard]] bool has(std::string_view group, std::string_view database) const;
@@ -62,16 +62,16 @@ public:
   /// A group that has never told its schemas. Empty: there is none.
   [[nodiscard]] std::string_view silent_group() const;
 
-  [[nodiscard]] const std::shared_ptr<const sql_map>& map() const { return map_; }
+  [[nodiscard]] const std::shared_ptr<const sharding_map>& map() const { return map_; }
 
 private:
   void find_outdated();
 
   std::optional<std::string> only_;
-  std::shared_ptr<const sql_map> map_ = std::make_shared<const sql_map>();
+  std::shared_ptr<const sharding_map> map_ = std::make_shared<const sharding_map>();
   std::map<std::string, std::optional<names>, std::less<>> listed_; // By group.
   std::map<std::string, versions, std::less<>> marks_;              // By group.
   names outdated_;                                                  // Databases.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -18,7 +18,7 @@ namespace {
 constexpr auto range_interval = duration{std::chrono::seconds{2}};
 
 void add_status(
-  const std::string& group, sql_servers& servers, std::vector<sql_status_row>& result) {
+  const std::string& group, sql::servers& servers, std::vector<status_row>& result) {
   for (std::size_t i = 0; i < servers.size(); ++i) {
     if (!servers.group().is_member(i))
       continue;
@@ -41,20 +41,20 @@ void add_status(
 class asio_sql_port final : public sql_port {
 public:
   asio_sql_port(
-    const sql_config& config, sql_environment environment,
-    std::shared_ptr<const sql_server_tls> tls)
+    const sql::config& config, sql::environment environment,
+    std::shared_ptr<const server_tls> tls)
       : environment_{std::move(environment)},
         groups_{
           loop().sockets(), config,
           [this, &config, tls = std::move(tls)] {
-            auto result = std::make_unique<sql_servers>(
+            auto result = std::make_unique<sql::servers>(
               loop().sockets(), *environment_.clock, *environment_.metrics, config,
               environment_.password, tls, environment_.log);
             result->poller().charge_to(environment_.account);
             return result;
           },
-          [this](const sql_keeper_question& x, auto done) {
-            environment_.ask_keeper(x, on_loop<sql_keeper_reply>(std::move(done)));
+          [this](const keeper_query& x, auto done) {
+            environment_.ask_keeper(x, on_loop<keeper_reply>(std::move(done)));
           },
           environment_.seed},
         clients_{
@@ -84,28 +84,28 @@ public:
     return {};
   }
 
-  [[nodiscard]] std::vector<sql_status_row> status() override {
-    auto result = std::vector<sql_status_row>{};
+  [[nodiscard]] std::vector<status_row> status() override {
+    auto result = std::vector<status_row>{};
     for (const auto& [name, servers] : groups_.all())
       add_status(name, *servers, result);
     return result;
   }
 
-  [[nodiscard]] sql_process_list clients(const sql_clients_question& x) override {
+  [[nodiscard]] process_list clients(const clients_query& x) override {
     return clients_.answer(x);
   }
 
-  [[nodiscard]] sql_held_users held_users(const sql_id_wish& ids) override {
+  [[nodiscard]] sql::held_users held_users(const id_wish& ids) override {
     return {groups_.map().version, clients_.users_of_held(), groups_.yield_ids(ids)};
   }
 
-  void follow(std::string group, sql_published_roles roles) override {
+  void follow(std::string group, published_roles roles) override {
     loop().post([this, group = std::move(group), roles = std::move(roles)] {
       groups_.follow(group, roles);
     });
   }
 
-  void follow(std::shared_ptr<const sql_map> map) override {
+  void follow(std::shared_ptr<const sharding_map> map) override {
     loop().post([this, map = std::move(map)] {
       groups_.follow(map);
       clients_.map_changed();
@@ -132,9 +132,8 @@ private:
     };
   }
 
-  void
-  ask_all(const sql_clients_question& x, std::function<void(sql_process_list)> done) {
-    using result = std::optional<sql_process_list>;
+  void ask_all(const clients_query& x, std::function<void(process_list)> done) {
+    using result = std::optional<process_list>;
     environment_.ask_all(
       x, on_loop<result>([this, x, done = std::move(done)](result all) {
         done(all ? std::move(*all) : clients_.answer(x));
@@ -160,17 +159,17 @@ private:
 
   std::shared_ptr<port_inbox> inbox_ = std::make_shared<port_inbox>();
   time_point range_due_;
-  sql_environment environment_;
-  sql_port_groups groups_;
-  sql_clients clients_;
+  sql::environment environment_;
+  port_groups groups_;
+  sql::clients clients_;
   actors::port_server port_;
 };
 
 } // namespace
 
 expected<std::unique_ptr<sql_port>>
-sql_port::open(const sql_config& config, sql_environment environment) {
-  auto tls = sql_server_tls::load(config.server_ca);
+sql_port::open(const sql::config& config, sql::environment environment) {
+  auto tls = server_tls::load(config.server_ca);
   if (!tls)
     return tls.error();
   auto port
@@ -180,4 +179,4 @@ sql_port::open(const sql_config& config, sql_environment environment) {
   return std::unique_ptr<sql_port>{std::move(port)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -28,15 +28,14 @@
 #include <vector>
 
 namespace troupe::actors {
+class tls_certificates;
 class event_loop;
 } // namespace troupe::actors
 
-namespace troupe::router {
-
-class tls_certificates;
+namespace troupe::sql {
 
 /// What the port needs of its node. Everything pointed to must outlive the port.
-struct sql_environment {
+struct environment {
   actors::event_loop* loop = nullptr;
   const actors::node_clock* clock = nullptr;
   metrics_registry* metrics = nullptr;
@@ -44,27 +43,27 @@ struct sql_environment {
   std::string password; ///< Of `sql.user`.
 
   /// Gives the certificates for a new connection. Empty: no TLS.
-  std::function<std::shared_ptr<const tls_certificates>()> certificates{};
+  std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
   std::uint64_t seed = 0;
   actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 
   /// Asks the ports of all nodes. Calls its second argument once, on any thread; with none if
   /// the node cannot ask.
   std::function<void(
-    const sql_clients_question&, std::function<void(std::optional<sql_process_list>)>)>
+    const clients_query&, std::function<void(std::optional<process_list>)>)>
     ask_all{};
 
   /// The same for the range of this node's numbers.
   std::function<void(std::function<void(std::optional<std::uint32_t>)>)> ask_range{};
 
   /// The same for the keeper of sharded databases.
-  sql_keeper_asker ask_keeper{};
+  keeper_asker ask_keeper{};
 
   actors::workers* workers = nullptr; ///< Null: the loop does all work.
 };
 
 /// A database server, for operators.
-struct sql_status_row {
+struct status_row {
   std::string server;
   std::string state;  ///< As `sql_server_state`.
   std::string remedy; ///< Why it is not used, and what to do.
@@ -78,7 +77,7 @@ struct sql_status_row {
 };
 
 /// As `SqlUsersQuery` in router/sql/map/admin.proto.
-struct sql_held_users {
+struct held_users {
   std::uint64_t map_version = 0;
   std::uint32_t count = 0;
   bool contests_ids = false;
@@ -90,7 +89,7 @@ public:
   /// connections. Fails with ec::in_use or ec::system, naming address and remedy.
   /// @pre `config` is valid and outlives the port.
   [[nodiscard]] static expected<std::unique_ptr<sql_port>>
-  open(const sql_config& config, sql_environment environment);
+  open(const sql::config& config, sql::environment environment);
 
   sql_port() = default;
   sql_port(const sql_port&) = delete;
@@ -100,17 +99,17 @@ public:
   virtual ~sql_port() = default;
 
   /// @pre called on the loop of the port.
-  [[nodiscard]] virtual std::vector<sql_status_row> status() = 0;
+  [[nodiscard]] virtual std::vector<status_row> status() = 0;
 
   /// Lists or ends clients. @pre called on the loop of the port.
-  [[nodiscard]] virtual sql_process_list clients(const sql_clients_question& x) = 0;
+  [[nodiscard]] virtual process_list clients(const clients_query& x) = 0;
 
   /// @pre called on the loop of the port.
-  [[nodiscard]] virtual sql_held_users held_users(const sql_id_wish& ids) = 0;
+  [[nodiscard]] virtual sql::held_users held_users(const id_wish& ids) = 0;
 
   /// The supervisor of a group has decided something. Any thread may call these two.
-  virtual void follow(std::string group, sql_published_roles roles) = 0;
-  virtual void follow(std::shared_ptr<const sql_map> map) = 0;
+  virtual void follow(std::string group, published_roles roles) = 0;
+  virtual void follow(std::shared_ptr<const sharding_map> map) = 0;
 
   /// Refuses new clients, and closes each connection after its present statement or
   /// transaction, all of them after `within`. Then calls `done` on the loop's thread.
@@ -118,4 +117,4 @@ public:
   virtual void drain(duration within, std::function<void()> done) = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,11 +7,11 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-expected<std::shared_ptr<const sql_server_tls>>
-sql_server_tls::load(const std::string& authorities) {
-  auto result = std::make_shared<sql_server_tls>();
+expected<std::shared_ptr<const server_tls>>
+server_tls::load(const std::string& authorities) {
+  auto result = std::make_shared<server_tls>();
   result->context_.reset(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   auto* context = result->context_.get();
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
@@ -34,12 +34,12 @@ sql_server_tls::load(const std::string& authorities) {
     "sql.server_ca");
 }
 
-SSL* sql_server_tls::begin(const std::string& host) const {
+SSL* server_tls::begin(const std::string& host) const {
   auto* result = SSL_new(context_.get());
   SSL_set1_host(result, host.c_str()); // Also takes an IP address.
   return result;
 }
 
-bool sql_server_tls::is_established(const SSL* x) { return SSL_is_init_finished(x) == 1; }
+bool server_tls::is_established(const SSL* x) { return SSL_is_init_finished(x) == 1; }
 
-} // namespace troupe::router
+} // namespace troupe::sql

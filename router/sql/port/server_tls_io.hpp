@@ -7,14 +7,14 @@
 #include <memory>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Immutable.
-class sql_server_tls {
+class server_tls {
 public:
   /// `authorities`: the path of a PEM file, as `sql.server_ca`. Empty: any certificate is
   /// accepted. Fails with ec::invalid_config.
-  [[nodiscard]] static expected<std::shared_ptr<const sql_server_tls>>
+  [[nodiscard]] static expected<std::shared_ptr<const server_tls>>
   load(const std::string& authorities);
 
   /// Returns the state for a new connection, which the caller owns.
@@ -26,4 +26,4 @@ private:
   std::shared_ptr<SSL_CTX> context_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

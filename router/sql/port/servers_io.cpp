@@ -13,7 +13,7 @@
 
 #include <boost/asio/post.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -27,12 +27,12 @@ bool serves(sql_server_state x) {
 
 } // namespace
 
-sql_servers::sql_servers(
+servers::servers(
   boost::asio::io_context& context, const actors::node_clock& clock,
-  metrics_registry& metrics, const sql_config& config, std::string_view password,
-  std::shared_ptr<const sql_server_tls> tls, logger log)
+  metrics_registry& metrics, const sql::config& config, std::string_view password,
+  std::shared_ptr<const server_tls> tls, logger log)
     : context_{context}, clock_{clock}, registry_{metrics}, config_{config},
-      log_{std::move(log)}, poller_{context}, own_{config.user, {}, 0, sql_own_charset},
+      log_{std::move(log)}, poller_{context}, own_{config.user, {}, 0, own_charset},
       group_{0, config.lag_max}, tls_{std::move(tls)},
       newest_{context, [this](auto done) { send_newest(std::move(done)); }},
       new_defaults_{context, [this](auto done) { send_defaults(std::move(done)); }} {
@@ -41,10 +41,10 @@ sql_servers::sql_servers(
     static_cast<void>(number_of(x));
 }
 
-sql_servers::~sql_servers() = default;
+servers::~servers() = default;
 
 /// The number of a server, which may be new.
-std::size_t sql_servers::number_of(const actors::address& x) {
+std::size_t servers::number_of(const actors::address& x) {
   const auto found = std::ranges::find(addresses_, x);
   const auto result = static_cast<std::size_t>(found - addresses_.begin());
   if (found != addresses_.end())
@@ -52,13 +52,13 @@ std::size_t sql_servers::number_of(const actors::address& x) {
   addresses_.push_back(x);
   pools_.emplace_back(config_.connections_max);
   metrics_.emplace_back(registry_, x);
-  checkers_.push_back(std::make_unique<sql_checker>(context_, *this, result));
+  checkers_.push_back(std::make_unique<checker>(context_, *this, result));
   used_.push_back(0);
   group_.add();
   return result;
 }
 
-void sql_servers::follow(const sql_published_roles& x) {
+void servers::follow(const published_roles& x) {
   const auto numbers_of = [this](const std::vector<actors::address>& all) {
     auto result = std::vector<std::size_t>{};
     for (const auto& each : all)
@@ -66,11 +66,11 @@ void sql_servers::follow(const sql_published_roles& x) {
     return result;
   };
   group_checks_hosts_ = x.checks_hosts;
-  auto decision = sql_decision{
+  auto decision = sql::decision{
     .epoch = x.epoch,
     .readers = numbers_of(x.readers),
     .members = numbers_of(x.servers),
-    .trouble = x.trouble};
+    .failure = x.failure};
   if (x.master)
     decision.master = number_of(*x.master);
   const auto before = group_.roles();
@@ -86,15 +86,15 @@ void sql_servers::follow(const sql_published_roles& x) {
 
 // -- connections for clients
 
-void sql_servers::seek(std::shared_ptr<sql_seeker> who) {
+void servers::seek(std::shared_ptr<seeker> who) {
   if (!serve(who))
     enqueue(std::move(who));
 }
 
 std::optional<std::size_t>
-sql_servers::reader_for(const sql_position& own, const sql_connection* present) {
+servers::reader_for(const position& own, const client_connection* present) {
   // A new connection comes from a slave that has one, if possible.
-  std::ranges::transform(pools_, used_.begin(), [present](const sql_pool& x) {
+  std::ranges::transform(pools_, used_.begin(), [present](const sql::pool& x) {
     return present == nullptr && x.is_full() ? std::numeric_limits<std::size_t>::max()
                                              : x.used();
   });
@@ -102,18 +102,18 @@ sql_servers::reader_for(const sql_position& own, const sql_connection* present) 
     own, used_, present != nullptr ? std::optional{present->server()} : std::nullopt);
 }
 
-std::optional<std::size_t> sql_servers::server_for(const sql_wish& x) {
+std::optional<std::size_t> servers::server_for(const wish& x) {
   const auto reader = x.of_master ? std::nullopt : reader_for(x.own, nullptr);
   return reader ? reader : group_.roles().master;
 }
 
 /// Returns false if the client has to wait.
-bool sql_servers::serve(const std::shared_ptr<sql_seeker>& who) {
+bool servers::serve(const std::shared_ptr<seeker>& who) {
   const auto& wish = who->wish();
   const auto server = server_for(wish);
   if (!server || pools_[*server].is_full())
     return false;
-  using enum sql_pool::advice;
+  using enum sql::pool::advice;
   const auto advice = pools_[*server].choose(wish.credentials.text(), wish.has_database);
   if (advice.what == open) {
     // The client waits for one of the connections that there are.
@@ -142,9 +142,9 @@ bool sql_servers::serve(const std::shared_ptr<sql_seeker>& who) {
   return true;
 }
 
-void sql_servers::hand_over(
-  const std::shared_ptr<sql_connection>& x, bool replaces,
-  const std::shared_ptr<sql_seeker>& who) {
+void servers::hand_over(
+  const std::shared_ptr<client_connection>& x, bool replaces,
+  const std::shared_ptr<seeker>& who) {
   auto* former = x->user();
   x->use(nullptr);
   x->state.session = 0;
@@ -156,7 +156,7 @@ void sql_servers::hand_over(
   connect(x->server(), who);
 }
 
-void sql_servers::secure(sql_connection& x, const sql_credentials& credentials) const {
+void servers::secure(client_connection& x, const sql::credentials& credentials) const {
   const auto is_required = config_.server_tls == sql_switch::on;
   if (
     is_required
@@ -164,15 +164,15 @@ void sql_servers::secure(sql_connection& x, const sql_credentials& credentials) 
     x.secure(tls_, addresses_[x.server()].host, is_required);
 }
 
-bool sql_servers::checks_hosts() const {
+bool servers::checks_hosts() const {
   return config_.check_hosts == sql_switch::automatic
            ? group_checks_hosts_
            : config_.check_hosts == sql_switch::on;
 }
 
-bool sql_servers::is_master_busy() const { return !has_room(true); }
+bool servers::is_master_busy() const { return !has_room(true); }
 
-std::vector<std::uint32_t> sql_servers::threads_at(std::string_view server) const {
+std::vector<std::uint32_t> servers::threads_at(std::string_view server) const {
   auto result = std::vector<std::uint32_t>{};
   for (const auto& [_, x] : connections_)
     if (metrics_[x->server()].name == server)
@@ -180,14 +180,14 @@ std::vector<std::uint32_t> sql_servers::threads_at(std::string_view server) cons
   return result;
 }
 
-std::shared_ptr<sql_connection>
-sql_servers::make_connection(std::size_t server, sql_connection::closed_callback closed) {
-  return std::make_shared<sql_connection>(
+std::shared_ptr<client_connection>
+servers::make_connection(std::size_t server, client_connection::closed_callback closed) {
+  return std::make_shared<client_connection>(
     context_, poller_, server, ++last_number_, std::move(closed));
 }
 
-void sql_servers::connect(std::size_t server, const std::shared_ptr<sql_seeker>& who) {
-  const auto connection = make_connection(server, [this](sql_connection& x) {
+void servers::connect(std::size_t server, const std::shared_ptr<seeker>& who) {
+  const auto connection = make_connection(server, [this](client_connection& x) {
     pools_[x.server()].remove(x.number());
     connections_.erase(x.number());
     serve_waiting_soon();
@@ -210,8 +210,8 @@ void sql_servers::connect(std::size_t server, const std::shared_ptr<sql_seeker>&
 }
 
 // The client does not notice when another server, or the same one later, is as good.
-void sql_servers::connect_failed(
-  std::size_t server, const std::shared_ptr<sql_seeker>& who, const sql_error& why) {
+void servers::connect_failed(
+  std::size_t server, const std::shared_ptr<seeker>& who, const sql_error& why) {
   if (closed_)
     return;
   if (why.code == sql_unreachable)
@@ -232,15 +232,15 @@ void sql_servers::connect_failed(
     who->not_found(why);
 }
 
-void sql_servers::kill(
-  const sql_connection& target, const sql_credentials& credentials, bool with_connection,
-  const std::function<bool()>& is_needed) {
+void servers::kill(
+  const client_connection& target, const sql::credentials& credentials,
+  bool with_connection, const std::function<bool()>& is_needed) {
   const auto server = target.server();
   const auto thread = std::to_string(target.greeting().connection);
   log_in_once(
     server, credentials, (with_connection ? "KILL CONNECTION " : "KILL QUERY ") + thread,
     [this, server, thread, is_needed](const auto&, const sql_error& why) {
-      if (why.code == 0 || why.code == sql_unknown_thread || (is_needed && !is_needed()))
+      if (why.code == 0 || why.code == unknown_thread || (is_needed && !is_needed()))
         return;
       // A server without free connections refuses each of them.
       if (now() < next_kill_warning_)
@@ -253,8 +253,8 @@ void sql_servers::kill(
     is_needed);
 }
 
-void sql_servers::log_in_once(
-  std::size_t server, const sql_credentials& credentials, const std::string& query,
+void servers::log_in_once(
+  std::size_t server, const sql::credentials& credentials, const std::string& query,
   std::function<void(const std::optional<std::vector<sql_row>>&, const sql_error&)> done,
   std::function<bool()> is_needed) {
   const auto finish
@@ -265,7 +265,7 @@ void sql_servers::log_in_once(
   // A connection closes before it reports a failed login, and reports no later loss.
   const auto awaits_answer = std::make_shared<bool>(false);
   const auto connection
-    = make_connection(server, [this, awaits_answer, finish](const sql_connection& x) {
+    = make_connection(server, [this, awaits_answer, finish](const client_connection& x) {
         connections_.erase(x.number());
         if (*awaits_answer)
           finish(std::nullopt, {sql_unreachable, "08S01", "it does not answer"});
@@ -283,7 +283,7 @@ void sql_servers::log_in_once(
         return connection->close();
       connection->end_by(now() + config_.connect_deadline, "it does not answer");
       connection->ask(
-        sql_query_payload(query), sql_answer_kind::result,
+        query_payload(query), answer_kind::result,
         [connection, awaits_answer,
          finish](const sql_answer& answer, const std::string& bytes) {
           *awaits_answer = false;
@@ -293,7 +293,7 @@ void sql_servers::log_in_once(
     });
 }
 
-void sql_servers::idle(sql_connection& x, bool is_precious) {
+void servers::idle(client_connection& x, bool is_precious) {
   x.idle_since = now();
   pools_[x.server()].idle(
     x.number(), x.user() != nullptr, !x.state.database.empty(), is_precious);
@@ -301,7 +301,7 @@ void sql_servers::idle(sql_connection& x, bool is_precious) {
 }
 
 // A routine or a trigger may have taken a lock, and prepared statements count against a limit.
-void sql_servers::clean(const std::shared_ptr<sql_connection>& x) {
+void servers::clean(const std::shared_ptr<client_connection>& x) {
   x->use(nullptr);
   x->state.session = 0; // The next session of the same client has the same number.
   const auto needs_reset = x->state.is_dirty || !x->state.statements.empty();
@@ -314,7 +314,7 @@ void sql_servers::clean(const std::shared_ptr<sql_connection>& x) {
   busy(*x);
   x->idle_since = now();
   x->ask(
-    std::string{static_cast<char>(sql_command::reset)}, sql_answer_kind::result,
+    std::string{static_cast<char>(command::reset)}, answer_kind::result,
     [this, x](const sql_answer& answer, const std::string&) {
       if (answer.outcome().failure)
         return x->close();
@@ -325,13 +325,13 @@ void sql_servers::clean(const std::shared_ptr<sql_connection>& x) {
 
 // -- clients that wait
 
-void sql_servers::enqueue(std::shared_ptr<sql_seeker> who) {
+void servers::enqueue(std::shared_ptr<seeker> who) {
   auto& queue = who->wish().of_master ? wait_for_master_ : wait_for_slave_;
   queue.push_back(std::move(who));
 }
 
 // Later, because the caller is in the middle of a command.
-void sql_servers::serve_waiting_soon() {
+void servers::serve_waiting_soon() {
   const auto nobody_waits = wait_for_master_.empty() && wait_for_slave_.empty();
   if (nobody_waits || std::exchange(will_serve_, true))
     return;
@@ -343,7 +343,7 @@ void sql_servers::serve_waiting_soon() {
 }
 
 /// Whether the first client that waits can probably get a connection.
-bool sql_servers::has_room(bool for_master) const {
+bool servers::has_room(bool for_master) const {
   const auto& roles = group_.roles();
   if (for_master || roles.readers.empty())
     return roles.master && !pools_[*roles.master].is_full();
@@ -353,7 +353,7 @@ bool sql_servers::has_room(bool for_master) const {
 
 /// Serves clients in their order while there is room. There may be thousands, so only
 /// `sweep` looks at `all`: at those whose time is over, and reads that need the master.
-void sql_servers::serve_waiting(bool for_master, bool all) {
+void servers::serve_waiting(bool for_master, bool all) {
   const auto at = now();
   auto& queue = for_master ? wait_for_master_ : wait_for_slave_;
   for (auto left = queue.size(); left > 0 && !queue.empty(); --left) {
@@ -370,7 +370,7 @@ void sql_servers::serve_waiting(bool for_master, bool all) {
   }
 }
 
-sql_error sql_servers::explain(const sql_wish& x) {
+sql_error servers::explain(const wish& x) {
   if (const auto server = server_for(x))
     return {
       1040, "08004",
@@ -393,7 +393,7 @@ sql_error sql_servers::explain(const sql_wish& x) {
 
 // -- checks
 
-void sql_servers::ask(const std::string& query, const rows_callback& done) {
+void servers::ask(const std::string& query, const rows_callback& done) {
   const auto& roles = group_.roles();
   if (roles.master)
     return checkers_[*roles.master]->ask(query, done);
@@ -402,12 +402,12 @@ void sql_servers::ask(const std::string& query, const rows_callback& done) {
   done(std::nullopt);
 }
 
-void sql_servers::ask_at(
+void servers::ask_at(
   std::size_t server, std::string_view query, const rows_callback& done) {
   checkers_[server]->ask(query, done);
 }
 
-std::vector<std::string> sql_servers::warnings_of(std::size_t server) const {
+std::vector<std::string> servers::warnings_of(std::size_t server) const {
   auto result = std::vector<std::string>{};
   if (group_.row(server).state != sql_server_state::master)
     return result;
@@ -425,7 +425,7 @@ std::vector<std::string> sql_servers::warnings_of(std::size_t server) const {
 
 /// `done` gets the answer; nothing if there is none, or another server is the master by then.
 template <class Done>
-void sql_servers::ask_master(std::string_view query, Done done) {
+void servers::ask_master(std::string_view query, Done done) {
   const auto master = group_.roles().master;
   if (!master)
     return done({});
@@ -435,17 +435,17 @@ void sql_servers::ask_master(std::string_view query, Done done) {
     });
 }
 
-void sql_servers::send_newest(sql_master_question<sql_position>::callback done) {
+void servers::send_newest(master_query<position>::callback done) {
   ask_master(
-    is_mysql() ? sql_newest::mysql_query : sql_newest::query,
+    is_mysql() ? newest::mysql_query : newest::query,
     [this, done = std::move(done)](std::string_view answer) {
       done(position_.read(answer, now()));
     });
 }
 
-void sql_servers::send_defaults(sql_master_question<sql_defaults>::callback done) {
+void servers::send_defaults(master_query<sql::defaults>::callback done) {
   ask_master(
-    sql_defaults_query(group_.dialect()),
+    defaults_query(group_.dialect()),
     [this, done = std::move(done)](std::string_view answer) {
       const auto rows = read_sql_rows(answer);
       if (!rows || rows->empty())
@@ -471,7 +471,7 @@ void sql_servers::send_defaults(sql_master_question<sql_defaults>::callback done
 
 /// Ends what clients have at a former master: their transactions, locks and variables.
 /// It may never answer the writes in progress, because no slave acknowledges them.
-void sql_servers::dismiss_clients(std::size_t former_master) {
+void servers::dismiss_clients(std::size_t former_master) {
   const auto why = std::string{"another server is the master now"};
   const auto& pool = pools_[former_master];
   for (const auto& [number, x] : std::unordered_map{connections_}) {
@@ -484,21 +484,21 @@ void sql_servers::dismiss_clients(std::size_t former_master) {
   }
 }
 
-void sql_servers::master_refuses(std::size_t server) {
+void servers::master_refuses(std::size_t server) {
   if (group_.roles().master != server)
     return;
   failed(server, "it has become read-only", false);
   checkers_[server]->hurry();
 }
 
-void sql_servers::checked(std::size_t server, sql_server_facts facts) {
+void servers::checked(std::size_t server, server_info info) {
   const auto before = group_.roles();
   const auto states_before = states();
-  group_.checked(server, std::move(facts), now());
+  group_.checked(server, std::move(info), now());
   roles_changed(before, states_before);
 }
 
-void sql_servers::failed(std::size_t server, const std::string& why, bool is_lost) {
+void servers::failed(std::size_t server, const std::string& why, bool is_lost) {
   if (closed_)
     return;
   const auto before = group_.roles();
@@ -515,15 +515,15 @@ void sql_servers::failed(std::size_t server, const std::string& why, bool is_los
       x->fail(why);
 }
 
-std::vector<sql_server_state> sql_servers::states() const {
+std::vector<sql_server_state> servers::states() const {
   auto result = std::vector<sql_server_state>{};
   for (std::size_t i = 0; i < metrics_.size(); ++i)
     result.push_back(group_.row(i).state);
   return result;
 }
 
-void sql_servers::roles_changed(
-  const sql_roles& before, const std::vector<sql_server_state>& states) {
+void servers::roles_changed(
+  const sql::roles& before, const std::vector<sql_server_state>& states) {
   const auto& roles = group_.roles();
   for (std::size_t i = 0; i < states.size(); ++i) {
     const auto& row = group_.row(i);
@@ -557,7 +557,7 @@ void sql_servers::roles_changed(
     serve_waiting_soon();
 }
 
-void sql_servers::sweep() {
+void servers::sweep() {
   const auto at = now();
   for (std::size_t i = 0; i < checkers_.size(); ++i)
     if (group_.is_member(i))
@@ -576,7 +576,7 @@ void sql_servers::sweep() {
   passwords_.sweep();
 }
 
-void sql_servers::close() {
+void servers::close() {
   closed_ = true;
   wait_for_master_.clear();
   wait_for_slave_.clear();
@@ -589,4 +589,4 @@ void sql_servers::close() {
   poller_.close();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"
 #include "router/sql/port/connection_io.hpp"
-#include "router/sql/port/master_question_io.hpp"
+#include "router/sql/port/master_query_io.hpp"
 #include "router/sql/port/password_checks_io.hpp"
 #include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
@@ -34,89 +34,87 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_checker;
+class checker;
 
 /// What a client needs.
-struct sql_wish {
-  sql_credentials credentials{};
+struct wish {
+  sql::credentials credentials{};
   bool of_master = false; ///< Otherwise of a slave, if there is one.
-  sql_position own{};     ///< Transactions that the slave should have.
+  position own{};         ///< Transactions that the slave should have.
   bool has_database = false;
   time_point deadline{};
 };
 
 /// What the global settings of the master mean for a new session.
-struct sql_defaults {
+struct defaults {
   std::uint16_t status = sql_autocommit;
-  sql_tracking tracking{};
+  sql::tracking tracking{};
   bool has_init_connect = false; ///< A reset would undo it, and not repeat it.
 };
 
 /// Waits for a connection.
-class sql_seeker {
+class seeker {
 public:
-  sql_seeker() = default;
-  sql_seeker(const sql_seeker&) = delete;
-  sql_seeker& operator=(const sql_seeker&) = delete;
+  seeker() = default;
+  seeker(const seeker&) = delete;
+  seeker& operator=(const seeker&) = delete;
 
   /// The client does not need it any more.
   [[nodiscard]] virtual bool has_left() const = 0;
-  [[nodiscard]] virtual const sql_wish& wish() const = 0;
-  virtual void found(std::shared_ptr<sql_connection> x) = 0;
+  [[nodiscard]] virtual const sql::wish& wish() const = 0;
+  virtual void found(std::shared_ptr<client_connection> x) = 0;
   virtual void not_found(const sql_error& why) = 0;
 
 protected:
-  ~sql_seeker() = default;
+  ~seeker() = default;
 };
 
-class sql_servers {
+class servers {
 public:
   using rows_callback = std::function<void(const std::optional<std::vector<sql_row>>&)>;
 
   /// @pre everything that is passed outlives it.
-  sql_servers(
+  servers(
     boost::asio::io_context& context, const actors::node_clock& clock,
-    metrics_registry& metrics, const sql_config& config, std::string_view password,
-    std::shared_ptr<const sql_server_tls> tls, logger log);
-  ~sql_servers();
+    metrics_registry& metrics, const sql::config& config, std::string_view password,
+    std::shared_ptr<const server_tls> tls, logger log);
+  ~servers();
 
   /// The supervisor of the group has decided something.
-  void follow(const sql_published_roles& x);
+  void follow(const published_roles& x);
 
   /// Gives `who` a connection, perhaps before this returns.
-  void seek(std::shared_ptr<sql_seeker> who);
+  void seek(std::shared_ptr<seeker> who);
 
   /// A client uses its idle connection again.
-  void busy(sql_connection& x) { pools_[x.server()].busy(x.number()); }
+  void busy(client_connection& x) { pools_[x.server()].busy(x.number()); }
 
-  [[nodiscard]] bool is_busy(const sql_connection& x) const {
+  [[nodiscard]] bool is_busy(const client_connection& x) const {
     return pools_[x.server()].is_busy(x.number());
   }
 
   /// The connection has no command to execute, and nothing that its client would miss.
-  /// `is_precious` as in `sql_pool`.
-  void idle(sql_connection& x, bool is_precious = false);
+  /// `is_precious` as in `pool`.
+  void idle(client_connection& x, bool is_precious = false);
 
   /// The client of an idle connection is gone. What it has left there ends at once.
-  void clean(const std::shared_ptr<sql_connection>& x);
+  void clean(const std::shared_ptr<client_connection>& x);
 
   /// Finds a position that has each write that the master has acknowledged until now.
-  void ask_newest(sql_master_question<sql_position>::callback done) {
-    newest_.ask(std::move(done));
-  }
+  void ask_newest(master_query<position>::callback done) { newest_.ask(std::move(done)); }
 
-  /// As `sql_newest::steady`.
-  [[nodiscard]] const sql_position* steady_position() const {
+  /// As `newest::steady`.
+  [[nodiscard]] const position* steady_position() const {
     return position_.steady(now());
   }
 
   /// Brings `defaults` up to date, if there is a master.
-  void ask_defaults(sql_master_question<sql_defaults>::callback done) {
+  void ask_defaults(master_query<sql::defaults>::callback done) {
     new_defaults_.ask(std::move(done));
   }
-  [[nodiscard]] const sql_defaults& defaults() const { return defaults_; }
+  [[nodiscard]] const sql::defaults& defaults() const { return defaults_; }
 
   /// Whether a client would have to wait for a connection to the master.
   [[nodiscard]] bool is_master_busy() const;
@@ -135,14 +133,14 @@ public:
 
   /// Sends `KILL` for `target` with `log_in_once`. No client waits for it, so a failure is logged.
   void kill(
-    const sql_connection& target, const sql_credentials& credentials,
+    const client_connection& target, const sql::credentials& credentials,
     bool with_connection, const std::function<bool()>& is_needed = {});
 
   /// Executes one statement on a connection of its own, whatever the limits say. Without rows,
   /// `done` gets the reason; its code is `sql_unreachable` if the server has not answered.
   /// @param is_needed is asked after the login. Empty: yes.
   void log_in_once(
-    std::size_t server, const sql_credentials& credentials, const std::string& query,
+    std::size_t server, const sql::credentials& credentials, const std::string& query,
     std::function<void(const std::optional<std::vector<sql_row>>&, const sql_error&)>
       done,
     std::function<bool()> is_needed = {});
@@ -159,62 +157,61 @@ public:
   /// The master has refused a write, because it is read-only now.
   void master_refuses(std::size_t server);
 
-  /// As `sql_group::reader_for`. `present` may be null.
+  /// As `replica_group::reader_for`. `present` may be null.
   [[nodiscard]] std::optional<std::size_t>
-  reader_for(const sql_position& own, const sql_connection* present);
+  reader_for(const position& own, const client_connection* present);
 
   /// Begins checks, and ends what takes too long. Call it regularly.
   void sweep();
   void close();
 
-  [[nodiscard]] socket_poller& poller() { return poller_; }
-  [[nodiscard]] sql_group& group() { return group_; }
+  [[nodiscard]] actors::socket_poller& poller() { return poller_; }
+  [[nodiscard]] replica_group& group() { return group_; }
   [[nodiscard]] bool is_mysql() const { return group_.dialect() == sql_dialect::mysql; }
-  [[nodiscard]] sql_password_checks& passwords() { return passwords_; }
-  [[nodiscard]] sql_known_tables& known_tables() { return known_tables_; }
-  [[nodiscard]] const sql_config& config() const { return config_; }
+  [[nodiscard]] password_checks& passwords() { return passwords_; }
+  [[nodiscard]] sql::known_tables& known_tables() { return known_tables_; }
+  [[nodiscard]] const sql::config& config() const { return config_; }
   [[nodiscard]] time_point now() const { return clock_.now(); }
   [[nodiscard]] std::size_t size() const { return addresses_.size(); }
   [[nodiscard]] const actors::address& address_of(std::size_t server) const {
     return addresses_[server];
   }
-  [[nodiscard]] const sql_pool& pool(std::size_t server) const { return pools_[server]; }
-  [[nodiscard]] sql_server_metrics& metrics_of(std::size_t server) {
+  [[nodiscard]] const sql::pool& pool(std::size_t server) const { return pools_[server]; }
+  [[nodiscard]] server_metrics& metrics_of(std::size_t server) {
     return metrics_[server];
   }
   [[nodiscard]] counter& refusals() { return refusals_; }
 
-  // For `sql_checker`:
-  [[nodiscard]] const sql_credentials& own_credentials() const { return own_; }
-  [[nodiscard]] std::shared_ptr<sql_connection>
-  make_connection(std::size_t server, sql_connection::closed_callback closed);
-  void secure(sql_connection& x, const sql_credentials& credentials) const;
-  void checked(std::size_t server, sql_server_facts facts);
+  // For `checker`:
+  [[nodiscard]] const sql::credentials& own_credentials() const { return own_; }
+  [[nodiscard]] std::shared_ptr<client_connection>
+  make_connection(std::size_t server, client_connection::closed_callback closed);
+  void secure(client_connection& x, const sql::credentials& credentials) const;
+  void checked(std::size_t server, server_info info);
 
   /// `is_lost`: its connections are of no use any more.
   void failed(std::size_t server, const std::string& why, bool is_lost);
 
 private:
   [[nodiscard]] std::size_t number_of(const actors::address& x);
-  [[nodiscard]] bool serve(const std::shared_ptr<sql_seeker>& who);
+  [[nodiscard]] bool serve(const std::shared_ptr<seeker>& who);
   void hand_over(
-    const std::shared_ptr<sql_connection>& x, bool replaces,
-    const std::shared_ptr<sql_seeker>& who);
+    const std::shared_ptr<client_connection>& x, bool replaces,
+    const std::shared_ptr<seeker>& who);
   template <class Done>
   void ask_master(std::string_view query, Done done);
-  void send_newest(sql_master_question<sql_position>::callback done);
-  void send_defaults(sql_master_question<sql_defaults>::callback done);
-  void connect(std::size_t server, const std::shared_ptr<sql_seeker>& who);
+  void send_newest(master_query<position>::callback done);
+  void send_defaults(master_query<sql::defaults>::callback done);
+  void connect(std::size_t server, const std::shared_ptr<seeker>& who);
   void connect_failed(
-    std::size_t server, const std::shared_ptr<sql_seeker>& who, const sql_error& why);
-  void enqueue(std::shared_ptr<sql_seeker> who);
+    std::size_t server, const std::shared_ptr<seeker>& who, const sql_error& why);
+  void enqueue(std::shared_ptr<seeker> who);
   [[nodiscard]] bool has_room(bool for_master) const;
   void serve_waiting(bool for_master, bool all);
   void serve_waiting_soon();
-  [[nodiscard]] std::optional<std::size_t> server_for(const sql_wish& x);
-  [[nodiscard]] sql_error explain(const sql_wish& x);
-  void
-  roles_changed(const sql_roles& before, const std::vector<sql_server_state>& states);
+  [[nodiscard]] std::optional<std::size_t> server_for(const wish& x);
+  [[nodiscard]] sql_error explain(const wish& x);
+  void roles_changed(const roles& before, const std::vector<sql_server_state>& states);
   [[nodiscard]] std::vector<sql_server_state> states() const;
   void dismiss_clients(std::size_t former_master);
 
@@ -222,35 +219,35 @@ private:
   const actors::node_clock& clock_;
   metrics_registry& registry_;
   counter& refusals_ = make_sql_refusals(registry_);
-  const sql_config& config_;
+  const sql::config& config_;
   logger log_;
-  socket_poller poller_;
-  sql_credentials own_;
-  sql_group group_;
-  std::shared_ptr<const sql_server_tls> tls_;
+  actors::socket_poller poller_;
+  sql::credentials own_;
+  replica_group group_;
+  std::shared_ptr<const server_tls> tls_;
   bool group_checks_hosts_ = false;
-  sql_known_tables known_tables_;
+  sql::known_tables known_tables_;
   std::unordered_set<std::string> keep_transactions_; // Users who have logged in.
-  sql_password_checks passwords_{*this};
-  sql_defaults defaults_;
-  sql_newest position_;
-  sql_master_question<sql_position> newest_;
-  sql_master_question<sql_defaults> new_defaults_;
+  password_checks passwords_{*this};
+  sql::defaults defaults_;
+  newest position_;
+  master_query<position> newest_;
+  master_query<sql::defaults> new_defaults_;
   // By the number of the server, as the next two.
   std::vector<actors::address> addresses_;
-  std::vector<sql_pool> pools_;
-  std::vector<sql_server_metrics> metrics_;
-  std::unordered_map<std::uint64_t, std::shared_ptr<sql_connection>> connections_;
+  std::vector<sql::pool> pools_;
+  std::vector<server_metrics> metrics_;
+  std::unordered_map<std::uint64_t, std::shared_ptr<client_connection>> connections_;
   std::uint64_t last_number_ = 0;
   std::vector<std::size_t> used_; // For `reader_for`.
-  std::deque<std::shared_ptr<sql_seeker>> wait_for_master_;
-  std::deque<std::shared_ptr<sql_seeker>> wait_for_slave_;
-  std::vector<std::shared_ptr<sql_seeker>> later_; // Wait until the next `sweep`.
+  std::deque<std::shared_ptr<seeker>> wait_for_master_;
+  std::deque<std::shared_ptr<seeker>> wait_for_slave_;
+  std::vector<std::shared_ptr<seeker>> later_; // Wait until the next `sweep`.
   bool will_serve_ = false;
   time_point next_kill_warning_{};
   std::optional<std::size_t> last_master_;
-  std::vector<std::unique_ptr<sql_checker>> checkers_;
+  std::vector<std::unique_ptr<checker>> checkers_;
   bool closed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

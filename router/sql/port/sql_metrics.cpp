@@ -1,6 +1,6 @@
 #include "router/sql/port/sql_metrics.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -21,8 +21,7 @@ histogram& statement_seconds(
 
 } // namespace
 
-sql_server_metrics::sql_server_metrics(
-  metrics_registry& registry, const actors::address& server)
+server_metrics::server_metrics(metrics_registry& registry, const actors::address& server)
     : name{to_string(server)}, read_seconds{statement_seconds(registry, server, "read")},
       write_seconds{statement_seconds(registry, server, "write")},
       failures{registry.make_counter(
@@ -43,10 +42,10 @@ counter& make_sql_refusals(metrics_registry& registry) {
     "Statements that the port has answered with an error of its own, as without a master.");
 }
 
-sql_client_metrics::sql_client_metrics(metrics_registry& registry)
+client_metrics::client_metrics(metrics_registry& registry)
     : clients{registry.make_gauge(
       "troupe_router_sql_clients", "Clients that are connected.")},
       refused_logins{registry.make_counter(
         "troupe_router_sql_refused_logins_total", "Logins that were refused.")} {}
 
-} // namespace troupe::router
+} // namespace troupe::sql

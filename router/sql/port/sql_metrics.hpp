@@ -6,10 +6,10 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_server_metrics {
-  sql_server_metrics(metrics_registry& registry, const actors::address& server);
+struct server_metrics {
+  server_metrics(metrics_registry& registry, const actors::address& server);
 
   std::string name;
   histogram& read_seconds;
@@ -22,11 +22,11 @@ struct sql_server_metrics {
 /// Counts the statements that the port itself has answered with an error.
 [[nodiscard]] counter& make_sql_refusals(metrics_registry& registry);
 
-struct sql_client_metrics {
-  explicit sql_client_metrics(metrics_registry& registry);
+struct client_metrics {
+  explicit client_metrics(metrics_registry& registry);
 
   gauge& clients;
   counter& refused_logins;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

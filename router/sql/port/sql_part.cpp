@@ -6,13 +6,13 @@
 #include "router/sql/map/admin.pb.h"
 #include "router/sql/port/clients_wire.hpp"
 #include "router/sql/port/follower_actor.hpp"
-#include "router/sql/port/keeper_questions.hpp"
+#include "router/sql/port/keeper_rpcs.hpp"
 #include "router/sql/port/keeper_wire.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/port/port_io.hpp"
 #include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/admin.pb.h"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <chrono>
 #include <fstream>
@@ -23,7 +23,7 @@
 
 #include <caf/event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -46,21 +46,21 @@ public:
   }
 
   /// None while it is not open. @pre called on the loop of the node.
-  [[nodiscard]] std::optional<sql_held_users> held_users(const sql_id_wish& ids) const {
+  [[nodiscard]] std::optional<sql::held_users> held_users(const id_wish& ids) const {
     const auto lock = std::lock_guard{mutex_};
     return port_ != nullptr ? std::optional{port_->held_users(ids)} : std::nullopt;
   }
 
   /// @pre called on the loop of the node.
-  [[nodiscard]] std::vector<sql_status_row> status() const {
+  [[nodiscard]] std::vector<status_row> status() const {
     const auto lock = std::lock_guard{mutex_};
-    return port_ != nullptr ? port_->status() : std::vector<sql_status_row>{};
+    return port_ != nullptr ? port_->status() : std::vector<status_row>{};
   }
 
   /// @pre called on the loop of the node.
-  [[nodiscard]] sql_process_list clients(const sql_clients_question& x) const {
+  [[nodiscard]] process_list clients(const clients_query& x) const {
     const auto lock = std::lock_guard{mutex_};
-    return port_ != nullptr ? port_->clients(x) : sql_process_list{};
+    return port_ != nullptr ? port_->clients(x) : process_list{};
   }
 
 private:
@@ -68,13 +68,13 @@ private:
   sql_port* port_ = nullptr;
 };
 
-class sql_port_of_node final : public parts::port {
+class port_of_node final : public parts::port {
 public:
-  sql_port_of_node(open_sql& open, std::unique_ptr<sql_port> opened)
+  port_of_node(open_sql& open, std::unique_ptr<sql_port> opened)
       : open_{open}, port_{std::move(opened)} {
     open_.is(port_.get());
   }
-  ~sql_port_of_node() override { open_.is(nullptr); }
+  ~port_of_node() override { open_.is(nullptr); }
   void drain(duration deadline, std::function<void()> done) override {
     if (port_)
       port_->drain(deadline, std::move(done));
@@ -110,17 +110,17 @@ void ask_own_node(
     });
 }
 
-void prepare(parts::environment& in) { in.board->put(in.make<open_sql>()); }
+void prepare(parts::environment& in) { in.locator->put(in.make<open_sql>()); }
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
-  const auto& config = in.config_of<sql_config>();
-  auto& open = *in.board->get<open_sql*>();
+  const auto& config = in.config_of<sql::config>();
+  auto& open = *in.locator->get<open_sql*>();
   if (!config.is_on())
-    return {std::make_unique<sql_port_of_node>(open, nullptr)};
+    return {std::make_unique<port_of_node>(open, nullptr)};
   auto password = read_sql_password(config.password_file);
   if (!password)
     return password.error();
-  auto certificates = client_certificates(in);
+  auto certificates = router::client_certificates(in);
   if (!certificates)
     return certificates.error();
   auto port = sql_port::open(
@@ -133,9 +133,9 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .certificates = std::move(*certificates),
      .seed = in.random(),
      .account = actors::open_account(
-       in.board->get<actors::port_budget*>(), actors::port_kind::sql),
+       in.locator->get<actors::port_budget*>(), actors::port_kind::sql),
      .ask_all =
-       [&in](const sql_clients_question& x, auto done) {
+       [&in](const clients_query& x, auto done) {
          auto query = to_wire(x);
          query.set_of_cluster(true);
          ask_own_node(in, query, [done](const sql::v1::ClientsQuery::Reply* reply) {
@@ -150,31 +150,30 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
              done(reply != nullptr ? std::optional{reply->range()} : std::nullopt);
            });
        },
-     .ask_keeper =
-       [&in](const sql_keeper_question& x, auto done) {
-         ask_sql_keeper(in, x, std::move(done));
-       },
+     .ask_keeper
+     = [&in](
+         const keeper_query& x, auto done) { ask_sql_keeper(in, x, std::move(done)); },
      .workers = in.context.workers});
   if (!port)
     return port.error();
-  return {std::make_unique<sql_port_of_node>(open, std::move(*port))};
+  return {std::make_unique<port_of_node>(open, std::move(*port))};
 }
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto& config = in.config_of<sql_config>();
+  const auto& config = in.config_of<sql::config>();
   if (in.loops == nullptr || !config.is_on() || config.group.empty())
     return {};
   const auto start
     = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto* open = in.board->get<open_sql*>();
+    const auto* open = in.locator->get<open_sql*>();
     return actors::child_handle{engine.spawn(
-      make_sql_follower, &in.context, in.board->get<registry::registry_actor>(),
+      make_sql_follower, &in.context, in.locator->get<registry::registry_actor>(),
       config.group,
-      sql_follower_callbacks{
-        [open](std::string group, sql_published_roles x) {
+      follower_callbacks{
+        [open](std::string group, published_roles x) {
           open->follow(std::move(group), std::move(x));
         },
-        [open](std::shared_ptr<const sql_map> x) { open->follow(std::move(x)); }})};
+        [open](std::shared_ptr<const sharding_map> x) { open->follow(std::move(x)); }})};
   };
   return {{"sql-follower", start}};
 }
@@ -182,11 +181,11 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 // -- other nodes
 
 void list_clients(
-  const parts::asked& in, const sql::v1::ClientsQuery& x,
+  const parts::rpc_context& in, const sql::v1::ClientsQuery& x,
   const parts::answer<sql::v1::ClientsQuery>& to) {
   using reply = sql::v1::ClientsQuery::Reply;
   if (!x.of_cluster())
-    return to(to_wire(in.node->board->get<open_sql*>()->clients(from_wire(x))));
+    return to(to_wire(in.node->locator->get<open_sql*>()->clients(from_wire(x))));
   auto local = x;
   local.set_of_cluster(false);
   const auto all = std::make_shared<reply>();
@@ -205,13 +204,13 @@ void list_clients(
 }
 
 void find_range(
-  const parts::asked& in, const sql::v1::NumbersQuery&,
+  const parts::rpc_context& in, const sql::v1::NumbersQuery&,
   const parts::answer<sql::v1::NumbersQuery>& to) {
-  const auto membership = in.node->board->get<cluster::membership_actor>();
+  const auto membership = in.node->locator->get<cluster::membership_actor>();
   if (!membership)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto hash_of = [](const node_id& x) { return sql_id(to_string(x.value())); };
-  const auto own = hash_of(in.node->board->get<cluster::stored_identity>().id);
+  const auto own = hash_of(in.node->locator->get<cluster::stored_identity>().id);
   in.self->request(membership, in.deadline, cluster::atom::members_v)
     .then(
       [to, own, hash_of](const std::vector<cluster::member>& members) {
@@ -219,21 +218,21 @@ void find_range(
         for (const auto& x : members)
           nodes.push_back(hash_of(x.node.id));
         auto reply = sql::v1::NumbersQuery::Reply{};
-        reply.set_range(sql_range_of(own, std::move(nodes)));
+        reply.set_range(range_of(own, std::move(nodes)));
         to(std::move(reply));
       },
       to.failed());
 }
 
 void count_users(
-  const parts::asked& in, const sql::v1::SqlUsersQuery& query,
+  const parts::rpc_context& in, const sql::v1::SqlUsersQuery& query,
   const parts::answer<sql::v1::SqlUsersQuery>& to) {
   auto reply = sql::v1::SqlUsersQuery::Reply{};
   const auto users
-    = in.node->board->get<open_sql*>()->held_users(sql_ids_from_wire(query.ids()));
-  reply.set_has_port(users && !in.node->config_of<sql_config>().group.empty());
+    = in.node->locator->get<open_sql*>()->held_users(ids_from_wire(query.ids()));
+  reply.set_has_port(users && !in.node->config_of<config>().group.empty());
   if (users) {
-    reply.set_serves_all(in.node->config_of<sql_config>().group == sql_all_groups);
+    reply.set_serves_all(in.node->config_of<config>().group == all_groups);
     reply.set_map_version(users->map_version);
     reply.set_users(users->count);
     reply.set_contests_ids(users->contests_ids);
@@ -244,10 +243,10 @@ void count_users(
 // -- the shell
 
 void status(
-  const parts::asked& in, const sql::v1::StatusQuery&,
+  const parts::rpc_context& in, const sql::v1::StatusQuery&,
   const parts::answer<sql::v1::StatusQuery>& to) {
   auto reply = sql::v1::StatusQuery::Reply{};
-  for (const auto& x : in.node->board->get<open_sql*>()->status()) {
+  for (const auto& x : in.node->locator->get<open_sql*>()->status()) {
     auto& row = *reply.add_servers();
     row.set_server(x.server);
     row.set_state(x.state);
@@ -266,12 +265,12 @@ void status(
 }
 
 error check_sql_files(const config_set& all) {
-  const auto& config = all.of<sql_config>();
+  const auto& config = all.of<sql::config>();
   if (!config.is_on())
     return {};
   if (const auto password = read_sql_password(config.password_file); !password)
     return password.error();
-  const auto tls = sql_server_tls::load(config.server_ca);
+  const auto tls = server_tls::load(config.server_ca);
   return tls ? error{} : tls.error();
 }
 
@@ -296,7 +295,7 @@ expected<std::string> read_sql_password(const std::string& path) {
 
 parts::part sql_part() {
   auto questions = std::vector{
-    parts::seeing(parts::answering(status)),
+    parts::for_viewers(parts::answering(status)),
     parts::among_nodes(parts::answering(list_clients)),
     parts::among_nodes(parts::answering(find_range)),
     parts::among_nodes(parts::answering(count_users))};
@@ -304,16 +303,16 @@ parts::part sql_part() {
     .name = "sql",
     .stage = parts::part_stage::member,
     .needs = {"registry"},
-    .config = {schema_of<sql_config>()},
+    .config = {schema_of<sql::config>()},
     .prepare = prepare,
     .children = children,
     .open_port = open_port,
-    .questions = std::move(questions),
+    .rpcs = std::move(questions),
     .port_setting = [](const config_set& x) -> std::string_view {
-      return x.of<sql_config>().is_on() ? "sql.listen" : "";
+      return x.of<sql::config>().is_on() ? "sql.listen" : "";
     },
     .check_files = check_sql_files,
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -15,7 +15,7 @@ constexpr std::size_t values_bytes_max = std::size_t{15} << 20;
 // Where the data begins in COM_STMT_SEND_LONG_DATA, behind the number of the parameter.
 constexpr std::size_t long_data_at = 7;
 
-std::size_t long_bytes_of(const sql_parameter_state& x) {
+std::size_t long_bytes_of(const parameter_state& x) {
   auto result = std::size_t{0};
   for (const auto& each : x.long_data)
     result += each.second.size();
@@ -24,29 +24,29 @@ std::size_t long_bytes_of(const sql_parameter_state& x) {
 
 } // namespace
 
-sql_prepared_statements::entry* sql_prepared_statements::find(std::uint32_t number) {
+prepared_statements::entry* prepared_statements::find(std::uint32_t number) {
   const auto found = all_.find(number);
   return found == all_.end() ? nullptr : &found->second;
 }
 
-void sql_prepared_statements::close(std::uint32_t number) {
+void prepared_statements::close(std::uint32_t number) {
   if (const auto closed = all_.extract(number))
     reset(closed.mapped());
 }
 
-void sql_prepared_statements::reset(entry& x) {
+void prepared_statements::reset(entry& x) {
   long_data_bytes_ -= long_bytes_of(x.parameters);
   x.parameters.long_data.clear();
   x.has_sent_data = x.has_lost_data = false;
 }
 
-void sql_prepared_statements::keep_long_data(
+void prepared_statements::keep_long_data(
   entry& x, std::string_view payload, std::size_t size) {
   if (size < long_data_at || long_data_bytes_ + size > values_bytes_max)
     x.has_lost_data = true;
   if (x.has_lost_data || size > payload.size())
     return;
-  auto in = sql_reader{payload.substr(long_data_at - 2)};
+  auto in = reader{payload.substr(long_data_at - 2)};
   const auto parameter = static_cast<std::uint16_t>(in.integer(2));
   if (parameter < x.parameters.count) {
     x.parameters.long_data[parameter] += in.rest();
@@ -54,18 +54,18 @@ void sql_prepared_statements::keep_long_data(
   }
 }
 
-std::variant<sql_error, std::vector<std::string>> sql_prepared_statements::bind(
-  entry& x, const sql_prepared& statement, std::string_view payload,
-  const sql_syntax& syntax) {
+std::variant<sql_error, std::vector<std::string>> prepared_statements::bind(
+  entry& x, const prepared& statement, std::string_view payload,
+  const sql::syntax& syntax) {
   const auto& former = statement.syntax;
   if (x.parameters.types.empty())
     x.parameters.types = statement.types;
   long_data_bytes_ -= long_bytes_of(x.parameters);
-  auto result = sql_with_parameters(
-    statement.text, former, payload, x.parameters, values_bytes_max);
+  auto result
+    = with_parameters(statement.text, former, payload, x.parameters, values_bytes_max);
   x.parameters.long_data.clear();
   if (std::exchange(x.has_lost_data, false))
-    return sql_too_many_values();
+    return too_many_values();
   // The session would end a literal elsewhere, and read the rest of the value as code.
   if (
     syntax.has_escapes != former.has_escapes || syntax.charset != former.charset
@@ -76,9 +76,8 @@ std::variant<sql_error, std::vector<std::string>> sql_prepared_statements::bind(
   return result;
 }
 
-std::optional<sql_error>
-sql_bulk_write::add(sql_plan row, std::optional<std::uint64_t> id) {
-  using kind = sql_plan::kind;
+std::optional<sql_error> bulk_write::add(sql::plan row, std::optional<std::uint64_t> id) {
+  using kind = sql::plan::kind;
   if (row.what == kind::refused)
     return row.why;
   if (
@@ -89,8 +88,8 @@ sql_bulk_write::add(sql_plan row, std::optional<std::uint64_t> id) {
       "Execute it for each row");
   for (const auto& piece : row.pieces)
     bytes += sizeof(piece) + piece.text.size();
-  if (bytes > sql_pieces_bytes_max)
-    return sql_pieces_too_long();
+  if (bytes > pieces_bytes_max)
+    return pieces_too_long();
   if (row.id_count > 0 && !first_id)
     first_id = id;
   if (row_count++ == 0)
@@ -102,10 +101,10 @@ sql_bulk_write::add(sql_plan row, std::optional<std::uint64_t> id) {
   return std::nullopt;
 }
 
-sql_error sql_too_many_values() {
+sql_error too_many_values() {
   return sql_refusal(
     "The values of a statement on a sharded table are limited to 15 MiB",
     "Send fewer or shorter ones");
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

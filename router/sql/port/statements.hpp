@@ -16,15 +16,15 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_prepared_statements {
+class prepared_statements {
 public:
   struct entry {
     std::string group; ///< That has used it last.
     std::string database{};
-    sql_parameter_state parameters{};
-    sql_prepared_columns columns{{}, false};
+    parameter_state parameters{};
+    prepared_columns columns{{}, false};
     std::optional<std::uint64_t> mapped_in{}; ///< A version in which it was not plain.
     bool has_sent_data = false;               ///< Long data waits in `group`.
     bool has_lost_data = false;
@@ -44,11 +44,11 @@ public:
   /// @param size of the whole command. If `payload` is shorter, only the size is checked.
   void keep_long_data(entry& x, std::string_view payload, std::size_t size);
 
-  /// The texts of an execution, as of `sql_with_parameters`.
+  /// The texts of an execution, as of `with_parameters`.
   /// @param syntax the present one of the session.
   [[nodiscard]] std::variant<sql_error, std::vector<std::string>> bind(
-    entry& x, const sql_prepared& statement, std::string_view payload,
-    const sql_syntax& syntax);
+    entry& x, const prepared& statement, std::string_view payload,
+    const sql::syntax& syntax);
 
   [[nodiscard]] std::size_t held_bytes() const { return long_data_bytes_; }
 
@@ -58,17 +58,17 @@ private:
 };
 
 /// Makes one write of the rows of a bulk execution.
-struct sql_bulk_write {
-  sql_plan plan{};
+struct bulk_write {
+  sql::plan plan{};
   std::size_t row_count = 0;
   std::size_t bytes = 0;
   std::optional<std::uint64_t> first_id{};
 
   /// @param id the first one that troupe has generated for this row.
   [[nodiscard]] std::optional<sql_error>
-  add(sql_plan row, std::optional<std::uint64_t> id);
+  add(sql::plan row, std::optional<std::uint64_t> id);
 };
 
-[[nodiscard]] sql_error sql_too_many_values();
+[[nodiscard]] sql_error too_many_values();
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -42,11 +42,11 @@ std::string info_with(std::string_view like, const info_numbers& numbers) {
   return result.append(like);
 }
 
-std::uint64_t written_rows(const sql_result& x) { return x.affected + x.rows.size(); }
+std::uint64_t written_rows(const query_result& x) { return x.affected + x.rows.size(); }
 
 /// Whether IGNORE has certainly skipped the same rows in both. A foreign key may protect a row in
 /// one slot only. And if only some rows were skipped, their order may have decided which.
-bool skips_alike(const sql_result& home, const sql_result& copy) {
+bool skips_alike(const query_result& home, const query_result& copy) {
   const auto counts = numbers_in_info(home.info);
   const auto is_partial = home.info.empty() ? written_rows(home) > 0 && home.warnings > 0
                                             : counts[1] > 0 && counts[1] < counts[0];
@@ -54,26 +54,25 @@ bool skips_alike(const sql_result& home, const sql_result& copy) {
          && home.warnings == copy.warnings;
 }
 
-bool is_copy(const sql_plan& plan, std::size_t piece) {
-  return plan.what == sql_plan::kind::copies && plan.pieces[piece].schema != plan.name;
+bool is_copy(const sql::plan& plan, std::size_t piece) {
+  return plan.what == sql::plan::kind::copies && plan.pieces[piece].schema != plan.name;
 }
 
 } // namespace
 
-bool sql_write_results::skips(const sql_plan& plan, std::size_t piece) const {
+bool write_results::skips(const sql::plan& plan, std::size_t piece) const {
   return is_copy(plan, piece) && !answers.empty() && written_rows(answers.back()) == 0;
 }
 
-std::optional<sql_error> sql_write_results::take(
-  const sql_plan& plan, std::size_t piece, sql_result x, std::string_view sql_mode) {
+std::optional<sql_error> write_results::take(
+  const sql::plan& plan, std::size_t piece, query_result x, std::string_view sql_mode) {
   const auto& schema = plan.pieces[piece].schema;
   if (!plan.only_schema.empty() && schema != plan.only_schema)
-    if (auto why = sql_failure_of_other_slot(x))
+    if (auto why = failure_of_other_slot(x))
       return why;
   if (x.failure)
-    return plan.what == sql_plan::kind::copies
-             ? x.failure
-             : sql_failure_of_piece(*x.failure, sql_mode);
+    return plan.what == sql::plan::kind::copies ? x.failure
+                                                : failure_of_piece(*x.failure, sql_mode);
   if (is_copy(plan, piece)) {
     // The rows that the home has written are locked, so the copy has written them too.
     has_diverged = !locks_gaps && written_rows(x) > written_rows(answers.back());
@@ -96,13 +95,14 @@ std::optional<sql_error> sql_write_results::take(
   return std::nullopt;
 }
 
-sql_result sum_sql_writes(
-  const std::vector<sql_result>& parts, std::string_view text, const sql_syntax& syntax) {
-  auto words = sql_words{text, syntax};
+query_result sum_sql_writes(
+  const std::vector<query_result>& parts, std::string_view text,
+  const sql::syntax& syntax) {
+  auto words = lexer{text, syntax};
   const auto verb = words.next();
   const auto inserts = verb.is("insert") || verb.is("replace");
   const auto ignores = words.next().is("ignore") || words.next().is("ignore");
-  auto result = sql_result{};
+  auto result = query_result{};
   auto like = std::string_view{inserts ? "Records: 0  Duplicates: 0  Warnings: 0" : ""};
   auto sums = info_numbers{};
   auto warnings = std::uint64_t{0};
@@ -128,7 +128,7 @@ sql_result sum_sql_writes(
   return result;
 }
 
-sql_error sql_failure_of_piece(const sql_error& x, std::string_view sql_mode) {
+sql_error failure_of_piece(const sql_error& x, std::string_view sql_mode) {
   constexpr auto cannot_be_null = 1048;
   // Without a strict mode, this fails an INSERT of one row, but is a warning among several.
   if (x.code != cannot_be_null || sql_mode.find("STRICT_") != std::string_view::npos)
@@ -138,10 +138,10 @@ sql_error sql_failure_of_piece(const sql_error& x, std::string_view sql_mode) {
 
 // SET timestamp would tie the session to its connection.
 std::string
-sql_at_time(std::string_view text, std::string_view seconds, const sql_syntax& syntax) {
+at_time(std::string_view text, std::string_view seconds, const sql::syntax& syntax) {
   if (!syntax.is_mysql)
     return fmt::format("SET STATEMENT timestamp={} FOR {}", seconds, text);
-  auto words = sql_words{text, syntax};
+  auto words = lexer{text, syntax};
   auto word = words.next();
   // A server ignores a hint behind WITH.
   for (auto depth = word.is("with") ? 0 : -1; depth >= 0; word = words.next()) {
@@ -152,7 +152,7 @@ sql_at_time(std::string_view text, std::string_view seconds, const sql_syntax& s
   const auto verb = word.raw;
   const auto at = static_cast<std::size_t>(verb.data() - text.data()) + verb.size();
   return fmt::format(
-    "{} {}{}) */{}", text.substr(0, at), sql_time_hint, seconds, text.substr(at));
+    "{} {}{}) */{}", text.substr(0, at), time_hint, seconds, text.substr(at));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "router/sql/plan/plan.hpp"
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/result.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -12,34 +12,34 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Collects and checks the answers to the pieces of a write, in their order.
-struct sql_write_results {
+struct write_results {
   bool locks_gaps = true;    ///< Otherwise a copy may meet rows that its home has not.
   bool has_diverged = false; ///< That has happened. The write can be repeated.
-  std::vector<sql_result> answers{}; ///< Without those of copies.
-  std::set<std::string> changed{};   ///< The schemas of those that have changed rows.
+  std::vector<query_result> answers{}; ///< Without those of copies.
+  std::set<std::string> changed{};     ///< The schemas of those that have changed rows.
 
   /// Whether the piece is the copy of a write that has changed nothing.
-  [[nodiscard]] bool skips(const sql_plan& plan, std::size_t piece) const;
+  [[nodiscard]] bool skips(const sql::plan& plan, std::size_t piece) const;
 
   /// After an error, all pieces have to be undone.
-  [[nodiscard]] std::optional<sql_error>
-  take(const sql_plan& plan, std::size_t piece, sql_result x, std::string_view sql_mode);
+  [[nodiscard]] std::optional<sql_error> take(
+    const sql::plan& plan, std::size_t piece, query_result x, std::string_view sql_mode);
 };
 
 /// The answer to a write whose pieces have given these OKs, or these rows of RETURNING.
 /// @param text that of any piece.
-[[nodiscard]] sql_result sum_sql_writes(
-  const std::vector<sql_result>& parts, std::string_view text, const sql_syntax& syntax);
+[[nodiscard]] query_result sum_sql_writes(
+  const std::vector<query_result>& parts, std::string_view text,
+  const sql::syntax& syntax);
 
 /// The error of a write if one of its pieces has failed so.
-[[nodiscard]] sql_error
-sql_failure_of_piece(const sql_error& x, std::string_view sql_mode);
+[[nodiscard]] sql_error failure_of_piece(const sql_error& x, std::string_view sql_mode);
 
 /// A write that sees `seconds` as the present time, so that all copies get the same values.
 [[nodiscard]] std::string
-sql_at_time(std::string_view text, std::string_view seconds, const sql_syntax& syntax);
+at_time(std::string_view text, std::string_view seconds, const sql::syntax& syntax);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -61,13 +61,13 @@ std::vector<std::string> sql_transaction::joining(bool begins) const {
   if (has_begun() || begins)
     result.push_back(has_begun() ? begin_ : "BEGIN");
   for (const auto& x : savepoints_)
-    result.push_back("SAVEPOINT " + sql_quoted_name(x));
+    result.push_back("SAVEPOINT " + quoted_name(x));
   return result;
 }
 
 void sql_transaction::join(
   const std::string& group, std::uint64_t number,
-  const std::shared_ptr<const sql_map>& map, const sql_settings& settings) {
+  const std::shared_ptr<const sharding_map>& map, const sql::settings& settings) {
   auto& x = parts_[group];
   if (x.number != 0)
     return;
@@ -212,7 +212,7 @@ bool sql_transaction::is_newer_than_snapshot(
 }
 
 /// A text in lower case that names the isolation level.
-std::string sql_transaction::level(const sql_settings& settings) const {
+std::string sql_transaction::level(const sql::settings& settings) const {
   // MariaDB 11 has both names, and reports the one that was assigned.
   auto result = lower_case(settings.get("tx_isolation"))
                 + lower_case(settings.get("transaction_isolation"));
@@ -222,14 +222,14 @@ std::string sql_transaction::level(const sql_settings& settings) const {
   return result;
 }
 
-bool sql_transaction::locks_reads(const sql_settings& settings) const {
+bool sql_transaction::locks_reads(const sql::settings& settings) const {
   // A level that is given as a number or as DEFAULT has no name.
   const auto text = level(settings);
   return locks_reads_ || text.find("serializable") != text.npos
          || (!text.empty() && text.find("read") == text.npos);
 }
 
-bool sql_transaction::locks_gaps(const sql_settings& settings) const {
+bool sql_transaction::locks_gaps(const sql::settings& settings) const {
   const auto has
     = [text = level(settings)](const char* word) { return text.find(word) != text.npos; };
   return !lacks_gap_locks_ && !has("committed")
@@ -242,4 +242,4 @@ const sql_transaction::part& sql_transaction::part_in(std::string_view group) co
   return found == parts_.end() ? none : found->second;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What a statement does in one schema.
 struct sql_access {
@@ -61,7 +61,7 @@ public:
   /// @param map that of the moment: the snapshot of the group may lack what moves there later.
   void join(
     const std::string& group, std::uint64_t number,
-    const std::shared_ptr<const sql_map>& map, const sql_settings& settings);
+    const std::shared_ptr<const sharding_map>& map, const sql::settings& settings);
 
   /// A refusal if the transaction would not be atomic with these accesses.
   /// @param allows_several then only if a lock would end before the writes that it protects.
@@ -97,10 +97,10 @@ public:
   is_newer_than_snapshot(std::string_view schema, std::string_view group) const;
 
   /// Whether its isolation level certainly is REPEATABLE READ or SERIALIZABLE.
-  [[nodiscard]] bool locks_gaps(const sql_settings& settings) const;
+  [[nodiscard]] bool locks_gaps(const sql::settings& settings) const;
 
   /// Whether it may be SERIALIZABLE, where each read locks.
-  [[nodiscard]] bool locks_reads(const sql_settings& settings) const;
+  [[nodiscard]] bool locks_reads(const sql::settings& settings) const;
 
   [[nodiscard]] bool has_written(std::string_view group) const {
     return part_in(group).is_written();
@@ -117,7 +117,7 @@ private:
   /// What the transaction has in one group.
   struct part {
     std::uint64_t number = 0; ///< 0: the group has not joined.
-    std::shared_ptr<const sql_map> map;
+    std::shared_ptr<const sharding_map> map;
     std::uint32_t accesses = 0; ///< A bit for each kind.
     std::string written;        ///< A schema.
     std::size_t lock_rank = 0;  ///< 1 for the first group with locks. 0: it has none.
@@ -139,7 +139,7 @@ private:
   };
 
   [[nodiscard]] const part& part_in(std::string_view group) const;
-  [[nodiscard]] std::string level(const sql_settings& settings) const;
+  [[nodiscard]] std::string level(const sql::settings& settings) const;
   [[nodiscard]] std::vector<std::string> commit_order() const;
   [[nodiscard]] std::optional<sql_error> check_guards() const;
 
@@ -155,4 +155,4 @@ private:
   bool locks_reads_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

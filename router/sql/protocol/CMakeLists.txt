@@ -38,7 +38,7 @@ troupe_library(NAME router_sql_protocol
     table.cpp
     upload.cpp
     vocabulary.cpp
-    words.cpp
+    lexer.cpp
   COLD
     admin.proto
     preconditions.cpp

@@ -1,13 +1,13 @@
 #include "router/sql/protocol/account.hpp"
 
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/sha2_password.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -45,13 +45,13 @@ std::string sql_account_query(std::string_view user) {
   return std::string{query_begin} + name + std::string{query_middle} + name;
 }
 
-sql_account read_sql_account(const std::vector<sql_row>& rows) {
-  auto result = sql_account{};
+account read_sql_account(const std::vector<sql_row>& rows) {
+  auto result = account{};
   for (const auto& row : rows) {
     const auto method = value_of(row, "plugin");
     auto& passwords
       = value_of(row, "is_locked") == "1" ? result.locked_passwords : result.passwords;
-    if (method.empty() || method == sql_login_method)
+    if (method.empty() || method == login_method)
       passwords.push_back(value_of(row, "password"));
     else
       result.other_method = method;
@@ -63,19 +63,19 @@ sql_account read_sql_account(const std::vector<sql_row>& rows) {
   return result;
 }
 
-void sql_credentials::set_password(std::string_view x) {
-  key = sql_key(x);
+void credentials::set_password(std::string_view x) {
+  key = planning::key(x);
   password = x;
 }
 
-std::string sql_credentials::text() const {
+std::string credentials::text() const {
   return user + '\0' + key + '\0' + std::to_string(features) + '\0'
          + std::to_string(charset) + '\0' + rights + '\0' + address
          + (is_encrypted ? 'e' : 'p');
 }
 
-sql_credentials
-sql_credentials_of(const sql_login& login, std::string key, const sql_account& account) {
+credentials
+sql_credentials_of(const sql_login& login, std::string key, const sql::account& account) {
   return {
     login.user, std::move(key), login.features & ~features_of_port, login.charset,
     account.rights};
@@ -93,33 +93,33 @@ sql_access_denied(std::string_view user, std::string_view address, bool has_pass
 // Zero bytes would end it early.
 std::string draw_sql_challenge(random_source& random) {
   auto result = std::string{};
-  while (result.size() < sql_challenge_bytes)
+  while (result.size() < challenge_bytes)
     result += static_cast<char>(random.between(1, 127));
   return result;
 }
 
-std::string sql_client_login::greeting(
+std::string client_login::greeting(
   std::string_view version, std::uint32_t client, bool offers_tls, std::uint16_t status,
   sql_dialect dialect) {
   dialect_ = dialect;
   challenge_ = draw_sql_challenge(random_);
   const auto is_mysql = dialect == sql_dialect::mysql;
   return sql_packet(
-    0, sql_greeting_payload(
+    0, greeting_payload(
          {std::string{version}, client, challenge_,
-          is_mysql ? mysql_greeting_charset : sql_own_charset, offers_tls, status,
-          dialect, std::string{is_mysql ? sql_sha2_method : sql_login_method}}));
+          is_mysql ? mysql_greeting_charset : own_charset, offers_tls, status, dialect,
+          std::string{is_mysql ? sha2_method : login_method}}));
 }
 
-std::string sql_client_login::ask_again(std::uint8_t number) {
+std::string client_login::ask_again(std::uint8_t number) {
   challenge_ = draw_sql_challenge(random_);
   has_names_ = true;
   return sql_packet(
-    static_cast<std::uint8_t>(number + 1), sql_login_request_payload(challenge_));
+    static_cast<std::uint8_t>(number + 1), login_request_payload(challenge_));
 }
 
 std::optional<std::string>
-sql_client_login::received(std::string_view payload, std::uint8_t number) {
+client_login::received(std::string_view payload, std::uint8_t number) {
   if (std::exchange(has_names_, false)) {
     login_.proof = payload;
     return std::nullopt;
@@ -131,13 +131,13 @@ sql_client_login::received(std::string_view payload, std::uint8_t number) {
   login_ = std::move(*read);
   if (
     dialect_ == sql_dialect::mysql || login_.method.empty()
-    || login_.method == sql_login_method)
+    || login_.method == login_method)
     return std::nullopt;
   return ask_again(number);
 }
 
 std::optional<std::string>
-sql_client_login::change_user(std::string_view payload, std::uint8_t number) {
+client_login::change_user(std::string_view payload, std::uint8_t number) {
   auto read = read_sql_change_of_user(payload, login_);
   malformed_ = !read;
   if (malformed_)
@@ -149,16 +149,16 @@ sql_client_login::change_user(std::string_view payload, std::uint8_t number) {
   return std::nullopt;
 }
 
-std::variant<sql_credentials, sql_error> sql_client_login::check(
-  const sql_account& x, std::string_view address, bool may_need_tls) const {
+std::variant<credentials, sql_error>
+client_login::check(const account& x, std::string_view address, bool may_need_tls) const {
   for (const auto& stored : x.passwords) {
     if (!may_need_tls && std::ranges::count(x.tls_passwords, stored) > 0)
       continue;
-    if (const auto key = sql_proven_key(login_.proof, challenge_, stored))
+    if (const auto key = proven_key(login_.proof, challenge_, stored))
       return sql_credentials_of(login_, *key, x);
   }
   for (const auto& stored : x.locked_passwords)
-    if (sql_proven_key(login_.proof, challenge_, stored))
+    if (proven_key(login_.proof, challenge_, stored))
       return sql_error{
         account_is_locked, "HY000",
         "The account '" + login_.user + "' is locked; use ALTER USER ... ACCOUNT UNLOCK"};
@@ -171,4 +171,4 @@ std::variant<sql_credentials, sql_error> sql_client_login::check(
   return sql_access_denied(login_.user, address, !login_.proof.empty());
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -14,13 +14,13 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// utf8mb4, which all servers and clients know. troupe's own connections have it.
-inline constexpr auto sql_own_charset = std::uint8_t{45};
+inline constexpr auto own_charset = std::uint8_t{45};
 
 /// One account of a MySQL server.
-struct sql_account_host {
+struct account_host {
   std::string host;
   std::string method;
   bool has_password = false;
@@ -28,12 +28,12 @@ struct sql_account_host {
 };
 
 /// What the servers know about a user name. There may be one account for each host.
-struct sql_account {
+struct account {
   std::vector<std::string> passwords;        ///< As the servers store them.
   std::vector<std::string> locked_passwords; ///< Of accounts that nobody may use now.
   std::string other_method; ///< Of an account that has no password of this kind.
 
-  /// Changes with the global rights and roles. See `sql_credentials`.
+  /// Changes with the global rights and roles. See `credentials`.
   std::string rights;
 
   /// Slaves would accept its writes, so it must not use them.
@@ -42,16 +42,16 @@ struct sql_account {
   std::vector<std::string> tls_passwords{}; ///< Those of accounts with REQUIRE SSL.
 
   // Only for MySQL:
-  std::vector<sql_account_host> hosts{};
+  std::vector<account_host> hosts{};
   std::string stamp{}; ///< Changes with a password, a lock, an expiry or the hosts.
 };
 
 /// The query for an account. It has the columns that `read_sql_account` expects.
 [[nodiscard]] std::string sql_account_query(std::string_view user);
-[[nodiscard]] sql_account read_sql_account(const std::vector<sql_row>& rows);
+[[nodiscard]] account read_sql_account(const std::vector<sql_row>& rows);
 
 /// Enough to log in to any server as a client.
-struct sql_credentials {
+struct credentials {
   std::string user;
   std::string key; ///< See `password.hpp`.
   std::uint64_t features = 0;
@@ -78,8 +78,8 @@ struct sql_credentials {
 };
 
 /// For a client that has proved `key`.
-[[nodiscard]] sql_credentials
-sql_credentials_of(const sql_login& login, std::string key, const sql_account& account);
+[[nodiscard]] credentials
+sql_credentials_of(const sql_login& login, std::string key, const sql::account& account);
 
 [[nodiscard]] sql_error
 sql_access_denied(std::string_view user, std::string_view address, bool has_password);
@@ -87,10 +87,10 @@ sql_access_denied(std::string_view user, std::string_view address, bool has_pass
 [[nodiscard]] std::string draw_sql_challenge(random_source& random);
 
 /// The login of a client, from the greeting to the proof of its password. Before MySQL,
-/// `sql_mysql_login` takes over after the first packet.
-class sql_client_login {
+/// `mysql_login` takes over after the first packet.
+class client_login {
 public:
-  explicit sql_client_login(random_source& random) : random_{random} {}
+  explicit client_login(random_source& random) : random_{random} {}
 
   /// Returns the first packet of the connection. `client` is its number.
   [[nodiscard]] std::string greeting(
@@ -116,8 +116,8 @@ public:
 
   /// Checks whether the client knows the password. The error names its `address`.
   /// @param may_need_tls otherwise accounts with REQUIRE SSL do not count.
-  [[nodiscard]] std::variant<sql_credentials, sql_error>
-  check(const sql_account& x, std::string_view address, bool may_need_tls = true) const;
+  [[nodiscard]] std::variant<credentials, sql_error>
+  check(const account& x, std::string_view address, bool may_need_tls = true) const;
 
 private:
   [[nodiscard]] std::string ask_again(std::uint8_t number);
@@ -130,4 +130,4 @@ private:
   bool malformed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

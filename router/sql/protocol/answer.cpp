@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -27,17 +27,16 @@ enum class change : std::uint8_t { variable = 0, database = 1, other = 2, gtids 
 } // namespace
 
 void sql_answer::begin(
-  sql_answer_kind kind, std::uint8_t command, std::uint32_t statement,
-  sql_reports reports) {
+  answer_kind kind, std::uint8_t command, std::uint32_t statement, sql::reports reports) {
   *this = {};
   reports_ = reports;
   kind_ = kind;
   client_statement_ = statement;
   last_number_ = command;
-  phase_ = kind == sql_answer_kind::none     ? phase::end
-           : kind == sql_answer_kind::rows   ? phase::rows
-           : kind == sql_answer_kind::fields ? phase::rows
-                                             : phase::first;
+  phase_ = kind == answer_kind::none     ? phase::end
+           : kind == answer_kind::rows   ? phase::rows
+           : kind == answer_kind::fields ? phase::rows
+                                         : phase::first;
 }
 
 void sql_answer::read(std::string_view in, std::string& out) {
@@ -75,7 +74,7 @@ void sql_answer::read(std::string_view in, std::string& out) {
 std::size_t sql_answer::pass_whole(std::string_view in) {
   auto rest = in;
   while (held_.empty() && !is_continued_ && rest.size() > sql_header_bytes) {
-    const auto size = sql_payload_bytes(rest);
+    const auto size = payload_bytes(rest);
     if (
       size == 0 || size == sql_payload_max || sql_header_bytes + size > rest.size()
       || is_short_packet(size, rest[sql_header_bytes]))
@@ -102,7 +101,7 @@ void sql_answer::passed(bool is_rest) {
 std::size_t sql_answer::wanted() const {
   if (held_.size() < sql_header_bytes)
     return sql_header_bytes;
-  const auto size = sql_payload_bytes(held_);
+  const auto size = payload_bytes(held_);
   if (size == 0 || is_continued_)
     return sql_header_bytes;
   if (held_.size() == sql_header_bytes)
@@ -113,15 +112,15 @@ std::size_t sql_answer::wanted() const {
 
 /// Whether it is one of the packets whose content matters.
 bool sql_answer::is_short_packet(std::size_t size, char first) const {
-  if (first == error_mark || kind_ == sql_answer_kind::single)
+  if (first == error_mark || kind_ == answer_kind::single)
     return true;
   if (phase_ == phase::first)
     return first == ok_mark || first == file_mark;
-  return first == eof_mark && size <= sql_eof_bytes_max;
+  return first == eof_mark && size <= eof_bytes_max;
 }
 
 void sql_answer::take(std::string& out) {
-  const auto size = sql_payload_bytes(held_);
+  const auto size = payload_bytes(held_);
   last_number_ = static_cast<std::uint8_t>(held_[sql_header_bytes - 1]);
   const auto is_rest = std::exchange(is_continued_, size == sql_payload_max);
   const auto payload = std::string_view{held_}.substr(sql_header_bytes);
@@ -129,7 +128,7 @@ void sql_answer::take(std::string& out) {
     out += held_;
     passing_ = size + sql_header_bytes - held_.size();
     passed(is_rest);
-  } else if (kind_ == sql_answer_kind::single) {
+  } else if (kind_ == answer_kind::single) {
     out += held_;
     phase_ = phase::end;
   } else if (payload.front() == error_mark) {
@@ -145,7 +144,7 @@ void sql_answer::take(std::string& out) {
   } else if (payload.front() == eof_mark) {
     take_eof(payload);
     out += held_;
-  } else if (kind_ == sql_answer_kind::prepared) {
+  } else if (kind_ == answer_kind::prepared) {
     take_prepared(payload);
     auto renumbered = std::string{};
     put_sql_integer(renumbered, client_statement_, 4);
@@ -157,7 +156,7 @@ void sql_answer::take(std::string& out) {
 }
 
 void sql_answer::take_prepared(std::string_view payload) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   in.integer(1);
   statement_ = static_cast<std::uint32_t>(in.integer(4));
   const auto columns = in.integer(2);
@@ -170,10 +169,10 @@ void sql_answer::take_prepared(std::string_view payload) {
 }
 
 void sql_answer::take_eof(std::string_view payload) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   in.integer(1);
   const auto warnings = static_cast<std::uint16_t>(in.integer(2));
-  if (kind_ == sql_answer_kind::prepared) {
+  if (kind_ == answer_kind::prepared) {
     if (--definitions_ == 0)
       phase_ = phase::end;
     return;
@@ -188,7 +187,7 @@ void sql_answer::take_eof(std::string_view payload) {
       !reports_.is_understood || (reports_.wanted != nullptr && !reports_.wanted->state))
       held_.back() &= static_cast<char>(~(sql_session_changed >> 8));
   }
-  const auto is_part = kind_ != sql_answer_kind::result;
+  const auto is_part = kind_ != answer_kind::result;
   // At the end of these rows, MySQL does not say that an OK follows.
   if (phase_ == phase::definitions)
     awaits_ok_ = (outcome_.status & sql_out_parameters) != 0;
@@ -202,7 +201,7 @@ void sql_answer::take_eof(std::string_view payload) {
 
 /// Passes it on with those changes of the session that the client has asked for.
 void sql_answer::take_ok(std::string_view payload, std::string& out) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   in.integer(1);
   outcome_.row_count = static_cast<std::int64_t>(in.length().value_or(0));
   if (const auto id = in.length().value_or(0); id != 0)
@@ -238,11 +237,11 @@ void sql_answer::take_ok(std::string_view payload, std::string& out) {
 std::string sql_answer::take_changes(std::string_view changes) {
   const auto* asked = reports_.wanted;
   auto result = std::string{};
-  auto in = sql_reader{changes};
+  auto in = reader{changes};
   while (!in.rest().empty() && !in.failed()) {
     const auto all = in.rest();
     const auto what = static_cast<change>(in.integer(1));
-    auto content = sql_reader{in.text().value_or(std::string_view{})};
+    auto content = reader{in.text().value_or(std::string_view{})};
     auto is_wanted = true;
     if (what == change::other) {
       outcome_.changed_session = true;
@@ -262,8 +261,8 @@ std::string sql_answer::take_changes(std::string_view changes) {
       content.integer(1); // There is only one encoding.
       auto gtids = std::string{content.text().value_or(std::string_view{})};
       if (!outcome_.position.empty()) { // Each statement of a text reports its own.
-        auto both = sql_position{outcome_.position};
-        both.demand(sql_position{gtids});
+        auto both = sql::position{outcome_.position};
+        both.demand(sql::position{gtids});
         gtids = to_string(both);
       }
       outcome_.position = std::move(gtids);
@@ -276,4 +275,4 @@ std::string sql_answer::take_changes(std::string_view changes) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

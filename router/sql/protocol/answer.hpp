@@ -20,9 +20,9 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-enum class sql_answer_kind : std::uint8_t {
+enum class answer_kind : std::uint8_t {
   none,     ///< The server does not answer.
   result,   ///< Of a statement: any number of results.
   rows,     ///< Further rows of a cursor.
@@ -48,9 +48,9 @@ struct sql_outcome {
 };
 
 /// The reports about its session that a client gets.
-struct sql_reports {
-  const sql_tracking* wanted = nullptr; ///< Null: all that the server sends.
-  bool is_understood = false;           ///< Otherwise it gets none.
+struct reports {
+  const tracking* wanted = nullptr; ///< Null: all that the server sends.
+  bool is_understood = false;       ///< Otherwise it gets none.
 };
 
 class sql_answer {
@@ -58,8 +58,8 @@ public:
   /// Expects the answer to a command whose last packet has the number `command`. The
   /// client gets `statement` as the number of a prepared statement.
   void begin(
-    sql_answer_kind kind, std::uint8_t command = 0, std::uint32_t statement = 0,
-    sql_reports reports = {});
+    answer_kind kind, std::uint8_t command = 0, std::uint32_t statement = 0,
+    sql::reports reports = {});
 
   /// Reads a part of the answer, and appends to `out` what the client gets of it.
   void read(std::string_view bytes, std::string& out);
@@ -98,7 +98,7 @@ private:
   /// Returns those for the client.
   std::string take_changes(std::string_view changes);
 
-  sql_answer_kind kind_ = sql_answer_kind::none;
+  answer_kind kind_ = answer_kind::none;
   phase phase_ = phase::end;
   std::string held_;            // The beginning of a packet, or a whole one.
   std::size_t passing_ = 0;     // Bytes of the present packet that pass unread.
@@ -108,11 +108,11 @@ private:
   bool awaits_ok_ = false; // After the parameters of a procedure.
   bool wants_file_ = false;
   bool malformed_ = false;
-  sql_reports reports_;
+  sql::reports reports_;
   sql_outcome outcome_;
   std::uint32_t statement_ = 0;
   std::uint32_t client_statement_ = 0;
   std::uint16_t parameter_count_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,14 +6,14 @@
 #include <system_error>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 constexpr std::size_t lock_name_bytes_max = 1'024;
 
 /// Whether the word gives the same value each time.
-bool is_constant(const sql_word& x) {
+bool is_constant(const lexeme& x) {
   switch (x.id) {
     case sql_id("concat"):
     case sql_id("concat_ws"):
@@ -24,15 +24,15 @@ bool is_constant(const sql_word& x) {
     case sql_id("sha1"):
       return true;
     default:
-      return x.what == sql_word::kind::text || x.what == sql_word::kind::number
-             || x.what == sql_word::kind::sign;
+      return x.what == lexeme::kind::text || x.what == lexeme::kind::number
+             || x.what == lexeme::kind::sign;
   }
 }
 
 /// Reads the first argument after the name of a function. Empty if it is not constant.
 /// @param used counts the parameters before it.
 std::string first_argument(
-  sql_words words, const std::vector<std::string>& parameters, std::size_t used) {
+  lexer words, const std::vector<std::string>& parameters, std::size_t used) {
   auto result = std::string{};
   auto depth = 0;
   static_cast<void>(words.next()); // The bracket.
@@ -43,7 +43,7 @@ std::string first_argument(
     if (is_unknown || !is_constant(x) || depth < 0 || result.size() > lock_name_bytes_max)
       return {};
     result += x.is("?") ? std::string_view{parameters[used++]} : x.raw;
-    if (x.what != sql_word::kind::name && x.what != sql_word::kind::sign)
+    if (x.what != lexeme::kind::name && x.what != lexeme::kind::sign)
       result += ' ';
   }
   return result;
@@ -52,9 +52,9 @@ std::string first_argument(
 } // namespace
 
 std::optional<sql_kill>
-read_sql_kill(std::string_view text, const sql_syntax& syntax, std::uint32_t own) {
+read_sql_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own) {
   auto result = sql_kill{};
-  auto words = sql_words{text, syntax};
+  auto words = lexer{text, syntax};
   auto x = words.next();
   for (; x.is("kill") || (!syntax.is_mysql && (x.is("hard") || x.is("soft")))
          || x.is("connection") || x.is("query") || x.is("(");
@@ -64,7 +64,7 @@ read_sql_kill(std::string_view text, const sql_syntax& syntax, std::uint32_t own
     result.user = words.next().inner;
   } else if (x.is("connection_id")) {
     result.number = own;
-  } else if (x.what == sql_word::kind::number || x.what == sql_word::kind::text) {
+  } else if (x.what == lexeme::kind::number || x.what == lexeme::kind::text) {
     const auto* end = x.inner.data() + x.inner.size();
     const auto [rest, wrong] = std::from_chars(x.inner.data(), end, result.number);
     if (wrong != std::errc{} || rest != end)
@@ -73,18 +73,18 @@ read_sql_kill(std::string_view text, const sql_syntax& syntax, std::uint32_t own
   do
     x = words.next();
   while (x.is("(") || x.is(")") || x.is(";"));
-  if (x.what != sql_word::kind::end || (result.number == 0 && result.user.empty()))
+  if (x.what != lexeme::kind::end || (result.number == 0 && result.user.empty()))
     return std::nullopt;
   return result;
 }
 
-sql_lock_calls read_sql_lock_calls(
-  std::string_view text, const sql_syntax& syntax,
+lock_calls read_sql_lock_calls(
+  std::string_view text, const sql::syntax& syntax,
   const std::vector<std::string>& parameters) {
-  auto result = sql_lock_calls{};
+  auto result = lock_calls{};
   auto used = std::size_t{0};
-  auto words = sql_words{text, syntax};
-  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next()) {
+  auto words = lexer{text, syntax};
+  for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next()) {
     used += x.is("?") ? 1 : 0;
     result.releases_all = result.releases_all || x.is("release_all_locks");
     if (!x.is("get_lock"))
@@ -99,13 +99,13 @@ sql_lock_calls read_sql_lock_calls(
 }
 
 std::vector<std::string>
-read_sql_assigned(std::string_view text, const sql_syntax& syntax) {
+read_sql_assigned(std::string_view text, const sql::syntax& syntax) {
   auto result = std::vector<std::string>{};
-  auto words = sql_words{text, syntax};
+  auto words = lexer{text, syntax};
   auto depth = 0;
   auto is_global = false;
   auto is_target = false;
-  for (auto last = sql_word{}, x = words.next(); x.what != sql_word::kind::end;
+  for (auto last = lexeme{}, x = words.next(); x.what != lexeme::kind::end;
        last = std::exchange(x, words.next())) {
     depth += x.is("(") ? 1 : x.is(")") ? -1 : 0;
     if (x.is("global") || x.is("session") || x.is("local"))
@@ -114,13 +114,13 @@ read_sql_assigned(std::string_view text, const sql_syntax& syntax) {
       is_target = true;
     if (!(x.is("=") || x.is(":")) || !std::exchange(is_target, false))
       continue;
-    const auto is_of_session = last.what == sql_word::kind::system
+    const auto is_of_session = last.what == lexeme::kind::system
                                  ? sql_id(last.raw.substr(0, 8)) != sql_id("@@global")
-                                 : last.what == sql_word::kind::name && !is_global;
+                                 : last.what == lexeme::kind::name && !is_global;
     if (is_of_session)
       result.push_back(lower_case(last.inner));
   }
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,7 +1,7 @@
 /// Reads the arguments of the few statements whose values matter to troupe.
 #pragma once
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// KILL [HARD | SOFT] [CONNECTION | QUERY] {N | USER name}
 struct sql_kill {
@@ -22,22 +22,22 @@ struct sql_kill {
 /// None if it names neither a number nor a user without a host.
 /// @param own stands for CONNECTION_ID().
 [[nodiscard]] std::optional<sql_kill>
-read_sql_kill(std::string_view text, const sql_syntax& syntax, std::uint32_t own);
+read_sql_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t own);
 
 /// What a statement does with named locks.
-struct sql_lock_calls {
+struct lock_calls {
   std::vector<std::string> names; ///< Of GET_LOCK, as expressions that can be repeated.
   bool has_unknown_name = false;  ///< It depends on a row, for example.
   bool releases_all = false;      ///< After the last GET_LOCK.
 };
 
 /// @param parameters the values for `?` as literals. An empty one is unknown.
-[[nodiscard]] sql_lock_calls read_sql_lock_calls(
-  std::string_view text, const sql_syntax& syntax,
+[[nodiscard]] lock_calls read_sql_lock_calls(
+  std::string_view text, const sql::syntax& syntax,
   const std::vector<std::string>& parameters);
 
 /// The system variables of the session that a `SET` assigns, in lower case.
 [[nodiscard]] std::vector<std::string>
-read_sql_assigned(std::string_view text, const sql_syntax& syntax);
+read_sql_assigned(std::string_view text, const sql::syntax& syntax);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,7 +6,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 expected<std::string> make_server_certificate() {
   const auto key = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>{
@@ -39,4 +39,4 @@ expected<std::string> make_server_certificate() {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

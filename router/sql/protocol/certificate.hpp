@@ -5,10 +5,10 @@
 
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A new private key and a self-signed certificate that does not expire, as PEM. Fails with
 /// ec::system.
 [[nodiscard]] expected<std::string> make_server_certificate();
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-enum class sql_command : std::uint8_t {
+enum class command : std::uint8_t {
   quit = 0x01,
   use_database = 0x02,
   query = 0x03,
@@ -31,8 +31,8 @@ enum class sql_command : std::uint8_t {
   execute_bulk = 0xfa,
 };
 
-[[nodiscard]] inline std::string sql_query_payload(std::string_view text) {
-  return std::string{static_cast<char>(sql_command::query)}.append(text);
+[[nodiscard]] inline std::string query_payload(std::string_view text) {
+  return std::string{static_cast<char>(command::query)}.append(text);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,7 +4,7 @@
 
 #include <zlib.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -16,8 +16,8 @@ constexpr std::size_t packed_bytes_min = 50;
 
 } // namespace
 
-bool sql_compressor::unpack(std::string& out) {
-  auto in = sql_reader{input_};
+bool compressor::unpack(std::string& out) {
+  auto in = reader{input_};
   const auto size = in.integer(3);
   const auto number = static_cast<std::uint8_t>(in.integer(1));
   const auto before = in.integer(3);
@@ -42,7 +42,7 @@ bool sql_compressor::unpack(std::string& out) {
   return !malformed_;
 }
 
-std::string sql_compressor::pack(std::string_view bytes) {
+std::string compressor::pack(std::string_view bytes) {
   auto result = std::string{};
   while (!bytes.empty()) {
     const auto part = bytes.substr(0, frame_bytes_max);
@@ -65,4 +65,4 @@ std::string sql_compressor::pack(std::string_view bytes) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

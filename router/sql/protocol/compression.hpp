@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_compressor {
+class compressor {
 public:
   /// Takes input of the client.
   void add(std::string_view bytes) { input_ += bytes; }
@@ -33,4 +33,4 @@ private:
   bool malformed_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <iterator>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 using namespace std::chrono_literals;
 
 namespace {
 
 std::vector<config_key> keys_of_group() {
-  using c = sql_config;
+  using c = config;
   constexpr auto key = config_section<c>{"sql"};
   return {
     key(
@@ -56,7 +56,7 @@ std::vector<config_key> keys_of_group() {
 }
 
 std::vector<config_key> keys_of_rules() {
-  using c = sql_config;
+  using c = config;
   constexpr auto key = config_section<c>{"sql"};
   const auto switches
     = std::vector{sql_switch::automatic, sql_switch::on, sql_switch::off};
@@ -83,7 +83,7 @@ std::vector<config_key> keys_of_rules() {
 }
 
 std::vector<config_key> keys_of_traffic() {
-  using c = sql_config;
+  using c = config;
   constexpr auto key = config_section<c>{"sql"};
   return {
     key(
@@ -125,12 +125,12 @@ std::vector<config_key> keys_of_traffic() {
 }
 
 std::vector<config_key> keys_of_slots() {
-  using c = sql_config;
+  using c = config;
   constexpr auto key = config_section<c>{"sql"};
   return {
     key.choice(
       "transactions", &c::transactions,
-      {sql_transactions::one, sql_transactions::several},
+      {sql::transactions::one, sql::transactions::several},
       "one: a transaction may write to the slots and databases of one group, so it "
       "is always atomic. several: it may write to more, and commits group by group."),
     key(
@@ -141,7 +141,7 @@ std::vector<config_key> keys_of_slots() {
 
 } // namespace
 
-const std::vector<config_key>& sql_config::keys() {
+const std::vector<config_key>& config::keys() {
   static const auto result = [] {
     auto all = keys_of_group();
     std::ranges::move(keys_of_rules(), std::back_inserter(all));
@@ -152,7 +152,7 @@ const std::vector<config_key>& sql_config::keys() {
   return result;
 }
 
-error sql_config::validate() const {
+error config::validate() const {
   if (auto wrong = check_ranges(keys(), *this))
     return wrong;
   if (is_on() && servers.empty() && group.empty())
@@ -171,4 +171,4 @@ error sql_config::validate() const {
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

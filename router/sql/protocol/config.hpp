@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A setting that troupe can decide itself.
 enum class sql_switch : std::uint8_t { automatic, on, off };
@@ -24,16 +24,16 @@ enum class sql_switch : std::uint8_t { automatic, on, off };
 }
 
 /// To how many slots, or groups, one transaction may write.
-enum class sql_transactions : std::uint8_t { one, several };
+enum class transactions : std::uint8_t { one, several };
 
-[[nodiscard]] constexpr std::string_view to_string(sql_transactions x) {
-  return x == sql_transactions::one ? "one" : "several";
+[[nodiscard]] constexpr std::string_view to_string(transactions x) {
+  return x == transactions::one ? "one" : "several";
 }
 
 /// As `sql.group`: all supervised groups.
-inline constexpr auto sql_all_groups = std::string_view{"*"};
+inline constexpr auto all_groups = std::string_view{"*"};
 
-struct sql_config {
+struct config {
   actors::address listen{};
   std::vector<actors::address> servers{};
   std::string group{};
@@ -58,7 +58,7 @@ struct sql_config {
   std::chrono::milliseconds kept_max{60'000};
   byte_size statement_buffer = mib(1);
   byte_size answer_buffer = kib(64);
-  sql_transactions transactions = sql_transactions::one;
+  sql::transactions transactions = sql::transactions::one;
   byte_size merge_max = mib(8);
 
   [[nodiscard]] bool is_on() const { return !listen.host.empty(); }
@@ -70,4 +70,4 @@ struct sql_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 std::string_view to_string(sql_dialect x) {
   return x == sql_dialect::mysql ? "MySQL" : "MariaDB";
@@ -13,11 +13,11 @@ sql_dialect sql_dialect_of(std::string_view version) {
                                                            : sql_dialect::mariadb;
 }
 
-std::string sql_version_trouble(sql_dialect x, std::string_view version) {
-  if (x == sql_dialect::mariadb || sql_version_number(version) >= sql_mysql_version_min)
+std::string version_failure(sql_dialect x, std::string_view version) {
+  if (x == sql_dialect::mariadb || version_number(version) >= mysql_version_min)
     return {};
   return fmt::format(
     "it is MySQL {}, and troupe needs 8.0.26 or newer; upgrade the server", version);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

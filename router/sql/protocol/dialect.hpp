@@ -3,13 +3,13 @@
 /// a group have the same.
 #pragma once
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 enum class sql_dialect : std::uint8_t { mariadb, mysql };
 
@@ -20,10 +20,10 @@ enum class sql_dialect : std::uint8_t { mariadb, mysql };
 /// which is right even if a MariaDB server is told to claim another version.
 [[nodiscard]] sql_dialect sql_dialect_of(std::string_view version);
 
-/// The first MySQL that has all names with SOURCE and REPLICA, as `sql_version_number`.
-inline constexpr auto sql_mysql_version_min = std::uint32_t{80026};
+/// The first MySQL that has all names with SOURCE and REPLICA, as `version_number`.
+inline constexpr auto mysql_version_min = std::uint32_t{80026};
 
 /// Why troupe cannot use such a server, and the remedy. Empty if it can.
-[[nodiscard]] std::string sql_version_trouble(sql_dialect x, std::string_view version);
+[[nodiscard]] std::string version_failure(sql_dialect x, std::string_view version);
 
-} // namespace troupe::router
+} // namespace troupe::sql

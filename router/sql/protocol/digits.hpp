@@ -8,7 +8,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// None unless all of the text is a number in the range of the type.
 template <class Number = std::uint64_t>
@@ -20,7 +20,7 @@ parse_sql_number(std::string_view text, auto... base) {
   return read.ec == std::errc{} && read.ptr == end ? std::optional{result} : std::nullopt;
 }
 
-[[nodiscard]] inline std::string sql_hex_digits(std::string_view bytes) {
+[[nodiscard]] inline std::string hex_digits(std::string_view bytes) {
   constexpr auto digits = std::string_view{"0123456789abcdef"};
   auto result = std::string(2 * bytes.size(), '0');
   for (auto to = result.begin(); const auto x : bytes) {
@@ -30,7 +30,7 @@ parse_sql_number(std::string_view text, auto... base) {
   return result;
 }
 
-[[nodiscard]] inline std::optional<std::string> sql_hex_bytes(std::string_view digits) {
+[[nodiscard]] inline std::optional<std::string> hex_bytes(std::string_view digits) {
   auto result = std::string{};
   for (auto size = 2 - digits.size() % 2; !digits.empty(); size = 2) {
     const auto byte = parse_sql_number(digits.substr(0, size), 16);
@@ -42,4 +42,4 @@ parse_sql_number(std::string_view text, auto... base) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

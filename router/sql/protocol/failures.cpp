@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 sql_error sql_lost_transaction(std::string_view why) {
   return {
@@ -28,33 +28,33 @@ sql_error sql_lost_session(std::string_view why) {
       + "), and with it variables, locks or temporary tables of this session. Connect again"};
 }
 
-sql_error sql_unknown_statement() {
+sql_error unknown_statement() {
   return {
     1243, "HY000", "Unknown prepared statement handler; prepare the statement again"};
 }
 
-sql_error sql_lost_snapshot() {
+sql_error lost_snapshot() {
   return {
     1213, "40001",
     "This read-only transaction has read from a slave, which cannot execute this statement, "
     "and was rolled back. Repeat the transaction"};
 }
 
-sql_error sql_lost_sequence() {
+sql_error lost_sequence() {
   return {
     1105, "HY000",
     "The last value of a sequence is lost, because this session has got another connection. "
     "Get the next value again; from now on, the session keeps its connection"};
 }
 
-sql_error sql_wrong_reads() {
+sql_error wrong_reads() {
   return {
     1231, "42000",
     "Use SET @troupe_reads = 'all', 'own', 'any' or NULL; other values and expressions are "
     "not supported"};
 }
 
-sql_error sql_lost_last() {
+sql_error lost_last() {
   return {
     1105, "HY000",
     "This asks about the last statement, whose connection the session does not have any more. "
@@ -68,7 +68,7 @@ sql_error sql_too_long() {
     "parameters. Send the types, or execute it in a transaction"};
 }
 
-sql_error sql_too_many_prepared(std::size_t bytes_max) {
+sql_error too_many_prepared(std::size_t bytes_max) {
   return {
     1461, "42000",
     fmt::format(
@@ -77,7 +77,7 @@ sql_error sql_too_many_prepared(std::size_t bytes_max) {
       bytes_max >> 20)};
 }
 
-sql_error sql_lost_two_servers() {
+sql_error lost_two_servers() {
   return {
     1105, "HY000",
     "Two servers failed while they executed this statement. It may be the cause: read "
@@ -88,14 +88,14 @@ bool is_sql_server_full(const sql_error& x) {
   return x.code == 1040 || x.code == 1203 || x.code == 1226;
 }
 
-sql_error sql_no_server_for_login() {
+sql_error no_server_for_login() {
   return {
     1105, "08S01",
     "No database server answers, so nobody can log in; 'sql status' in the troupe shell says "
     "why"};
 }
 
-sql_error sql_other_dialect(sql_dialect of_servers) {
+sql_error other_dialect(sql_dialect of_servers) {
   return {
     1235, "42000",
     fmt::format(
@@ -104,4 +104,4 @@ sql_error sql_other_dialect(sql_dialect of_servers) {
       to_string(of_servers))};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

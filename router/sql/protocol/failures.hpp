@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The client can repeat its transaction. All drivers know the code as that of a deadlock.
 /// @param why how the connection to the master was lost, as for the next two.
@@ -20,35 +20,35 @@ namespace troupe::router {
 [[nodiscard]] sql_error sql_lost_session(std::string_view why);
 
 /// The client uses a prepared statement that does not exist.
-[[nodiscard]] sql_error sql_unknown_statement();
+[[nodiscard]] sql_error unknown_statement();
 
 /// A read-only transaction has its snapshot at a slave, and cannot go on there.
-[[nodiscard]] sql_error sql_lost_snapshot();
+[[nodiscard]] sql_error lost_snapshot();
 
 /// The connection that knew the last value of a sequence has gone to another client.
-[[nodiscard]] sql_error sql_lost_sequence();
+[[nodiscard]] sql_error lost_sequence();
 
 /// The client sets `@troupe_reads` to something that is no level.
-[[nodiscard]] sql_error sql_wrong_reads();
+[[nodiscard]] sql_error wrong_reads();
 
 /// The statement is about the one before, whose connection another client has by now.
-[[nodiscard]] sql_error sql_lost_last();
+[[nodiscard]] sql_error lost_last();
 
 /// The statement is too long for what the client does with it.
 [[nodiscard]] sql_error sql_too_long();
 
 /// The prepared statements of the client have reached their limit.
-[[nodiscard]] sql_error sql_too_many_prepared(std::size_t bytes_max);
+[[nodiscard]] sql_error too_many_prepared(std::size_t bytes_max);
 
 /// The statement may be the cause of the failures, so it is not repeated again.
-[[nodiscard]] sql_error sql_lost_two_servers();
+[[nodiscard]] sql_error lost_two_servers();
 
-[[nodiscard]] sql_error sql_no_server_for_login();
+[[nodiscard]] sql_error no_server_for_login();
 
 /// Whether a server has refused a login for a limit of its own or of the account.
 [[nodiscard]] bool is_sql_server_full(const sql_error& x);
 
 /// The servers are not of the kind that the client was told in its greeting.
-[[nodiscard]] sql_error sql_other_dialect(sql_dialect of_servers);
+[[nodiscard]] sql_error other_dialect(sql_dialect of_servers);
 
-} // namespace troupe::router
+} // namespace troupe::sql

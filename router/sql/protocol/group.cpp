@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -50,7 +50,7 @@ std::string_view to_string(sql_server_state x) {
 // The last check of a new master says that it is a slave. The supervisor knows better: it
 // has opened the server before it decided. But the first decision may be from a backup, so its
 // master has to pass a check, however often it is repeated.
-void sql_group::follow(sql_decision x, time_point now) {
+void replica_group::follow(decision x, time_point now) {
   if (decision_ && x.epoch < decision_->epoch)
     return;
   const auto is_switch
@@ -58,54 +58,54 @@ void sql_group::follow(sql_decision x, time_point now) {
   if (is_switch && x.master && roles_.master != x.master) {
     auto& next = servers_[*x.master];
     next.is_up = true;
-    next.facts.is_read_only = next.facts.is_slave = false;
+    next.info.is_read_only = next.info.is_slave = false;
   }
   decision_ = std::move(x);
   decide(now);
 }
 
-bool sql_group::is_member(std::size_t i) const {
+bool replica_group::is_member(std::size_t i) const {
   return !decision_ || has_number(decision_->members, i);
 }
 
-bool sql_group::is_set_aside(std::size_t i) const {
+bool replica_group::is_set_aside(std::size_t i) const {
   return decision_ && decision_->master != i && !has_number(decision_->readers, i);
 }
 
-bool sql_group::is_switching() const {
-  return decision_ && !decision_->master && decision_->trouble.empty();
+bool replica_group::is_switching() const {
+  return decision_ && !decision_->master && decision_->failure.empty();
 }
 
-void sql_group::checked(std::size_t i, sql_server_facts facts, time_point now) {
+void replica_group::checked(std::size_t i, server_info info, time_point now) {
   auto& x = servers_[i];
-  if (!facts.unsupported.empty()) {
-    failed(i, std::move(facts.unsupported), now);
+  if (!info.unsupported.empty()) {
+    failed(i, std::move(info.unsupported), now);
     x.row.state = sql_server_state::unsupported;
     return;
   }
-  if (!x.is_up || facts.lag)
+  if (!x.is_up || info.lag)
     x.last_fresh = now;
   x.is_up = true;
   x.is_slow = false;
-  x.facts = std::move(facts);
+  x.info = std::move(info);
   if (version_.empty())
-    dialect_ = x.facts.dialect;
+    dialect_ = x.info.dialect;
   decide(now);
-  if (x.facts.dialect == dialect_)
-    version_ = x.facts.version;
+  if (x.info.dialect == dialect_)
+    version_ = x.info.version;
 }
 
-void sql_group::failed(std::size_t i, std::string why, time_point now) {
+void replica_group::failed(std::size_t i, std::string why, time_point now) {
   auto& x = servers_[i];
   x.is_up = false;
-  x.row = {sql_server_state::down, std::move(why), std::nullopt, x.facts.position};
+  x.row = {sql_server_state::down, std::move(why), std::nullopt, x.info.position};
   decide(now);
 }
 
-void sql_group::decide(time_point now) {
+void replica_group::decide(time_point now) {
   choose_master();
   if (roles_.master) {
-    const auto& master = servers_[*roles_.master].facts;
+    const auto& master = servers_[*roles_.master].info;
     if (
       !master.version.empty()
       && std::exchange(dialect_, master.dialect) != master.dialect)
@@ -120,31 +120,31 @@ void sql_group::decide(time_point now) {
   }
 }
 
-bool sql_group::accepts_writes(std::size_t i) const {
+bool replica_group::accepts_writes(std::size_t i) const {
   const auto& x = servers_[i];
-  return x.is_up && !x.facts.is_read_only && !x.facts.is_slave && !is_duplicate(i);
+  return x.is_up && !x.info.is_read_only && !x.info.is_slave && !is_duplicate(i);
 }
 
 /// Two settings may name the same server.
-bool sql_group::is_duplicate(std::size_t i) const {
+bool replica_group::is_duplicate(std::size_t i) const {
   return std::any_of(
     servers_.begin(), servers_.begin() + static_cast<std::ptrdiff_t>(i),
-    [id = servers_[i].facts.id](const entry& x) { return x.is_up && x.facts.id == id; });
+    [id = servers_[i].info.id](const entry& x) { return x.is_up && x.info.id == id; });
 }
 
 // Without a master, the source may be a master that has never answered this node.
-bool sql_group::is_foreign(const entry& x) const {
+bool replica_group::is_foreign(const entry& x) const {
   if (!roles_.master && x.row.state != sql_server_state::foreign)
     return false;
   const auto is_source = [&x](const entry& other) {
-    return std::ranges::find(x.facts.sources, other.facts.id) != x.facts.sources.end();
+    return std::ranges::find(x.info.sources, other.info.id) != x.info.sources.end();
   };
-  return !x.facts.sources.empty() && std::ranges::none_of(servers_, is_source);
+  return !x.info.sources.empty() && std::ranges::none_of(servers_, is_source);
 }
 
 // The present master stays while it accepts writes. Of two others, none is chosen: one of
 // them may be a former master that lacks writes.
-void sql_group::choose_master() {
+void replica_group::choose_master() {
   if (decision_) {
     const auto master = decision_->master;
     roles_.master = master && accepts_writes(*master) ? master : std::nullopt;
@@ -166,25 +166,25 @@ void sql_group::choose_master() {
     ++roles_.epoch;
 }
 
-void sql_group::judge(std::size_t i, time_point now) {
+void replica_group::judge(std::size_t i, time_point now) {
   auto& x = servers_[i];
   const auto set = [&x](sql_server_state state, std::string remedy) {
-    x.row = {state, std::move(remedy), x.facts.lag, x.facts.position};
+    x.row = {state, std::move(remedy), x.info.lag, x.info.position};
   };
   // Whom such a server replicates from does not matter: it may just get another master.
-  const auto is_reader = decision_ && decision_->master != i && x.facts.is_read_only;
-  const auto is_mysql = x.facts.dialect == sql_dialect::mysql;
+  const auto is_reader = decision_ && decision_->master != i && x.info.is_read_only;
+  const auto is_mysql = x.info.dialect == sql_dialect::mysql;
   const auto* change = is_mysql ? "CHANGE REPLICATION SOURCE TO" : "CHANGE MASTER TO";
   const auto* slave = is_mysql ? "REPLICA" : "SLAVE";
   if (roles_.master == i)
     set(sql_server_state::master, {});
-  else if (x.facts.dialect != dialect_)
+  else if (x.info.dialect != dialect_)
     set(
       sql_server_state::different,
       fmt::format(
         "it is {}, and the group is {}; all servers of a group must be of one kind, so replace "
         "or remove it",
-        to_string(x.facts.dialect), to_string(dialect_)));
+        to_string(x.info.dialect), to_string(dialect_)));
   else if (is_duplicate(i))
     set(
       sql_server_state::duplicate,
@@ -193,22 +193,22 @@ void sql_group::judge(std::size_t i, time_point now) {
     set(
       sql_server_state::excluded,
       "the supervisor of its group does not use it at the moment; see 'sql status'");
-  else if (is_reader || (x.facts.is_slave && x.facts.is_read_only && !is_foreign(x)))
+  else if (is_reader || (x.info.is_slave && x.info.is_read_only && !is_foreign(x)))
     judge_slave(x, now);
   else if (decision_) // The remedies below would work against the supervisor.
     set(sql_server_state::excluded, "the supervisor of its group is changing its role");
-  else if (!x.facts.is_slave && x.facts.is_read_only)
+  else if (!x.info.is_slave && x.info.is_read_only)
     set(
       sql_server_state::alone, fmt::format(
                                  "it replicates from nobody; use {} and START {}, or set "
                                  "read_only=0 if it is the master",
                                  change, slave));
-  else if (!x.facts.is_slave)
+  else if (!x.info.is_slave)
     set(
       sql_server_state::second_master,
       "another server accepts writes, too; set read_only=1 on the one that is not the "
       "master");
-  else if (!x.facts.is_read_only)
+  else if (!x.info.is_read_only)
     set(
       sql_server_state::writable,
       fmt::format(
@@ -225,41 +225,41 @@ void sql_group::judge(std::size_t i, time_point now) {
 }
 
 // Without a master there is nothing newer than what the slaves have.
-void sql_group::judge_slave(entry& x, time_point now) const {
-  const auto lag = x.facts.lag.value_or(now - x.last_fresh);
+void replica_group::judge_slave(entry& x, time_point now) const {
+  const auto lag = x.info.lag.value_or(now - x.last_fresh);
   const auto was_late = x.row.state == sql_server_state::late;
   const auto is_late = lag > (was_late ? lag_max_ / 2 : lag_max_);
-  x.row = {sql_server_state::slave, {}, x.facts.lag, x.facts.position};
-  const auto* master = roles_.master ? &servers_[*roles_.master].facts : nullptr;
-  if (master != nullptr && master->fixed_settings != x.facts.fixed_settings) {
+  x.row = {sql_server_state::slave, {}, x.info.lag, x.info.position};
+  const auto* master = roles_.master ? &servers_[*roles_.master].info : nullptr;
+  if (master != nullptr && master->fixed_settings != x.info.fixed_settings) {
     x.row.state = sql_server_state::different;
-    x.row.remedy = "it has " + x.facts.fixed_settings + ", and the master has "
+    x.row.remedy = "it has " + x.info.fixed_settings + ", and the master has "
                    + master->fixed_settings + "; make them equal, and restart the server";
     return;
   }
   if (!is_late || !roles_.master)
     return;
   x.row.state = sql_server_state::late;
-  x.row.remedy = x.facts.lag ? "it is further behind than sql.lag_max; it answers reads "
-                               "again when it has caught up"
-                             : "it does not replicate: " + x.facts.trouble;
+  x.row.remedy = x.info.lag ? "it is further behind than sql.lag_max; it answers reads "
+                              "again when it has caught up"
+                            : "it does not replicate: " + x.info.failure;
 }
 
-bool sql_group::stops_administrators() const {
+bool replica_group::stops_administrators() const {
   return !roles_.readers.empty()
          && std::ranges::all_of(roles_.readers, [this](std::size_t i) {
-              return servers_[i].facts.stops_administrators;
+              return servers_[i].info.stops_administrators;
             });
 }
 
-bool sql_group::may_read(std::size_t i, const sql_position& own) const {
+bool replica_group::may_read(std::size_t i, const sql::position& own) const {
   const auto& x = servers_[i];
   return x.row.state == sql_server_state::slave
-         && (!x.is_slow || x.facts.position.covers(own));
+         && (!x.is_slow || x.info.position.covers(own));
 }
 
-std::optional<std::size_t> sql_group::reader_for(
-  const sql_position& own, std::span<const std::size_t> used,
+std::optional<std::size_t> replica_group::reader_for(
+  const sql::position& own, std::span<const std::size_t> used,
   std::optional<std::size_t> present) const {
   auto result = std::optional<std::size_t>{};
   for (const auto i : roles_.readers)
@@ -270,4 +270,4 @@ std::optional<std::size_t> sql_group::reader_for(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,7 +1,7 @@
 /// The servers of a group: which one is the master, and which slaves may answer reads.
 ///
 /// In a supervised group, the supervisor decides who is the master. Otherwise this follows
-/// from what the servers say about themselves. Who uses the servers needs `sql_roles` only.
+/// from what the servers say about themselves. Who uses the servers needs `roles` only.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -16,34 +16,34 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Who does what. Servers are numbered from 0 in the order of the settings.
-struct sql_roles {
+struct roles {
   std::uint64_t epoch = 0; ///< Increases with each new master.
   std::optional<std::size_t> master;
   std::vector<std::size_t> readers; ///< Slaves that answer reads.
-  bool operator==(const sql_roles&) const = default;
+  bool operator==(const roles&) const = default;
 };
 
 /// What the supervisor of a group has decided.
-struct sql_decision {
+struct decision {
   std::uint64_t epoch = 0;
   std::optional<std::size_t> master{}; ///< None while it changes, or if it is lost.
   std::vector<std::size_t> readers{};  ///< Those that are not late may answer reads.
   std::vector<std::size_t> members{};  ///< Others have left the group.
-  std::string trouble{};               ///< Why there is no master, and what to do.
+  std::string failure{};               ///< Why there is no master, and what to do.
 };
 
 /// What a server says about itself.
-struct sql_server_facts {
+struct server_info {
   std::string version{};
   std::uint32_t id = 0; ///< server_id
   bool is_read_only = false;
   bool is_slave = false;
   std::optional<duration> lag{}; ///< None: it does not replicate now.
-  std::string trouble{};         ///< Why not.
-  sql_position position{};
+  std::string failure{};         ///< Why not.
+  sql::position position{};
   std::vector<std::uint32_t> sources{}; ///< The server_id of its masters, if known.
 
   /// The global settings that change results, and that no session can set.
@@ -73,34 +73,34 @@ enum class sql_server_state : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(sql_server_state x);
 
-struct sql_server_row {
+struct server_row {
   sql_server_state state = sql_server_state::unknown;
   std::string remedy; ///< Why it is not used, and what to do. Empty for a healthy server.
   std::optional<duration> lag;
-  sql_position position;
+  sql::position position;
 };
 
-class sql_group {
+class replica_group {
 public:
   /// @param lag_max slaves that are further behind do not answer reads.
-  sql_group(std::size_t server_count, duration lag_max)
+  replica_group(std::size_t server_count, duration lag_max)
       : lag_max_{lag_max}, servers_(server_count) {}
 
   /// Adds a server. It has the next number.
   void add() { servers_.emplace_back(); }
 
   /// From now on, the supervisor alone decides who is the master.
-  void follow(sql_decision x, time_point now);
+  void follow(decision x, time_point now);
 
   /// A server has answered a check.
-  void checked(std::size_t server, sql_server_facts facts, time_point now);
+  void checked(std::size_t server, server_info info, time_point now);
 
   /// A server cannot be reached, or refuses the check.
   void failed(std::size_t server, std::string why, time_point now);
 
   /// The server has these transactions.
-  void learned(std::size_t server, const sql_position& x) {
-    servers_[server].facts.position.add(x);
+  void learned(std::size_t server, const sql::position& x) {
+    servers_[server].info.position.add(x);
   }
 
   /// A read has waited in vain for this slave. Others do not wait until the next check.
@@ -112,18 +112,18 @@ public:
   /// @param present the slave that the client uses now. It changes only if another one
   ///   has less than half of the clients, for example because it was down.
   [[nodiscard]] std::optional<std::size_t> reader_for(
-    const sql_position& own, std::span<const std::size_t> used,
+    const sql::position& own, std::span<const std::size_t> used,
     std::optional<std::size_t> present = std::nullopt) const;
 
   /// Whether this slave may answer such a read.
-  [[nodiscard]] bool may_read(std::size_t server, const sql_position& own) const;
+  [[nodiscard]] bool may_read(std::size_t server, const sql::position& own) const;
 
-  [[nodiscard]] const sql_roles& roles() const { return roles_; }
-  [[nodiscard]] const sql_server_row& row(std::size_t server) const {
+  [[nodiscard]] const sql::roles& roles() const { return roles_; }
+  [[nodiscard]] const server_row& row(std::size_t server) const {
     return servers_[server].row;
   }
-  [[nodiscard]] const sql_position& position(std::size_t server) const {
-    return servers_[server].facts.position;
+  [[nodiscard]] const sql::position& position(std::size_t server) const {
+    return servers_[server].info.position;
   }
 
   /// Whether it belongs to the group. Only a supervisor removes servers.
@@ -137,7 +137,7 @@ public:
 
   /// What the supervisor says about the missing master. Empty if it is soon there.
   [[nodiscard]] std::string_view trouble() const {
-    return decision_ ? std::string_view{decision_->trouble} : std::string_view{};
+    return decision_ ? std::string_view{decision_->failure} : std::string_view{};
   }
 
   /// That of the master, or of the last one. Servers with the other one are not used.
@@ -153,9 +153,9 @@ private:
   struct entry {
     bool is_up = false;
     bool is_slow = false;
-    sql_server_facts facts;
+    server_info info;
     time_point last_fresh; ///< When it replicated last.
-    sql_server_row row;
+    server_row row;
   };
 
   void decide(time_point now);
@@ -168,10 +168,10 @@ private:
 
   duration lag_max_;
   std::vector<entry> servers_;
-  std::optional<sql_decision> decision_; // None in a group without a supervisor.
-  sql_roles roles_;
+  std::optional<decision> decision_; // None in a group without a supervisor.
+  sql::roles roles_;
   std::string version_;
   sql_dialect dialect_ = sql_dialect::mariadb;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <system_error>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -22,9 +22,9 @@ bool take(std::string_view& text, Number& result) {
 
 } // namespace
 
-sql_position::sql_position(std::string_view text) {
+position::position(std::string_view text) {
   if (text.find(':') != std::string_view::npos) {
-    set_ = sql_gtid_set{text};
+    set_ = gtid_set{text};
     return;
   }
   while (!text.empty()) {
@@ -38,7 +38,7 @@ sql_position::sql_position(std::string_view text) {
   }
 }
 
-bool sql_position::covers(const sql_position& other) const {
+bool position::covers(const position& other) const {
   if (!other.set_.empty() && !set_.covers(other.set_))
     return false;
   return std::ranges::all_of(other.last_, [this](const auto& x) {
@@ -47,15 +47,14 @@ bool sql_position::covers(const sql_position& other) const {
   });
 }
 
-std::optional<std::uint32_t>
-sql_position::domain_beyond(const sql_position& other) const {
+std::optional<std::uint32_t> position::domain_beyond(const position& other) const {
   for (const auto& x : last_)
     if (!other.last_.contains(x.first))
       return x.first;
   return std::nullopt;
 }
 
-void sql_position::add(const sql_position& other) {
+void position::add(const position& other) {
   for (const auto& [domain, x] : other.last_) {
     auto& own = last_[domain];
     if (x.number >= own.number)
@@ -65,13 +64,13 @@ void sql_position::add(const sql_position& other) {
     set_.add(other.set_);
 }
 
-void sql_position::demand(const sql_position& other) {
+void position::demand(const position& other) {
   add(other);
   if (!set_.empty())
     set_.fill_gaps();
 }
 
-std::string to_string(const sql_position& x) {
+std::string to_string(const position& x) {
   auto result = to_string(x.set_);
   for (const auto& [domain, last] : x.last_)
     result += (result.empty() ? "" : ",") + std::to_string(domain) + '-'
@@ -79,4 +78,4 @@ std::string to_string(const sql_position& x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -12,32 +12,31 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_position {
+class position {
 public:
-  sql_position() = default;
+  position() = default;
 
   /// Reads the text of either server. Ignores what is not a GTID.
-  explicit sql_position(std::string_view text);
+  explicit position(std::string_view text);
 
   /// Whether all transactions of `other` are included.
-  [[nodiscard]] bool covers(const sql_position& other) const;
+  [[nodiscard]] bool covers(const position& other) const;
 
   /// Adds the transactions of `other`.
-  void add(const sql_position& other);
+  void add(const position& other);
 
   /// The same for transactions that a server *must* have, such as a session's own writes.
   /// It includes those in between, so that the position stays small.
-  void demand(const sql_position& other);
+  void demand(const position& other);
 
   /// The first of MariaDB's domains that `other` does not have at all.
-  [[nodiscard]] std::optional<std::uint32_t>
-  domain_beyond(const sql_position& other) const;
+  [[nodiscard]] std::optional<std::uint32_t> domain_beyond(const position& other) const;
 
   [[nodiscard]] bool empty() const { return last_.empty() && set_.empty(); }
-  bool operator==(const sql_position&) const = default;
-  friend std::string to_string(const sql_position& x);
+  bool operator==(const position&) const = default;
+  friend std::string to_string(const position& x);
 
 private:
   struct transaction {
@@ -47,7 +46,7 @@ private:
   };
 
   std::map<std::uint32_t, transaction> last_; // MariaDB's, by domain.
-  sql_gtid_set set_;                          // MySQL's.
+  gtid_set set_;                              // MySQL's.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -57,7 +57,7 @@ std::optional<std::string> gtid_tag_in(std::string_view text) {
 
 } // namespace
 
-sql_gtid_set::sql_gtid_set(std::string_view text) {
+gtid_set::gtid_set(std::string_view text) {
   while (!text.empty()) {
     const auto before = intervals_.size();
     if (!read_part(take_gtid_field(text, ',')))
@@ -67,7 +67,7 @@ sql_gtid_set::sql_gtid_set(std::string_view text) {
   join(false);
 }
 
-bool sql_gtid_set::read_part(std::string_view text) {
+bool gtid_set::read_part(std::string_view text) {
   constexpr auto number_max = std::uint64_t{std::numeric_limits<std::int64_t>::max()};
   const auto uuid = server_uuid_in(take_gtid_field(text, ':'));
   if (!uuid)
@@ -93,7 +93,7 @@ bool sql_gtid_set::read_part(std::string_view text) {
 }
 
 /// @pre the intervals are sorted.
-void sql_gtid_set::join(bool fills_gaps) {
+void gtid_set::join(bool fills_gaps) {
   auto count = std::size_t{0};
   for (std::size_t i = 0; i < intervals_.size(); ++i) {
     auto& next = intervals_[i];
@@ -108,7 +108,7 @@ void sql_gtid_set::join(bool fills_gaps) {
   intervals_.resize(count);
 }
 
-bool sql_gtid_set::covers(const sql_gtid_set& other) const {
+bool gtid_set::covers(const gtid_set& other) const {
   auto own = intervals_.begin();
   for (const auto& x : other.intervals_) {
     while (own != intervals_.end()
@@ -122,7 +122,7 @@ bool sql_gtid_set::covers(const sql_gtid_set& other) const {
   return true;
 }
 
-void sql_gtid_set::add(const sql_gtid_set& other) {
+void gtid_set::add(const gtid_set& other) {
   if (covers(other))
     return;
   auto both = std::vector<interval>{};
@@ -134,12 +134,12 @@ void sql_gtid_set::add(const sql_gtid_set& other) {
   join(false);
 }
 
-void sql_gtid_set::fill_gaps() { join(true); }
+void gtid_set::fill_gaps() { join(true); }
 
-std::string to_string(const sql_gtid_set& x) {
+std::string to_string(const gtid_set& x) {
   auto result = std::string{};
   auto out = std::back_inserter(result);
-  const sql_gtid_set::source* former = nullptr;
+  const gtid_set::source* former = nullptr;
   for (const auto& [from, first, last] : x.intervals_) {
     const auto is_new = former == nullptr || former->uuid != from.uuid;
     if (is_new)
@@ -157,4 +157,4 @@ std::string to_string(const sql_gtid_set& x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

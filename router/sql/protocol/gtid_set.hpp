@@ -11,30 +11,30 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Takes memory for each interval, not for each transaction. All operations take time in
 /// proportion to the intervals.
-class sql_gtid_set {
+class gtid_set {
 public:
-  sql_gtid_set() = default;
+  gtid_set() = default;
 
   /// Ignores a part between commas that is not a GTID set.
-  explicit sql_gtid_set(std::string_view text);
+  explicit gtid_set(std::string_view text);
 
   /// Whether `other` is a subset.
-  [[nodiscard]] bool covers(const sql_gtid_set& other) const;
+  [[nodiscard]] bool covers(const gtid_set& other) const;
 
-  void add(const sql_gtid_set& other);
+  void add(const gtid_set& other);
 
   /// Adds the transactions in the gaps, so that each source has one interval.
   void fill_gaps();
 
   [[nodiscard]] bool empty() const { return intervals_.empty(); }
-  bool operator==(const sql_gtid_set&) const = default;
+  bool operator==(const gtid_set&) const = default;
 
   /// Has only letters, digits and `_-:,`.
-  friend std::string to_string(const sql_gtid_set& x);
+  friend std::string to_string(const gtid_set& x);
 
 private:
   struct source {
@@ -56,4 +56,4 @@ private:
   std::vector<interval> intervals_; // Sorted. No two of one source touch.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

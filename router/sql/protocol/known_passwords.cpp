@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -19,8 +19,8 @@ constexpr auto guess_cost = duration{std::chrono::seconds{1}};
 
 } // namespace
 
-std::span<const sql_known_password>
-sql_known_passwords::of(const std::string& user, const std::string& stamp) {
+std::span<const known_password>
+known_passwords::of(const std::string& user, const std::string& stamp) {
   const auto found = users_.find(user);
   if (found == users_.end())
     return {};
@@ -30,8 +30,8 @@ sql_known_passwords::of(const std::string& user, const std::string& stamp) {
   return {};
 }
 
-void sql_known_passwords::add(
-  const std::string& user, const std::string& stamp, sql_known_password x) {
+void known_passwords::add(
+  const std::string& user, const std::string& stamp, known_password x) {
   if (of(user, stamp).empty() && users_.size() >= password_users_max)
     users_.erase(users_.begin()); // Its next login is a full one.
   auto& known = users_[user];
@@ -42,14 +42,14 @@ void sql_known_passwords::add(
   known.passwords.push_back(std::move(x));
 }
 
-bool sql_known_passwords::may_guess(
+bool known_passwords::may_guess(
   const std::string& user, const std::string& address, time_point now) const {
   const auto found = guesses_.find({user, address});
   return found == guesses_.end()
          || found->second <= now + (free_guesses - 1) * guess_cost;
 }
 
-void sql_known_passwords::guessed_wrong(
+void known_passwords::guessed_wrong(
   const std::string& user, const std::string& address, time_point now) {
   if (guesses_.size() >= guessers_max) {
     std::erase_if(guesses_, [now](const auto& each) { return each.second <= now; });
@@ -62,4 +62,4 @@ void sql_known_passwords::guessed_wrong(
   until = std::max(until, now) + guess_cost;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,22 +11,22 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_known_password {
-  std::string key{};                     ///< As in `sql_credentials`.
+struct known_password {
+  std::string key{};                     ///< As in `credentials`.
   std::optional<std::string> password{}; ///< The same.
   std::string host{};                    ///< Of the account that the server has chosen.
 };
 
-class sql_known_passwords {
+class known_passwords {
 public:
   /// Forgets the user's passwords if `stamp` has changed. Valid until the next call.
-  /// @param stamp as in `sql_account`.
-  [[nodiscard]] std::span<const sql_known_password>
+  /// @param stamp as in `account`.
+  [[nodiscard]] std::span<const known_password>
   of(const std::string& user, const std::string& stamp);
 
-  void add(const std::string& user, const std::string& stamp, sql_known_password x);
+  void add(const std::string& user, const std::string& stamp, known_password x);
 
   /// Whether a password of this user from this address may be checked now. After 10 wrong
   /// ones, that is one each second.
@@ -38,7 +38,7 @@ public:
 private:
   struct entry {
     std::string stamp;
-    std::vector<sql_known_password> passwords;
+    std::vector<known_password> passwords;
   };
 
   std::map<std::string, entry> users_;
@@ -47,4 +47,4 @@ private:
   std::map<std::pair<std::string, std::string>, time_point> guesses_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -26,19 +26,19 @@ bool is_replicated(std::string_view engine) {
 
 } // namespace
 
-const std::string& sql_known_tables::key_of(
+const std::string& known_tables::key_of(
   std::string_view user, std::string_view database, std::string_view name) const {
   return key_.assign(user).append(1, '\0').append(database).append(1, '\0').append(name);
 }
 
-sql_known_tables::verdict sql_known_tables::judge(
-  std::string_view user, std::string_view database,
-  const std::vector<sql_table_name>& tables, int depth) const {
+known_tables::verdict known_tables::judge(
+  std::string_view user, std::string_view database, const std::vector<table_name>& tables,
+  int depth) const {
   for (const auto& x : tables) {
     const auto where = x.database.empty() ? database : std::string_view{x.database};
     const auto found = all_.find(key_of(user, where, x.name));
     if (found == all_.end() && is_simple_name(where) && is_simple_name(x.name))
-      return {.missing = sql_table_name{std::string{where}, x.name}};
+      return {.missing = table_name{std::string{where}, x.name}};
     if (found == all_.end() || !found->second.is_safe || depth > views_depth_max)
       return {.is_safe = false};
     auto inner = judge(user, where, found->second.tables, depth + 1);
@@ -48,7 +48,7 @@ sql_known_tables::verdict sql_known_tables::judge(
   return {};
 }
 
-std::string sql_known_tables::query_for(const sql_table_name& x) {
+std::string known_tables::query_for(const table_name& x) {
   return fmt::format(
     "SELECT table_type AS kind, engine AS engine, (SELECT CAST(view_definition AS BINARY) "
     "FROM information_schema.views WHERE table_schema={0} AND table_name={1}) AS definition "
@@ -56,8 +56,8 @@ std::string sql_known_tables::query_for(const sql_table_name& x) {
     sql_literal(x.database), sql_literal(x.name));
 }
 
-void sql_known_tables::learn(
-  std::string_view user, const sql_table_name& x,
+void known_tables::learn(
+  std::string_view user, const table_name& x,
   const std::optional<std::vector<sql_row>>& rows, bool is_mysql) {
   if (all_.size() >= known_tables_max) // They are soon learned again.
     all_.clear();
@@ -77,11 +77,11 @@ void sql_known_tables::learn(
   }
 }
 
-bool sql_known_tables::may_lock(const std::vector<std::uint64_t>& routines) const {
+bool known_tables::may_lock(const std::vector<std::uint64_t>& routines) const {
   return std::ranges::any_of(routines, [this](auto x) { return locking_.contains(x); });
 }
 
-std::string sql_known_tables::locking_query() {
+std::string known_tables::locking_query() {
   return "WITH RECURSIVE keepers AS (SELECT name, body_utf8 FROM mysql.proc WHERE "
          "db <> 'sys' AND "
          "LOCATE('release_lock', CONVERT(body_utf8 USING utf8mb4)) = 0), locking AS (SELECT "
@@ -91,16 +91,16 @@ std::string sql_known_tables::locking_query() {
          "SELECT name FROM locking LIMIT 10000";
 }
 
-void sql_known_tables::learn_locking(const std::vector<sql_row>& rows) {
+void known_tables::learn_locking(const std::vector<sql_row>& rows) {
   locking_.clear();
   for (const auto& row : rows)
     locking_.insert(sql_id(value_of(row, "name")));
   knows_locking_ = true;
 }
 
-void sql_known_tables::forget() {
+void known_tables::forget() {
   all_.clear();
   knows_locking_ = false;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

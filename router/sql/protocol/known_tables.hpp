@@ -16,25 +16,25 @@
 #include <unordered_set>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_known_tables {
+class known_tables {
 public:
   struct verdict {
     bool is_safe = true;
-    std::optional<sql_table_name> missing{}; ///< It has to be looked up first.
+    std::optional<table_name> missing{}; ///< It has to be looked up first.
   };
 
   /// @param database the current one.
   [[nodiscard]] verdict judge(
     std::string_view user, std::string_view database,
-    const std::vector<sql_table_name>& tables, int depth = 0) const;
+    const std::vector<table_name>& tables, int depth = 0) const;
 
-  [[nodiscard]] static std::string query_for(const sql_table_name& x);
+  [[nodiscard]] static std::string query_for(const table_name& x);
 
   /// Takes the result of that query. None: it has failed.
   void learn(
-    std::string_view user, const sql_table_name& x,
+    std::string_view user, const table_name& x,
     const std::optional<std::vector<sql_row>>& rows, bool is_mysql = false);
 
   /// Whether one of these routines may take a lock and not release it.
@@ -51,7 +51,7 @@ public:
 private:
   struct entry {
     bool is_safe = false;
-    std::vector<sql_table_name> tables{}; ///< Of a view.
+    std::vector<table_name> tables{}; ///< Of a view.
   };
 
   /// Valid until the next call.
@@ -64,4 +64,4 @@ private:
   bool knows_locking_ = false;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

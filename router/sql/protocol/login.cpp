@@ -3,7 +3,7 @@
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/password.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -31,7 +31,7 @@ constexpr auto offered_features = std::uint64_t{
   | sql_extended_types};
 
 /// Reads what both replies of a client have in common: user, proof, database and method.
-void read_names(sql_reader& in, bool has_database, sql_login& result) {
+void read_names(reader& in, bool has_database, sql_login& result) {
   result.user = in.text_to_zero();
   result.proof = (result.features & sql_long_proof) != 0
                    ? in.text().value_or(std::string_view{})
@@ -40,17 +40,17 @@ void read_names(sql_reader& in, bool has_database, sql_login& result) {
     = has_database && !in.rest().empty() ? in.text_to_zero() : std::string_view{};
 }
 
-void read_method(sql_reader& in, sql_login& result) {
+void read_method(reader& in, sql_login& result) {
   const auto has_method = (result.features & sql_plugin_login) != 0 && !in.rest().empty();
   result.method = has_method ? in.text_to_zero() : std::string_view{};
 }
 
 } // namespace
 
-std::string sql_greeting_payload(const sql_greeting& x) {
+std::string greeting_payload(const greeting& x) {
   auto features = offered_features | (x.offers_tls ? std::uint64_t{sql_with_tls} : 0);
   if (x.dialect == sql_dialect::mysql)
-    features = (features & sql_common_features) | sql_is_mysql;
+    features = (features & common_features) | sql_is_mysql;
   auto result = std::string{};
   put_sql_integer(result, protocol_version, 1);
   result += x.version + '\0';
@@ -60,17 +60,17 @@ std::string sql_greeting_payload(const sql_greeting& x) {
   put_sql_integer(result, x.charset, 1);
   put_sql_integer(result, x.status, 2);
   put_sql_integer(result, features >> 16, 2);
-  put_sql_integer(result, sql_challenge_bytes + 1, 1);
+  put_sql_integer(result, challenge_bytes + 1, 1);
   result.append(greeting_reserved_bytes, '\0');
   put_sql_integer(result, features >> 32, 4);
   result += x.challenge.substr(first_part_bytes) + '\0';
-  result += x.method.empty() ? sql_login_method : x.method;
+  result += x.method.empty() ? login_method : x.method;
   return result + '\0';
 }
 
-std::optional<sql_greeting> read_sql_greeting(std::string_view payload) {
-  auto in = sql_reader{payload};
-  auto result = sql_greeting{};
+std::optional<greeting> read_sql_greeting(std::string_view payload) {
+  auto in = reader{payload};
+  auto result = greeting{};
   if (in.integer(1) != protocol_version)
     return std::nullopt;
   result.version = in.text_to_zero();
@@ -84,7 +84,7 @@ std::optional<sql_greeting> read_sql_greeting(std::string_view payload) {
   result.charset = static_cast<std::uint8_t>(in.integer(1));
   result.status = static_cast<std::uint16_t>(in.integer(2));
   in.bytes(3 + greeting_reserved_bytes + 4); // Features, and the challenge's length.
-  result.challenge += in.bytes(sql_challenge_bytes - first_part_bytes);
+  result.challenge += in.bytes(challenge_bytes - first_part_bytes);
   if (in.failed())
     return std::nullopt;
   in.bytes(1);
@@ -96,17 +96,16 @@ std::optional<bool> wants_sql_tls(std::string_view input) {
   constexpr auto features_end = sql_header_bytes + 4;
   if (input.size() < features_end)
     return std::nullopt;
-  const auto features = sql_reader{input.substr(sql_header_bytes)}.integer(4);
-  const auto is_request
-    = sql_payload_bytes(input) == sql_tls_request_bytes - sql_header_bytes
-      && (features & sql_with_tls) != 0;
-  if (is_request && input.size() < sql_tls_request_bytes)
+  const auto features = reader{input.substr(sql_header_bytes)}.integer(4);
+  const auto is_request = payload_bytes(input) == tls_request_bytes - sql_header_bytes
+                          && (features & sql_with_tls) != 0;
+  if (is_request && input.size() < tls_request_bytes)
     return std::nullopt;
   return is_request;
 }
 
 std::optional<sql_login> read_sql_login(std::string_view payload) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   auto result = sql_login{};
   result.features = in.integer(4);
   in.integer(4); // The largest packet that the client accepts.
@@ -124,7 +123,7 @@ std::optional<sql_login> read_sql_login(std::string_view payload) {
 
 std::optional<sql_login>
 read_sql_change_of_user(std::string_view payload, const sql_login& former) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   auto result = sql_login{};
   in.integer(1);
   result.features = former.features & ~std::uint64_t{sql_long_proof}; // Of this packet.
@@ -136,7 +135,7 @@ read_sql_change_of_user(std::string_view payload, const sql_login& former) {
   return in.failed() ? std::nullopt : std::optional{result};
 }
 
-std::string sql_tls_request_payload(const sql_login& x) {
+std::string tls_request_payload(const sql_login& x) {
   const auto always = std::uint64_t{
     sql_protocol_41 | sql_secure_login | sql_plugin_login | sql_session_tracking};
   const auto never = std::uint64_t{
@@ -153,19 +152,18 @@ std::string sql_tls_request_payload(const sql_login& x) {
   return result;
 }
 
-std::string sql_login_payload(const sql_login& x) {
-  auto result = sql_tls_request_payload(x);
+std::string login_payload(const sql_login& x) {
+  auto result = tls_request_payload(x);
   result += x.user + '\0';
   put_sql_integer(result, x.proof.size(), 1);
   result += x.proof;
   if (!x.database.empty())
     result += x.database + '\0';
-  result += x.method.empty() ? sql_login_method : x.method;
+  result += x.method.empty() ? login_method : x.method;
   return result + '\0';
 }
 
-std::string
-sql_login_request_payload(std::string_view challenge, std::string_view method) {
+std::string login_request_payload(std::string_view challenge, std::string_view method) {
   auto result = std::string{request_mark};
   result += method;
   result += '\0';
@@ -173,13 +171,13 @@ sql_login_request_payload(std::string_view challenge, std::string_view method) {
   return result + '\0';
 }
 
-sql_login_request read_sql_login_request(std::string_view payload) {
-  auto in = sql_reader{payload};
+login_request read_sql_login_request(std::string_view payload) {
+  auto in = reader{payload};
   in.integer(1);
-  auto result = sql_login_request{};
+  auto result = login_request{};
   result.method = in.text_to_zero();
-  result.challenge = in.rest().substr(0, sql_challenge_bytes);
+  result.challenge = in.rest().substr(0, challenge_bytes);
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

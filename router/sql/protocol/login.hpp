@@ -10,11 +10,11 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Features that both sides can have. Those that are missing here are not offered to
 /// clients: forms of answers that only save bytes. The upper half is MariaDB's.
-enum sql_feature : std::uint64_t {
+enum feature : std::uint64_t {
   sql_is_mysql = 1U << 0, ///< It has no upper half.
   sql_found_rows = 1U << 1,
   sql_with_database = 1U << 3,
@@ -34,12 +34,12 @@ enum sql_feature : std::uint64_t {
 };
 
 /// The lower half.
-inline constexpr auto sql_common_features = std::uint64_t{0xffff'ffff};
+inline constexpr auto common_features = std::uint64_t{0xffff'ffff};
 
 /// MariaDB's method of logins. `sha2_password.hpp` has MySQL's.
-inline constexpr auto sql_login_method = std::string_view{"mysql_native_password"};
+inline constexpr auto login_method = std::string_view{"mysql_native_password"};
 
-struct sql_greeting {
+struct greeting {
   std::string version;
   std::uint32_t connection = 0; ///< Its number, which KILL takes.
   std::string challenge;
@@ -47,17 +47,17 @@ struct sql_greeting {
   bool offers_tls = false;
   std::uint16_t status = 0;
   sql_dialect dialect = sql_dialect::mariadb;
-  std::string method{}; ///< Of the first proof. Empty: `sql_login_method`.
+  std::string method{}; ///< Of the first proof. Empty: `login_method`.
 };
 
 /// Returns the payload of troupe's greeting.
-[[nodiscard]] std::string sql_greeting_payload(const sql_greeting& x);
+[[nodiscard]] std::string greeting_payload(const greeting& x);
 
 /// Reads a server's greeting. None if it is malformed.
-[[nodiscard]] std::optional<sql_greeting> read_sql_greeting(std::string_view payload);
+[[nodiscard]] std::optional<greeting> read_sql_greeting(std::string_view payload);
 
 /// The packet with which a client asks for TLS. It has the beginning of a login.
-inline constexpr std::size_t sql_tls_request_bytes = 36;
+inline constexpr std::size_t tls_request_bytes = 36;
 
 /// Whether the first input of a client is that packet. None: there is too little input.
 [[nodiscard]] std::optional<bool> wants_sql_tls(std::string_view input);
@@ -68,7 +68,7 @@ struct sql_login {
   std::string user;
   std::string proof;
   std::string database;
-  std::string method; ///< That the proof is made for. Empty: `sql_login_method`.
+  std::string method; ///< That the proof is made for. Empty: `login_method`.
   bool operator==(const sql_login&) const = default;
 };
 
@@ -80,21 +80,21 @@ struct sql_login {
 read_sql_change_of_user(std::string_view payload, const sql_login& former);
 
 /// Returns the payload of troupe's reply to a server.
-[[nodiscard]] std::string sql_login_payload(const sql_login& x);
+[[nodiscard]] std::string login_payload(const sql_login& x);
 
 /// Returns the payload with which troupe asks a server for TLS. `x` needs `sql_with_tls`.
-[[nodiscard]] std::string sql_tls_request_payload(const sql_login& x);
+[[nodiscard]] std::string tls_request_payload(const sql_login& x);
 
 /// A request for a proof by another method, or for another challenge.
-struct sql_login_request {
+struct login_request {
   std::string method;
   std::string challenge;
 };
 
-[[nodiscard]] std::string sql_login_request_payload(
-  std::string_view challenge, std::string_view method = sql_login_method);
+[[nodiscard]] std::string
+login_request_payload(std::string_view challenge, std::string_view method = login_method);
 
 /// @pre the payload begins with 0xfe.
-[[nodiscard]] sql_login_request read_sql_login_request(std::string_view payload);
+[[nodiscard]] login_request read_sql_login_request(std::string_view payload);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,14 +1,14 @@
 #include "router/sql/protocol/mysql_account.hpp"
 
 #include "router/sql/protocol/digits.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <cstdint>
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -104,19 +104,19 @@ bool is_sql_user_name(std::string_view x) {
   return true;
 }
 
-std::string sql_mysql_account_query(std::string_view user) {
+std::string mysql_account_query(std::string_view user) {
   return fmt::format(mysql_account_text, sql_literal(user));
 }
 
-sql_account read_sql_mysql_account(const std::vector<sql_row>& rows) {
-  auto result = sql_account{};
+account read_sql_mysql_account(const std::vector<sql_row>& rows) {
+  auto result = account{};
   for (const auto& row : rows) {
-    auto entry = sql_account_host{
+    auto entry = account_host{
       .host = value_of(row, "host"),
       .method = value_of(row, "plugin"),
       .has_password = !value_of(row, "password").empty(),
       .requires_tls = !value_of(row, "tls").empty()};
-    if (entry.method == sql_login_method) {
+    if (entry.method == login_method) {
       result.passwords.push_back(value_of(row, "password"));
       if (auto former = value_of(row, "former_password"); !former.empty())
         result.passwords.push_back(std::move(former));
@@ -129,8 +129,8 @@ sql_account read_sql_mysql_account(const std::vector<sql_row>& rows) {
   return result;
 }
 
-std::optional<bool> sql_host_includes(std::string_view host, std::string_view address) {
-  if (host.empty() || sql_pattern_matches(host, address))
+std::optional<bool> host_includes(std::string_view host, std::string_view address) {
+  if (host.empty() || pattern_matches(host, address))
     return true;
   if (host == "localhost")
     return address == "127.0.0.1" || address == "::1";
@@ -141,8 +141,8 @@ std::optional<bool> sql_host_includes(std::string_view host, std::string_view ad
   return is_of_addresses ? std::optional{false} : std::nullopt;
 }
 
-std::optional<sql_error> sql_host_refusal(
-  std::string_view user, const sql_account& x, std::string_view chosen,
+std::optional<sql_error> host_refusal(
+  std::string_view user, const account& x, std::string_view chosen,
   std::string_view address) {
   const auto refusal = [&](std::string_view why) {
     return sql_error{
@@ -152,14 +152,14 @@ std::optional<sql_error> sql_host_refusal(
         "{3}. Use one account whose host includes the addresses of nodes and clients",
         user, address, chosen, why)};
   };
-  if (sql_host_includes(chosen, address) != true)
+  if (host_includes(chosen, address) != true)
     return refusal("which does not include this address");
   for (const auto& other : x.hosts)
     if (
       other.host != chosen && rank_of_host(other.host) <= rank_of_host(chosen)
-      && sql_host_includes(other.host, address) != false && chosen != address)
+      && host_includes(other.host, address) != false && chosen != address)
       return refusal(fmt::format("and might give this client '{}'", other.host));
   return std::nullopt;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

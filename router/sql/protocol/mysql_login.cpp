@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -18,7 +18,7 @@ constexpr std::size_t password_bytes_max = 256;
 // A second one follows only if the account changes meanwhile, or in another group.
 constexpr auto method_switches_max = std::uint8_t{2};
 
-bool has_method(const sql_account& x, std::string_view method) {
+bool has_method(const account& x, std::string_view method) {
   return std::ranges::any_of(
     x.hosts, [method](const auto& each) { return each.method == method; });
 }
@@ -30,10 +30,10 @@ bool is_empty_proof(std::string_view x) {
 
 } // namespace
 
-void sql_mysql_login::received(std::string_view payload) {
+void mysql_login::received(std::string_view payload) {
   if (stage_ == stage::proof) {
     client_.login.proof = payload;
-  } else if (payload == sql_public_key_wanted && !has_sent_key_) {
+  } else if (payload == public_key_wanted && !has_sent_key_) {
     stage_ = stage::key_wanted;
   } else if (client_.is_encrypted && !has_sent_key_) {
     password_ = payload.substr(0, payload.size() - (payload.ends_with('\0') ? 1 : 0));
@@ -44,41 +44,41 @@ void sql_mysql_login::received(std::string_view payload) {
   }
 }
 
-sql_mysql_login::step sql_mysql_login::next(const facts& x) {
+mysql_login::step mysql_login::next(const info& x) {
   // As at a server, an account does not exist for a client that its hosts exclude. Such a
   // client must not learn whether a password is right.
   const auto is_excluded
     = x.checks_hosts && std::ranges::all_of(x.account.hosts, [this](const auto& each) {
-        return sql_host_includes(each.host, client_.address) == false;
+        return host_includes(each.host, client_.address) == false;
       });
-  const auto none = sql_account{};
-  const auto seen = is_excluded ? facts{none, x.is_new} : x;
+  const auto none = sql::account{};
+  const auto seen = is_excluded ? info{none, x.is_new} : x;
   return stage_ == stage::proof ? take_proof(seen) : take_password(seen);
 }
 
 /// Whether the node can tell without a server that the proof is right.
-bool sql_mysql_login::can_test_proof(const facts& x) const {
+bool mysql_login::can_test_proof(const info& x) const {
   const auto& login = client_.login;
   if (client_.challenge.empty() || is_empty_proof(login.proof))
     return false;
-  if (login.method.empty() || login.method == sql_login_method)
+  if (login.method.empty() || login.method == login_method)
     return !x.account.passwords.empty();
-  return login.method == sql_sha2_method
+  return login.method == sha2_method
          && std::ranges::any_of(
            x.known, [](const auto& each) { return each.password.has_value(); });
 }
 
 /// The known password that the client has proved, or null.
-const sql_known_password* sql_mysql_login::sha2_password(const facts& x) const {
+const known_password* mysql_login::sha2_password(const info& x) const {
   for (const auto& each : x.known)
     if (
       each.password
-      && sql_sha2_proof(*each.password, client_.challenge) == client_.login.proof)
+      && sha2_proof(*each.password, client_.challenge) == client_.login.proof)
       return &each;
   return nullptr;
 }
 
-sql_mysql_login::step sql_mysql_login::take_proof(const facts& x) {
+mysql_login::step mysql_login::take_proof(const info& x) {
   const auto& account = x.account;
   // A right proof waits as well. Otherwise the delay would give away the wrong ones.
   if (!is_counted_ && can_test_proof(x)) {
@@ -88,8 +88,8 @@ sql_mysql_login::step sql_mysql_login::take_proof(const facts& x) {
     if (is_counted_)
       return wrong_proof{};
   }
-  const auto has_native = has_method(account, sql_login_method);
-  const auto has_sha2 = has_method(account, sql_sha2_method);
+  const auto has_native = has_method(account, login_method);
+  const auto has_sha2 = has_method(account, sha2_method);
   if (!has_native && !has_sha2 && !account.hosts.empty()) {
     if (!x.is_new)
       return read_account{};
@@ -103,14 +103,14 @@ sql_mysql_login::step sql_mysql_login::take_proof(const facts& x) {
   if (auto key = native_key(account))
     return check(x, {.key = std::move(*key)});
   // A name without an account gets the same questions as others.
-  const auto method = has_native && !has_sha2 ? sql_login_method : sql_sha2_method;
+  const auto method = has_native && !has_sha2 ? login_method : sha2_method;
   const auto& used = client_.login.method;
-  if (client_.challenge.empty() || method != (used.empty() ? sql_login_method : used))
+  if (client_.challenge.empty() || method != (used.empty() ? login_method : used))
     return switches_ > 0 && !x.is_new ? read_account{} : switch_to(method);
-  return method == sql_sha2_method ? take_sha2_proof(x) : deny(x);
+  return method == sha2_method ? take_sha2_proof(x) : deny(x);
 }
 
-sql_mysql_login::step sql_mysql_login::switch_to(std::string_view method) {
+mysql_login::step mysql_login::switch_to(std::string_view method) {
   if ((client_.login.features & sql_plugin_login) == 0)
     return refused{sql_error{
       1251, "08004",
@@ -122,23 +122,22 @@ sql_mysql_login::step sql_mysql_login::switch_to(std::string_view method) {
   is_counted_ = false;
   client_.challenge = draw_sql_challenge(random_);
   client_.login.method = method;
-  return ask_client{sql_login_request_payload(client_.challenge, method)};
+  return ask_client{login_request_payload(client_.challenge, method)};
 }
 
 /// The key of `mysql_native_password`, if the client has proved it.
-std::optional<std::string> sql_mysql_login::native_key(const sql_account& x) const {
+std::optional<std::string> mysql_login::native_key(const sql::account& x) const {
   const auto& login = client_.login;
   if (
-    client_.challenge.empty()
-    || (!login.method.empty() && login.method != sql_login_method))
+    client_.challenge.empty() || (!login.method.empty() && login.method != login_method))
     return std::nullopt;
   for (const auto& stored : x.passwords)
-    if (auto key = sql_proven_key(login.proof, client_.challenge, stored))
+    if (auto key = proven_key(login.proof, client_.challenge, stored))
       return key;
   return std::nullopt;
 }
 
-sql_mysql_login::step sql_mysql_login::take_sha2_proof(const facts& x) {
+mysql_login::step mysql_login::take_sha2_proof(const info& x) {
   const auto& proof = client_.login.proof;
   if (is_empty_proof(proof)) {
     const auto is_possible = std::ranges::any_of(
@@ -150,10 +149,10 @@ sql_mysql_login::step sql_mysql_login::take_sha2_proof(const facts& x) {
   if (!x.is_new)
     return read_account{};
   stage_ = stage::password;
-  return ask_client{std::string{sql_full_login_needed}};
+  return ask_client{std::string{full_login_needed}};
 }
 
-sql_mysql_login::step sql_mysql_login::take_password(const facts& x) {
+mysql_login::step mysql_login::take_password(const info& x) {
   const auto* key = stage_ != stage::known ? key_() : nullptr;
   if (stage_ != stage::known && key == nullptr)
     return refused{sql_error{
@@ -161,14 +160,14 @@ sql_mysql_login::step sql_mysql_login::take_password(const facts& x) {
   if (stage_ == stage::key_wanted) {
     stage_ = stage::password;
     has_sent_key_ = true;
-    return ask_client{sql_more_mark + key->public_key()};
+    return ask_client{more_mark + key->public_key()};
   }
   if (x.account.hosts.empty())
     return deny(x);
   if (!x.may_guess && is_counted_) // Its own proof may have used up the turn.
     return wait_for_turn{};
   if (!x.may_guess)
-    return refused{sql_too_many_guesses(client_.login.user, client_.address)};
+    return refused{too_many_guesses(client_.login.user, client_.address)};
   if (stage_ == stage::sealed) {
     auto plain = key->password_in(password_, client_.challenge);
     if (!plain)
@@ -178,54 +177,52 @@ sql_mysql_login::step sql_mysql_login::take_password(const facts& x) {
   }
   if (password_.empty() || password_.size() > password_bytes_max)
     return refused{denial(), true};
-  return check(x, {sql_key(password_), password_});
+  return check(x, {planning::key(password_), password_});
 }
 
-sql_mysql_login::step
-sql_mysql_login::check(const facts& x, const sql_known_password& secret) const {
+mysql_login::step mysql_login::check(const info& x, const known_password& secret) const {
   for (const auto& each : x.known)
     if (each.key == secret.key && (each.password || !secret.password))
       return admit(x, each);
   return ask_server{credentials_of(x.account, secret)};
 }
 
-sql_mysql_login::step
-sql_mysql_login::admit(const facts& x, const sql_known_password& password) const {
+mysql_login::step
+mysql_login::admit(const info& x, const known_password& password) const {
   const auto& login = client_.login;
   const auto& hosts = x.account.hosts;
-  const auto chosen = std::ranges::find(hosts, password.host, &sql_account_host::host);
+  const auto chosen = std::ranges::find(hosts, password.host, &account_host::host);
   // The server cannot tell whether the client has TLS, or where it is.
   if (chosen == hosts.end() || (chosen->requires_tls && !client_.is_encrypted))
     return deny(x);
   if (x.checks_hosts)
-    if (
-      auto why = sql_host_refusal(login.user, x.account, password.host, client_.address))
+    if (auto why = host_refusal(login.user, x.account, password.host, client_.address))
       return x.is_new ? step{refused{std::move(*why)}} : read_account{};
   return admitted{
     credentials_of(x.account, password), stage_ == stage::proof
-                                           && login.method == sql_sha2_method
+                                           && login.method == sha2_method
                                            && !is_empty_proof(login.proof)};
 }
 
-sql_mysql_login::step sql_mysql_login::deny(const facts& x) const {
+mysql_login::step mysql_login::deny(const info& x) const {
   return x.is_new ? step{refused{denial()}} : read_account{};
 }
 
-sql_error sql_mysql_login::denial() const {
+sql_error mysql_login::denial() const {
   return sql_access_denied(
     client_.login.user, client_.address, !is_empty_proof(client_.login.proof));
 }
 
-sql_credentials sql_mysql_login::credentials_of(
-  const sql_account& x, const sql_known_password& secret) const {
+sql::credentials
+mysql_login::credentials_of(const sql::account& x, const known_password& secret) const {
   auto result = sql_credentials_of(client_.login, secret.key, x);
-  result.features &= sql_common_features;
+  result.features &= common_features;
   result.is_encrypted = client_.is_encrypted;
   result.password = secret.password;
   return result;
 }
 
-sql_error sql_too_many_guesses(std::string_view user, std::string_view address) {
+sql_error too_many_guesses(std::string_view user, std::string_view address) {
   return {
     1045, "28000",
     fmt::format(
@@ -234,4 +231,4 @@ sql_error sql_too_many_guesses(std::string_view user, std::string_view address) 
       user, address)};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,7 +2,7 @@
 ///
 /// A stored `caching_sha2_password` hash does not let troupe check a proof, and each server
 /// needs the password once. So the first login of a user at a node is a full one, and a
-/// server checks the password. Later ones are checked against `sql_known_passwords`.
+/// server checks the password. Later ones are checked against `known_passwords`.
 #pragma once
 
 #include "actors/base/random.hpp"
@@ -19,9 +19,9 @@
 #include <string_view>
 #include <variant>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_mysql_login {
+class mysql_login {
 public:
   struct client {
     sql_login login{};
@@ -31,11 +31,11 @@ public:
   };
 
   /// What the node knows of the user in one group.
-  struct facts {
-    const sql_account& account;
+  struct info {
+    const sql::account& account;
     bool is_new = false; ///< The account was read for this login.
-    std::span<const sql_known_password> known{};
-    bool may_guess = true; ///< As in `sql_known_passwords`.
+    std::span<const known_password> known{};
+    bool may_guess = true; ///< As in `known_passwords`.
     bool checks_hosts = false;
   };
 
@@ -47,11 +47,11 @@ public:
   struct wrong_proof {};   ///< It counts for `may_guess`. Then call `next` again.
   struct wait_for_turn {}; ///< Call `next` again as soon as `may_guess` holds.
   struct ask_server {
-    sql_credentials credentials; ///< If it accepts them, call `admit`.
+    sql::credentials credentials; ///< If it accepts them, call `admit`.
   };
   struct admitted {
-    sql_credentials credentials;
-    bool is_fast = false; ///< The client expects `sql_fast_login_done` before the OK.
+    sql::credentials credentials;
+    bool is_fast = false; ///< The client expects `fast_login_done` before the OK.
   };
   struct refused {
     sql_error why;
@@ -61,19 +61,19 @@ public:
     ask_client, read_account, wrong_proof, wait_for_turn, ask_server, admitted, refused>;
 
   /// Returns the node's key, or null if it has none.
-  using key_source = std::function<const sql_rsa_key*()>;
+  using key_source = std::function<const rsa_key*()>;
 
   /// @pre `random` outlives it.
-  sql_mysql_login(client x, random_source& random, key_source key)
+  mysql_login(client x, random_source& random, key_source key)
       : client_{std::move(x)}, random_{random}, key_{std::move(key)} {}
 
   /// Takes the answer to `ask_client`. Call `next` afterwards.
   void received(std::string_view payload);
 
   /// After `refused`, it may be called again for another group.
-  [[nodiscard]] step next(const facts& x);
+  [[nodiscard]] step next(const info& x);
 
-  [[nodiscard]] step admit(const facts& x, const sql_known_password& password) const;
+  [[nodiscard]] step admit(const info& x, const known_password& password) const;
 
   /// The error for a wrong password.
   [[nodiscard]] sql_error denial() const;
@@ -81,17 +81,17 @@ public:
 private:
   enum class stage : std::uint8_t { proof, password, key_wanted, sealed, known };
 
-  [[nodiscard]] step take_proof(const facts& x);
-  [[nodiscard]] bool can_test_proof(const facts& x) const;
-  [[nodiscard]] const sql_known_password* sha2_password(const facts& x) const;
+  [[nodiscard]] step take_proof(const info& x);
+  [[nodiscard]] bool can_test_proof(const info& x) const;
+  [[nodiscard]] const known_password* sha2_password(const info& x) const;
   [[nodiscard]] step switch_to(std::string_view method);
-  [[nodiscard]] std::optional<std::string> native_key(const sql_account& x) const;
-  [[nodiscard]] step take_sha2_proof(const facts& x);
-  [[nodiscard]] step take_password(const facts& x);
-  [[nodiscard]] step check(const facts& x, const sql_known_password& secret) const;
-  [[nodiscard]] step deny(const facts& x) const;
-  [[nodiscard]] sql_credentials
-  credentials_of(const sql_account& x, const sql_known_password& secret) const;
+  [[nodiscard]] std::optional<std::string> native_key(const sql::account& x) const;
+  [[nodiscard]] step take_sha2_proof(const info& x);
+  [[nodiscard]] step take_password(const info& x);
+  [[nodiscard]] step check(const info& x, const known_password& secret) const;
+  [[nodiscard]] step deny(const info& x) const;
+  [[nodiscard]] sql::credentials
+  credentials_of(const sql::account& x, const known_password& secret) const;
 
   client client_;
   random_source& random_;
@@ -103,8 +103,7 @@ private:
   std::string password_;    // Encrypted while the stage is `sealed`.
 };
 
-/// The error for a client that `sql_known_passwords::may_guess` stops.
-[[nodiscard]] sql_error
-sql_too_many_guesses(std::string_view user, std::string_view address);
+/// The error for a client that `known_passwords::may_guess` stops.
+[[nodiscard]] sql_error too_many_guesses(std::string_view user, std::string_view address);
 
-} // namespace troupe::router
+} // namespace troupe::sql

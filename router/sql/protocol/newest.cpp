@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -12,21 +12,21 @@ namespace {
 constexpr std::size_t steady_repeats_min = 16;
 constexpr auto steady_age_max = std::chrono::milliseconds{50};
 
-std::optional<sql_position> newest_in(std::string_view answer) {
+std::optional<position> newest_in(std::string_view answer) {
   const auto rows = read_sql_rows(answer);
   const auto text = rows && !rows->empty() ? value_of(rows->front(), "p") : std::string{};
   if (!text.starts_with("0;") && !text.starts_with("OFF;"))
     return std::nullopt;
   const auto both = std::string_view{text}.substr(text.find(';') + 1);
   const auto gap = both.find(';');
-  auto result = sql_position{both.substr(0, gap)};
-  result.add(sql_position{both.substr(gap + 1)});
+  auto result = position{both.substr(0, gap)};
+  result.add(position{both.substr(gap + 1)});
   return result;
 }
 
 } // namespace
 
-const sql_position* sql_newest::read(std::string_view answer, time_point now) {
+const position* newest::read(std::string_view answer, time_point now) {
   read_at_ = now;
   if (answer != answer_) {
     answer_ = answer;
@@ -38,10 +38,10 @@ const sql_position* sql_newest::read(std::string_view answer, time_point now) {
   return position_ ? &*position_ : nullptr;
 }
 
-const sql_position* sql_newest::steady(time_point now) const {
+const position* newest::steady(time_point now) const {
   const auto is_steady
     = repeats_ >= steady_repeats_min && now - read_at_ <= steady_age_max;
   return position_ && is_steady ? &*position_ : nullptr;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

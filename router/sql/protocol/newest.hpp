@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_newest {
+class newest {
 public:
   /// A master that does not log what it had replicated has that in the second position only.
   static constexpr auto query = std::string_view{
@@ -22,17 +22,17 @@ public:
 
   /// Reads the complete answer to either. Null: it is an error, or the server is read-only.
   /// The result is valid until the next call.
-  [[nodiscard]] const sql_position* read(std::string_view answer, time_point now);
+  [[nodiscard]] const position* read(std::string_view answer, time_point now);
 
   /// The last position, if the next one is likely to be the same. Otherwise null.
-  [[nodiscard]] const sql_position* steady(time_point now) const;
+  [[nodiscard]] const position* steady(time_point now) const;
 
 private:
   // Between two writes, all answers are the same.
   std::string answer_;
-  std::optional<sql_position> position_;
+  std::optional<position> position_;
   std::size_t repeats_ = 0;
   time_point read_at_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -16,7 +16,7 @@ constexpr std::size_t state_bytes = 5;
 
 } // namespace
 
-std::string_view sql_reader::bytes(std::size_t count) {
+std::string_view reader::bytes(std::size_t count) {
   failed_ = failed_ || count > rest_.size();
   if (failed_)
     return {};
@@ -25,7 +25,7 @@ std::string_view sql_reader::bytes(std::size_t count) {
   return result;
 }
 
-std::uint64_t sql_reader::integer(std::size_t count) {
+std::uint64_t reader::integer(std::size_t count) {
   auto result = std::uint64_t{0};
   auto shift = 0;
   for (const auto x : bytes(count)) {
@@ -35,7 +35,7 @@ std::uint64_t sql_reader::integer(std::size_t count) {
   return result;
 }
 
-std::optional<std::uint64_t> sql_reader::length() {
+std::optional<std::uint64_t> reader::length() {
   switch (const auto first = integer(1)) {
     case null_mark:
       return std::nullopt;
@@ -50,14 +50,14 @@ std::optional<std::uint64_t> sql_reader::length() {
   }
 }
 
-std::optional<std::string_view> sql_reader::text() {
+std::optional<std::string_view> reader::text() {
   const auto count = length();
   if (!count)
     return std::nullopt;
   return bytes(*count);
 }
 
-std::string_view sql_reader::text_to_zero() {
+std::string_view reader::text_to_zero() {
   const auto end = rest_.find('\0');
   if (end == rest_.npos) {
     failed_ = true;
@@ -88,9 +88,7 @@ void put_sql_text(std::string& to, std::string_view text) {
   to += text;
 }
 
-std::size_t sql_payload_bytes(std::string_view header) {
-  return sql_reader{header}.integer(3);
-}
+std::size_t payload_bytes(std::string_view header) { return reader{header}.integer(3); }
 
 std::string sql_packet(std::uint8_t number, std::string_view payload) {
   auto result = std::string{};
@@ -106,21 +104,21 @@ std::string sql_packet(std::uint8_t number, std::string_view payload) {
   return result;
 }
 
-std::string sql_error_packet(std::uint8_t number, const sql_error& x) {
+std::string error_packet(std::uint8_t number, const sql_error& x) {
   auto payload = std::string{'\xff'};
   put_sql_integer(payload, x.code, 2);
   payload += '#' + x.state + x.text;
   return sql_packet(number, payload);
 }
 
-std::string sql_refusal_packet(const sql_error& x) {
+std::string refusal_packet(const sql_error& x) {
   auto payload = std::string{'\xff'};
   put_sql_integer(payload, x.code, 2);
   return sql_packet(0, payload + x.text);
 }
 
 std::string
-sql_ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes) {
+ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes) {
   auto payload = std::string(3, '\0'); // No rows changed, no id was generated.
   put_sql_integer(payload, status, 2);
   put_sql_integer(payload, 0, 2); // Warnings.
@@ -131,7 +129,7 @@ sql_ok_packet(std::uint8_t number, std::uint16_t status, std::string_view change
   return sql_packet(number, payload);
 }
 
-std::string sql_eof_packet(std::uint8_t number, std::uint16_t status) {
+std::string eof_packet(std::uint8_t number, std::uint16_t status) {
   auto payload = std::string{'\xfe'};
   put_sql_integer(payload, 0, 2); // Warnings.
   put_sql_integer(payload, status, 2);
@@ -139,7 +137,7 @@ std::string sql_eof_packet(std::uint8_t number, std::uint16_t status) {
 }
 
 sql_error read_sql_error(std::string_view payload) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   in.integer(1);
   auto result = sql_error{static_cast<std::uint16_t>(in.integer(2)), "HY000", {}};
   if (in.rest().starts_with('#')) { // Missing in errors before the login.
@@ -150,4 +148,4 @@ sql_error read_sql_error(std::string_view payload) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 inline constexpr std::size_t sql_header_bytes = 4;
 
@@ -18,7 +18,7 @@ inline constexpr std::size_t sql_header_bytes = 4;
 inline constexpr std::size_t sql_payload_max = 0xff'ffff;
 
 /// The largest EOF. A row that begins with the same byte is longer.
-inline constexpr std::size_t sql_eof_bytes_max = 8;
+inline constexpr std::size_t eof_bytes_max = 8;
 
 /// Bits of the status that servers send with each answer.
 enum sql_status : std::uint16_t {
@@ -43,9 +43,9 @@ struct sql_error {
 
 /// Reads values from a payload. After the first one that is incomplete, all others are
 /// empty, and `failed` is true.
-class sql_reader {
+class reader {
 public:
-  explicit sql_reader(std::string_view payload) : rest_{payload} {}
+  explicit reader(std::string_view payload) : rest_{payload} {}
 
   /// An integer of `bytes` bytes, little-endian.
   std::uint64_t integer(std::size_t bytes);
@@ -74,23 +74,23 @@ void put_sql_text(std::string& to, std::string_view text);
 
 /// Returns the length in a header.
 /// @pre `header` has at least `sql_header_bytes` bytes.
-[[nodiscard]] std::size_t sql_payload_bytes(std::string_view header);
+[[nodiscard]] std::size_t payload_bytes(std::string_view header);
 
 /// Returns the packets of a payload. `number` is that of the first one.
 [[nodiscard]] std::string sql_packet(std::uint8_t number, std::string_view payload);
 
-[[nodiscard]] std::string sql_error_packet(std::uint8_t number, const sql_error& x);
+[[nodiscard]] std::string error_packet(std::uint8_t number, const sql_error& x);
 
 /// In place of the greeting. The client does not expect an SQLSTATE yet.
-[[nodiscard]] std::string sql_refusal_packet(const sql_error& x);
+[[nodiscard]] std::string refusal_packet(const sql_error& x);
 
 /// `changes`: reports about the session, for a client that has asked for them.
 [[nodiscard]] std::string
-sql_ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes = {});
-[[nodiscard]] std::string sql_eof_packet(std::uint8_t number, std::uint16_t status);
+ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes = {});
+[[nodiscard]] std::string eof_packet(std::uint8_t number, std::uint16_t status);
 
 /// Reads an error.
 /// @pre the payload begins with 0xff.
 [[nodiscard]] sql_error read_sql_error(std::string_view payload);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,12 +6,12 @@
 
 #include <openssl/evp.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 std::string sha1(std::string_view bytes) {
-  auto result = std::string(sql_challenge_bytes, '\0');
+  auto result = std::string(challenge_bytes, '\0');
   EVP_Digest(
     bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(result.data()), nullptr,
     EVP_sha1(), nullptr);
@@ -26,13 +26,13 @@ std::string exclusive_or(std::string_view left, std::string right) {
 
 /// Returns nothing if `text` is not a stored password.
 std::string from_hex(std::string_view text) {
-  const auto is_hash = text.size() == 1 + 2 * sql_challenge_bytes && text.front() == '*';
-  return is_hash ? sql_hex_bytes(text.substr(1)).value_or("") : "";
+  const auto is_hash = text.size() == 1 + 2 * challenge_bytes && text.front() == '*';
+  return is_hash ? hex_bytes(text.substr(1)).value_or("") : "";
 }
 
 } // namespace
 
-std::string sql_key(std::string_view password) {
+std::string key(std::string_view password) {
   return password.empty() ? std::string{} : sha1(password);
 }
 
@@ -42,15 +42,15 @@ std::string sql_proof(std::string_view key, std::string_view challenge) {
   return exclusive_or(key, sha1(std::string{challenge} + sha1(key)));
 }
 
-std::optional<std::string> sql_proven_key(
-  std::string_view proof, std::string_view challenge, std::string_view stored) {
+std::optional<std::string>
+proven_key(std::string_view proof, std::string_view challenge, std::string_view stored) {
   if (proof.empty() && stored.empty())
     return std::string{};
   const auto expected = from_hex(stored);
-  if (expected.empty() || proof.size() != sql_challenge_bytes)
+  if (expected.empty() || proof.size() != challenge_bytes)
     return std::nullopt;
   auto key = exclusive_or(proof, sha1(std::string{challenge} + expected));
   return sha1(key) == expected ? std::optional{std::move(key)} : std::nullopt;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,12 +10,12 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr std::size_t sql_challenge_bytes = 20;
+inline constexpr std::size_t challenge_bytes = 20;
 
 /// SHA1(password), 20 bytes; empty for an account without a password.
-[[nodiscard]] std::string sql_key(std::string_view password);
+[[nodiscard]] std::string key(std::string_view password);
 
 /// The client's answer to a challenge.
 [[nodiscard]] std::string sql_proof(std::string_view key, std::string_view challenge);
@@ -23,7 +23,7 @@ inline constexpr std::size_t sql_challenge_bytes = 20;
 /// Returns the key of a client. None if the proof is wrong.
 /// @param stored what the server keeps, as in mysql.user: "*" and 40 hexadecimal digits,
 ///   or empty for an account without a password.
-[[nodiscard]] std::optional<std::string> sql_proven_key(
-  std::string_view proof, std::string_view challenge, std::string_view stored);
+[[nodiscard]] std::optional<std::string>
+proven_key(std::string_view proof, std::string_view challenge, std::string_view stored);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,14 +2,14 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-void sql_pool::add(std::uint64_t connection, std::string login) {
+void pool::add(std::uint64_t connection, std::string login) {
   if (all_.emplace(connection, entry{.login = std::move(login)}).second)
     ++used_;
 }
 
-void sql_pool::remove(std::uint64_t connection) {
+void pool::remove(std::uint64_t connection) {
   const auto found = all_.find(connection);
   if (found == all_.end())
     return;
@@ -18,13 +18,13 @@ void sql_pool::remove(std::uint64_t connection) {
   all_.erase(found);
 }
 
-void sql_pool::set_client(entry& x, bool has_client) {
+void pool::set_client(entry& x, bool has_client) {
   if (x.has_client != has_client)
     used_ = has_client ? used_ + 1 : used_ - 1;
   x.has_client = has_client;
 }
 
-void sql_pool::busy(std::uint64_t connection) {
+void pool::busy(std::uint64_t connection) {
   if (const auto found = all_.find(connection); found != all_.end()) {
     if (found->second.idle_since != 0)
       --idle_;
@@ -33,7 +33,7 @@ void sql_pool::busy(std::uint64_t connection) {
   }
 }
 
-void sql_pool::idle(
+void pool::idle(
   std::uint64_t connection, bool has_client, bool has_database, bool is_precious) {
   constexpr auto much_later = std::uint64_t{1} << 62;
   if (const auto found = all_.find(connection); found != all_.end()) {
@@ -45,12 +45,12 @@ void sql_pool::idle(
   }
 }
 
-bool sql_pool::is_busy(std::uint64_t connection) const {
+bool pool::is_busy(std::uint64_t connection) const {
   const auto found = all_.find(connection);
   return found != all_.end() && found->second.idle_since == 0;
 }
 
-sql_pool::choice sql_pool::choose(std::string_view login, bool has_database) const {
+pool::choice pool::choose(std::string_view login, bool has_database) const {
   struct candidate {
     std::uint64_t connection = 0;
     std::uint64_t since = ~std::uint64_t{0};
@@ -83,4 +83,4 @@ sql_pool::choice sql_pool::choose(std::string_view login, bool has_database) con
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,9 +10,9 @@
 #include <string_view>
 #include <unordered_map>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_pool {
+class pool {
 public:
   enum class advice : std::uint8_t {
     use,     ///< This connection.
@@ -26,7 +26,7 @@ public:
     bool operator==(const choice&) const = default;
   };
 
-  explicit sql_pool(std::size_t connections_max) : max_{connections_max} {}
+  explicit pool(std::size_t connections_max) : max_{connections_max} {}
 
   /// Advises a client that has no connection.
   /// @param login connections of other logins cannot be used.
@@ -74,4 +74,4 @@ private:
   std::size_t idle_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

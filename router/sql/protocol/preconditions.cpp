@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -16,23 +16,23 @@ struct precondition_row {
   std::string_view mariadb; // Empty: it has no such setting.
   std::string_view mysql;   // The same. "=": the name of MariaDB.
   std::string_view value{};
-  sql_remedy remedy = sql_remedy::set;
+  sql::remedy remedy = sql::remedy::set;
   bool is_in_status = false; // Only a SHOW statement has it.
 };
 
 // docs/reference/sql.md has this table for users, and the settings that were left out.
 constexpr auto precondition_rows = std::to_array<precondition_row>({
   // The binlog has each write, with whole rows and a GTID.
-  {"log_slave_updates", "log_replica_updates", "1", sql_remedy::essential},
-  {"", "gtid_mode", "ON", sql_remedy::essential},
-  {"", "enforce_gtid_consistency", "ON", sql_remedy::essential},
+  {"log_slave_updates", "log_replica_updates", "1", remedy::essential},
+  {"", "gtid_mode", "ON", remedy::essential},
+  {"", "enforce_gtid_consistency", "ON", remedy::essential},
   {"gtid_strict_mode", "", "1"},
   {"binlog_format", "=", "ROW"},
   {"binlog_row_image", "=", "FULL"},
   {"", "binlog_row_value_options", ""},
   {"", "binlog_error_action", "ABORT_SERVER"},
-  {"binlog_do_db", "=", "", sql_remedy::remove, true},
-  {"binlog_ignore_db", "=", "", sql_remedy::remove, true},
+  {"binlog_do_db", "=", "", remedy::remove, true},
+  {"binlog_ignore_db", "=", "", remedy::remove, true},
 
   // Nobody sees a commit before one slave has it.
   {"rpl_semi_sync_master_timeout", "", "100000000000"},
@@ -45,8 +45,8 @@ constexpr auto precondition_rows = std::to_array<precondition_row>({
   {"sync_binlog", "=", "1"},
   {"innodb_flush_log_at_trx_commit", "=", "1"},
   {"sync_relay_log", "=", "1"},
-  {"relay_log_recovery", "=", "0", sql_remedy::restart},
-  {"", "skip_replica_start", "1", sql_remedy::essential},
+  {"relay_log_recovery", "=", "0", remedy::restart},
+  {"", "skip_replica_start", "1", remedy::essential},
 
   // A slave applies each write unchanged, or stops.
   {"slave_exec_mode", "replica_exec_mode", "STRICT"},
@@ -54,19 +54,19 @@ constexpr auto precondition_rows = std::to_array<precondition_row>({
   {"slave_run_triggers_for_rbr", "", "NO"},
   // With workers, a slave that has a part of a transaction needs a minute to stop.
   {"", "replica_parallel_workers", "0"},
-  {"slave_skip_errors", "replica_skip_errors", "OFF", sql_remedy::restart},
-  {"gtid_ignore_duplicates", "", "0", sql_remedy::restart},
-  {"replicate_events_marked_for_skip", "", "REPLICATE", sql_remedy::restart},
-  {"replicate_do_db", "=", "", sql_remedy::remove},
-  {"replicate_ignore_db", "=", "", sql_remedy::remove},
-  {"replicate_do_table", "=", "", sql_remedy::remove},
-  {"replicate_ignore_table", "=", "", sql_remedy::remove},
-  {"replicate_wild_do_table", "=", "", sql_remedy::remove},
-  {"replicate_wild_ignore_table", "=", "", sql_remedy::remove},
-  {"replicate_rewrite_db", "=", "", sql_remedy::remove},
-  {"replicate_ignore_server_ids", "=", "", sql_remedy::remove, true},
-  {"replicate_do_domain_ids", "", "", sql_remedy::remove, true},
-  {"replicate_ignore_domain_ids", "", "", sql_remedy::remove, true},
+  {"slave_skip_errors", "replica_skip_errors", "OFF", remedy::restart},
+  {"gtid_ignore_duplicates", "", "0", remedy::restart},
+  {"replicate_events_marked_for_skip", "", "REPLICATE", remedy::restart},
+  {"replicate_do_db", "=", "", remedy::remove},
+  {"replicate_ignore_db", "=", "", remedy::remove},
+  {"replicate_do_table", "=", "", remedy::remove},
+  {"replicate_ignore_table", "=", "", remedy::remove},
+  {"replicate_wild_do_table", "=", "", remedy::remove},
+  {"replicate_wild_ignore_table", "=", "", remedy::remove},
+  {"replicate_rewrite_db", "=", "", remedy::remove},
+  {"replicate_ignore_server_ids", "=", "", remedy::remove, true},
+  {"replicate_do_domain_ids", "", "", remedy::remove, true},
+  {"replicate_ignore_domain_ids", "", "", remedy::remove, true},
 });
 
 std::string_view name_in(sql_dialect x, const precondition_row& row) {
@@ -84,7 +84,7 @@ std::string expression_of(sql_dialect x, const precondition_row& row) {
   // MySQL refuses a change while it replicates. A master gets the format when it opens.
   if (is_mysql && name == "binlog_format")
     return "IF(@@global.read_only, 'ROW', @@global.binlog_format)";
-  if (is_mysql && row.remedy == sql_remedy::remove)
+  if (is_mysql && row.remedy == sql::remedy::remove)
     return fmt::format(
       "IFNULL((SELECT filter_rule FROM performance_schema.replication_applier_global_filters "
       "WHERE filter_name = '{}'), '')",
@@ -101,26 +101,26 @@ std::string plain_setting(std::string_view value) {
 
 } // namespace
 
-std::vector<sql_precondition> sql_preconditions(sql_dialect x) {
-  auto result = std::vector<sql_precondition>{};
+std::vector<precondition> preconditions(sql_dialect x) {
+  auto result = std::vector<precondition>{};
   for (const auto& row : precondition_rows)
     if (!name_in(x, row).empty())
       result.push_back({name_in(x, row), row.value, row.remedy});
   return result;
 }
 
-std::string sql_precondition_columns(sql_dialect x, bool only_filters) {
+std::string precondition_columns(sql_dialect x, bool only_filters) {
   auto result = std::string{"@@version AS version"};
   for (const auto& row : precondition_rows)
     if (
       !name_in(x, row).empty() && !row.is_in_status
-      && (!only_filters || row.remedy == sql_remedy::remove))
+      && (!only_filters || row.remedy == sql::remedy::remove))
       result += fmt::format(", {} AS {}", expression_of(x, row), name_in(x, row));
   return result;
 }
 
-std::string sql_binlog_query(sql_dialect x, std::string_view version) {
-  const auto is_renamed = x == sql_dialect::mysql && sql_version_number(version) >= 80200;
+std::string binlog_query(sql_dialect x, std::string_view version) {
+  const auto is_renamed = x == sql_dialect::mysql && version_number(version) >= 80200;
   return is_renamed ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS";
 }
 
@@ -131,7 +131,7 @@ sql_wrong_settings wrong_settings_in(sql_dialect x, const std::vector<sql_row>& 
       if (auto& known = values[lower_case(column)]; known.empty())
         known = value;
   auto result = sql_wrong_settings{};
-  for (const auto& wanted : sql_preconditions(x))
+  for (const auto& wanted : preconditions(x))
     if (const auto found = values.find(wanted.name);
         found != values.end()
         && plain_setting(found->second) != plain_setting(wanted.value))
@@ -168,4 +168,4 @@ std::string to_string(const sql_wrong_settings& all) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,40 +10,39 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// How a server gets the right value.
-enum class sql_remedy : std::uint8_t {
+enum class remedy : std::uint8_t {
   set,       ///< From troupe's options, or from `SET GLOBAL`.
   restart,   ///< Only from troupe's options.
   essential, ///< The same, and it cannot be a member without.
   remove,    ///< No later option undoes a filter, so an operator has to remove it.
 };
 
-struct sql_precondition {
+struct precondition {
   std::string_view name;
   std::string_view value;
-  sql_remedy remedy = sql_remedy::set;
-  bool operator==(const sql_precondition&) const = default;
+  sql::remedy remedy = sql::remedy::set;
+  bool operator==(const precondition&) const = default;
 };
 
-struct sql_wrong_setting {
-  sql_precondition wanted;
+struct wrong_setting {
+  precondition wanted;
   std::string value;
-  bool operator==(const sql_wrong_setting&) const = default;
+  bool operator==(const wrong_setting&) const = default;
 };
 
-using sql_wrong_settings = std::vector<sql_wrong_setting>;
+using sql_wrong_settings = std::vector<wrong_setting>;
 
-[[nodiscard]] std::vector<sql_precondition> sql_preconditions(sql_dialect x);
+[[nodiscard]] std::vector<precondition> preconditions(sql_dialect x);
 
 /// The columns of a `SELECT`, with `version`. A server that is no member yet may lack plugins,
 /// so ask it for `only_filters`.
-[[nodiscard]] std::string
-sql_precondition_columns(sql_dialect x, bool only_filters = false);
+[[nodiscard]] std::string precondition_columns(sql_dialect x, bool only_filters = false);
 
 /// Only this query shows the filters of the binlog. It may wait while commits wait.
-[[nodiscard]] std::string sql_binlog_query(sql_dialect x, std::string_view version);
+[[nodiscard]] std::string binlog_query(sql_dialect x, std::string_view version);
 
 /// @param answers rows with those columns, of that query, and of `SHOW SLAVE STATUS`.
 [[nodiscard]] sql_wrong_settings
@@ -56,4 +55,4 @@ wrong_arguments_in(sql_dialect x, const std::vector<std::string>& command);
 /// Such as "sync_binlog = 0 (needs 1), binlog_do_db = app (needs none)".
 [[nodiscard]] std::string to_string(const sql_wrong_settings& all);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -5,7 +5,7 @@
 
 #include <array>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -17,7 +17,7 @@ constexpr std::size_t nulls_at = 10; // After flags and a count of 4 bytes.
 constexpr std::size_t bulk_types_at = 7;
 constexpr auto bulk_has_types = '\x80';
 
-std::size_t types_flag_at(const sql_prepared& x) {
+std::size_t types_flag_at(const prepared& x) {
   return nulls_at + (std::size_t{x.parameter_count} + 7) / 8;
 }
 
@@ -30,7 +30,7 @@ std::size_t bytes_of_type(unsigned char type) {
 
 } // namespace
 
-std::size_t sql_bytes_of(const sql_prepared& x) {
+std::size_t sql_bytes_of(const prepared& x) {
   constexpr std::size_t fixed_bytes = 1'024; // With its settings.
   auto result = fixed_bytes + x.text.size() + std::size_t{2} * x.parameter_count;
   for (const auto& each : x.what.tables)
@@ -38,8 +38,8 @@ std::size_t sql_bytes_of(const sql_prepared& x) {
   return result;
 }
 
-std::uint32_t sql_statement_number(std::string_view payload) {
-  auto in = sql_reader{payload};
+std::uint32_t statement_number(std::string_view payload) {
+  auto in = reader{payload};
   in.integer(number_at);
   return static_cast<std::uint32_t>(in.integer(4));
 }
@@ -49,11 +49,11 @@ bool wants_sql_cursor(std::string_view payload) {
 }
 
 std::vector<std::string>
-sql_text_parameters(std::string_view payload, const sql_prepared& statement) {
+text_parameters(std::string_view payload, const prepared& statement) {
   constexpr auto null_type = 6;
   constexpr auto first_text_type = 0xf9;
   auto result = std::vector<std::string>{};
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   const auto head = in.bytes(types_flag_at(statement));
   if (in.integer(1) != 0)
     in.bytes(statement.types.size());
@@ -70,20 +70,20 @@ sql_text_parameters(std::string_view payload, const sql_prepared& statement) {
   return result;
 }
 
-std::string sql_payload_there(
-  std::string_view payload, sql_prepared& statement, sql_prepared_there& there) {
+std::string
+sql_payload_there(std::string_view payload, prepared& statement, prepared_there& there) {
   auto number = std::string{};
   put_sql_integer(number, there.number, 4);
   auto result = std::string{payload};
   if (payload.size() < flags_at) // The server refuses it.
     return result;
   result.replace(number_at, number.size(), number);
-  const auto command = static_cast<sql_command>(payload.front());
-  const auto is_bulk = command == sql_command::execute_bulk;
+  const auto command = static_cast<sql::command>(payload.front());
+  const auto is_bulk = command == sql::command::execute_bulk;
   const auto flag_at = is_bulk ? flags_at : types_flag_at(statement);
   const auto types_at = is_bulk ? bulk_types_at : flag_at + 1;
   if (
-    (!is_bulk && command != sql_command::execute) || statement.parameter_count == 0
+    (!is_bulk && command != sql::command::execute) || statement.parameter_count == 0
     || payload.size() < types_at)
     return result;
   const auto flag = is_bulk ? bulk_has_types : '\x01';
@@ -98,4 +98,4 @@ std::string sql_payload_there(
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,6 +1,6 @@
 #include "router/sql/protocol/process_list.hpp"
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -34,7 +34,7 @@ std::string listed_or_null(std::string_view text) {
   return text.empty() ? "NULL" : listed(text);
 }
 
-std::string client_values(const sql_process_list& x, std::string_view before_row = {}) {
+std::string client_values(const process_list& x, std::string_view before_row = {}) {
   auto result = std::string{};
   for (const auto& each : x.clients)
     if (!x.only_of || each.user == *x.only_of)
@@ -48,7 +48,7 @@ std::string client_values(const sql_process_list& x, std::string_view before_row
 }
 
 // Each reading of the table gives a warning. LIMIT makes the server read it once.
-std::string mysql_process_table(const sql_process_list& x) {
+std::string mysql_process_table(const process_list& x) {
   return fmt::format(
     "WITH own AS (SELECT * FROM information_schema.processlist LIMIT 100000000) "
     "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO FROM own "
@@ -62,28 +62,28 @@ std::string mysql_process_table(const sql_process_list& x) {
 
 } // namespace
 
-std::uint32_t sql_range_of(std::uint64_t own, std::vector<std::uint64_t> nodes) {
+std::uint32_t range_of(std::uint64_t own, std::vector<std::uint64_t> nodes) {
   std::ranges::sort(nodes);
-  auto taken = std::bitset<sql_range_count>{};
+  auto taken = std::bitset<range_count>{};
   for (const auto x : nodes) {
-    auto range = x % sql_range_count;
+    auto range = x % range_count;
     while (taken[range] && !taken.all())
-      range = (range + 1) % sql_range_count;
+      range = (range + 1) % range_count;
     if (x == own)
       return static_cast<std::uint32_t>(range);
     taken.set(range);
   }
-  return static_cast<std::uint32_t>(own % sql_range_count);
+  return static_cast<std::uint32_t>(own % range_count);
 }
 
-sql_rights read_sql_rights(const std::vector<sql_row>& rows) {
-  auto result = sql_rights{};
+rights read_sql_rights(const std::vector<sql_row>& rows) {
+  auto result = rights{};
   for (const auto& row : rows)
     for (const auto& column : row) {
-      auto words = sql_words{column.second, {}};
-      auto found = sql_rights{};
+      auto words = lexer{column.second, {}};
+      auto found = rights{};
       auto x = words.next();
-      for (; (x.what == sql_word::kind::name && !x.is("on")) || x.is(",");
+      for (; (x.what == lexeme::kind::name && !x.is("on")) || x.is(",");
            x = words.next()) {
         found.sees_all = found.sees_all || x.is("all") || x.is("process");
         found.kills_all = found.kills_all || x.is("all") || x.is("super")
@@ -97,7 +97,7 @@ sql_rights read_sql_rights(const std::vector<sql_row>& rows) {
   return result;
 }
 
-std::string sql_process_table(const sql_process_list& x, bool is_mysql) {
+std::string process_table(const process_list& x, bool is_mysql) {
   if (is_mysql)
     return mysql_process_table(x);
   // The asker's connection may be newer than the list.
@@ -117,19 +117,18 @@ std::string sql_process_table(const sql_process_list& x, bool is_mysql) {
     x.threads.empty() ? "" : ",", fmt::join(x.threads, ","), client_values(x));
 }
 
-std::string
-sql_show_process_list(const sql_process_list& x, bool is_full, bool is_mysql) {
+std::string show_process_list(const process_list& x, bool is_full, bool is_mysql) {
   return fmt::format(
     "SELECT ID AS Id, USER AS User, HOST AS Host, DB AS db, COMMAND AS Command, TIME AS Time, "
     "STATE AS State, {} AS Info{} FROM ({}) l ORDER BY ID "
     "LIMIT 100000000",
     is_full ? "INFO" : "LEFT(INFO, 100)", is_mysql ? "" : ", PROGRESS + 0e0 AS Progress",
-    sql_process_table(x, is_mysql));
+    process_table(x, is_mysql));
 }
 
 // The pattern finds the number itself, or what stands after it in the list.
 std::pair<std::string, std::string>
-sql_owner_expression(const sql_process_list& x, bool is_mysql) {
+owner_expression(const process_list& x, bool is_mysql) {
   auto owners = std::string{};
   for (const auto& each : x.clients)
     if (each.thread != 0)
@@ -146,4 +145,4 @@ sql_owner_expression(const sql_process_list& x, bool is_mysql) {
       ",';{}'),{}) AS UNSIGNED)", owners, sql_literal(R"(^([0-9]+)(.*;\1=\K[0-9]+)?)"))};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

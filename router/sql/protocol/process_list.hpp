@@ -14,23 +14,20 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr std::uint32_t sql_first_number = 1U << 30;
-inline constexpr std::uint32_t sql_range_size = 1U
-                                                << 20; ///< More than `sql.clients_max`.
-inline constexpr std::uint32_t sql_range_count = 1U
-                                                 << 10; ///< All numbers are below 2^31.
+inline constexpr std::uint32_t first_number = 1U << 30;
+inline constexpr std::uint32_t range_size = 1U << 20;  ///< More than `sql.clients_max`.
+inline constexpr std::uint32_t range_count = 1U << 10; ///< All numbers are below 2^31.
 
 /// So much of a statement is in the list.
-inline constexpr std::size_t sql_listed_bytes_max = 1'024;
+inline constexpr std::size_t listed_bytes_max = 1'024;
 
 /// The range of a node. It depends on other nodes only if their hashes collide.
 /// @param nodes a hash for each node, `own` included.
-[[nodiscard]] std::uint32_t
-sql_range_of(std::uint64_t own, std::vector<std::uint64_t> nodes);
+[[nodiscard]] std::uint32_t range_of(std::uint64_t own, std::vector<std::uint64_t> nodes);
 
-struct sql_client_row {
+struct client_row {
   std::uint32_t number = 0;
   std::string user{};
   std::string host{};
@@ -42,14 +39,14 @@ struct sql_client_row {
   std::string slave{};      ///< That executes its statement.
 };
 
-struct sql_process_list {
-  std::vector<sql_client_row> clients{};
+struct process_list {
+  std::vector<client_row> clients{};
   std::vector<std::uint32_t> threads{}; ///< The ports' connections at the master.
   std::optional<std::string> only_of{}; ///< The asker may not see other users.
 };
 
 /// Asks ports for their clients.
-struct sql_clients_question {
+struct clients_query {
   std::string servers{}; ///< Ports before other servers do not answer.
   std::string master{};
   std::optional<sql_kill> kill{};       ///< Ends these clients, and lists only them.
@@ -58,25 +55,24 @@ struct sql_clients_question {
 };
 
 /// What a client may do about those of other users.
-struct sql_rights {
+struct rights {
   bool sees_all = false;
   bool kills_all = false;
 };
 
 /// Reads the result of SHOW GRANTS.
-[[nodiscard]] sql_rights read_sql_rights(const std::vector<sql_row>& rows);
+[[nodiscard]] rights read_sql_rights(const std::vector<sql_row>& rows);
 
 /// A query with the columns of `information_schema.processlist`, for the master.
-[[nodiscard]] std::string
-sql_process_table(const sql_process_list& x, bool is_mysql = false);
+[[nodiscard]] std::string process_table(const process_list& x, bool is_mysql = false);
 
 /// The same for SHOW PROCESSLIST.
 [[nodiscard]] std::string
-sql_show_process_list(const sql_process_list& x, bool is_full, bool is_mysql = false);
+show_process_list(const process_list& x, bool is_full, bool is_mysql = false);
 
 /// The texts before and after an expression that turn the number of a connection at the
 /// master into that of its client.
 [[nodiscard]] std::pair<std::string, std::string>
-sql_owner_expression(const sql_process_list& x, bool is_mysql = false);
+owner_expression(const process_list& x, bool is_mysql = false);
 
-} // namespace troupe::router
+} // namespace troupe::sql

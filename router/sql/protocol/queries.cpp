@@ -7,14 +7,14 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 // Of an error that a server reports about its replication.
-constexpr std::size_t trouble_bytes_max = 200;
+constexpr std::size_t failure_bytes_max = 200;
 
-constexpr auto mariadb_facts_text = std::string_view{
+constexpr auto mariadb_info_text = std::string_view{
   "SELECT @@global.read_only AS read_only, @@global.server_id AS id, "
   "@@global.gtid_current_pos AS position, @@global.proxy_protocol_networks AS proxies, "
   "SUBSTRING_INDEX(USER(), '@', -1) AS own_host, "
@@ -26,7 +26,7 @@ constexpr auto mariadb_facts_text = std::string_view{
   "'COM_DROP_TABLE', 'COM_CREATE_FUNCTION', 'COM_CREATE_PROCEDURE')) AS definitions"};
 
 // An ordinary account may not set max_error_count for its session.
-constexpr auto mysql_facts_text = std::string_view{
+constexpr auto mysql_info_text = std::string_view{
   "SELECT @@global.read_only AS read_only, @@global.super_read_only AS super_read_only, "
   "@@global.server_id AS id, @@global.gtid_executed AS position, "
   "@@global.gtid_mode AS gtid_mode, "
@@ -37,28 +37,27 @@ constexpr auto mysql_facts_text = std::string_view{
   "'+00:00', 'SYSTEM'), UTC_TIMESTAMP()), '%H:%i')) AS fixed_settings"};
 
 /// Why a slave does not replicate, in one line.
-std::string trouble_in(const sql_row& row, sql_dialect dialect) {
+std::string failure_in(const sql_row& row, sql_dialect dialect) {
   for (const auto* const column : {"Last_SQL_Error", "Last_IO_Error"})
     if (const auto text = value_of(row, column); !text.empty())
-      return text.substr(0, std::min(text.find('\n'), trouble_bytes_max));
+      return text.substr(0, std::min(text.find('\n'), failure_bytes_max));
   return dialect == sql_dialect::mysql ? "its threads are stopped; use START REPLICA"
                                        : "its threads are stopped; use START SLAVE";
 }
 
 } // namespace
 
-std::string_view sql_facts_query(sql_dialect x) {
-  return x == sql_dialect::mysql ? mysql_facts_text : mariadb_facts_text;
+std::string_view info_query(sql_dialect x) {
+  return x == sql_dialect::mysql ? mysql_info_text : mariadb_info_text;
 }
 
-sql_server_facts
-read_sql_facts(const sql_row& row, sql_dialect dialect, std::string version) {
+server_info read_sql_info(const sql_row& row, sql_dialect dialect, std::string version) {
   const auto read_only = value_of(row, "read_only");
-  auto result = sql_server_facts{
+  auto result = server_info{
     .version = std::move(version),
     .id = number_of<std::uint32_t>(row, "id").value_or(0),
     .is_read_only = read_only != "0" && read_only != "OFF",
-    .position = sql_position{value_of(row, "position")},
+    .position = sql::position{value_of(row, "position")},
     .fixed_settings = value_of(row, "fixed_settings"),
     .dialect = dialect,
     .stops_administrators = value_of(row, "super_read_only") == "1"};
@@ -70,16 +69,16 @@ read_sql_facts(const sql_row& row, sql_dialect dialect, std::string version) {
   return result;
 }
 
-std::string_view sql_replication_query(sql_dialect x) {
+std::string_view replication_query(sql_dialect x) {
   return x == sql_dialect::mysql ? "SHOW REPLICA STATUS" : "SHOW ALL SLAVES STATUS";
 }
 
-void read_sql_replication(const std::vector<sql_row>& rows, sql_server_facts& to) {
+void read_sql_replication(const std::vector<sql_row>& rows, server_info& to) {
   const auto is_mysql = to.dialect == sql_dialect::mysql;
   const auto* source = is_mysql ? "Source_Server_Id" : "Master_Server_Id";
   const auto* behind = is_mysql ? "Seconds_Behind_Source" : "Seconds_Behind_Master";
   to.is_slave = !rows.empty();
-  to.trouble = "it has no master";
+  to.failure = "it has no master";
   if (to.is_slave)
     to.lag = duration{0};
   for (const auto& row : rows)
@@ -89,23 +88,23 @@ void read_sql_replication(const std::vector<sql_row>& rows, sql_server_facts& to
     const auto seconds = number_of<std::int64_t>(row, behind);
     if (!seconds) {
       to.lag.reset();
-      to.trouble = trouble_in(row, to.dialect);
+      to.failure = failure_in(row, to.dialect);
       break;
     }
     to.lag = std::max(*to.lag, duration{std::chrono::seconds{*seconds}});
   }
 }
 
-std::string_view sql_replication_right(sql_dialect x) {
+std::string_view replication_right(sql_dialect x) {
   return x == sql_dialect::mysql ? "REPLICATION CLIENT" : "SLAVE MONITOR";
 }
 
-std::string_view sql_mysql_definitions_query() {
+std::string_view mysql_definitions_query() {
   return "SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_create_view', 'Com_drop_view', "
          "'Com_rename_table', 'Com_alter_table', 'Com_drop_table')";
 }
 
-std::string sql_defaults_query(sql_dialect x) {
+std::string defaults_query(sql_dialect x) {
   return fmt::format(
     "SELECT @@read_only AS ro, @@global.autocommit AS commits, @@global.sql_mode AS modes, "
     "@@global.init_connect AS init, @@global.session_track_system_variables AS variables, "
@@ -113,7 +112,7 @@ std::string sql_defaults_query(sql_dialect x) {
     x == sql_dialect::mysql ? ", @@global.session_track_gtids AS gtids" : "");
 }
 
-std::string sql_wait_query(sql_dialect dialect, const sql_position& x, duration within) {
+std::string wait_query(sql_dialect dialect, const position& x, duration within) {
   const auto seconds = std::chrono::duration<double>{within}.count();
   if (dialect == sql_dialect::mariadb)
     return fmt::format(
@@ -125,7 +124,7 @@ std::string sql_wait_query(sql_dialect dialect, const sql_position& x, duration 
 }
 
 // A trigger that reads an unknown variable makes one that is NULL.
-std::string sql_mysql_hidden_query(std::uint32_t connection) {
+std::string mysql_hidden_query(std::uint32_t connection) {
   return fmt::format(
     "SELECT PS_THREAD_ID({0}) AS thread, (SELECT COUNT(*) FROM "
     "performance_schema.user_variables_by_thread WHERE THREAD_ID = PS_THREAD_ID({0}) AND "
@@ -140,4 +139,4 @@ bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows) {
          && value_of(rows->front(), "hidden") == "0";
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The writes that a read sees.
 enum class sql_reads : std::uint8_t {
@@ -18,6 +18,6 @@ enum class sql_reads : std::uint8_t {
 }
 
 /// The name of the user variable, and the word in a comment, that choose the level.
-inline constexpr auto sql_reads_name = std::string_view{"troupe_reads"};
+inline constexpr auto reads_name = std::string_view{"troupe_reads"};
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -15,7 +15,7 @@ std::optional<std::string> take_result_payload(std::string_view& rest) {
   for (;;) {
     if (rest.size() < sql_header_bytes)
       return std::nullopt;
-    const auto size = sql_payload_bytes(rest);
+    const auto size = payload_bytes(rest);
     if (rest.size() < sql_header_bytes + size)
       return std::nullopt;
     result.append(rest.substr(sql_header_bytes, size));
@@ -30,12 +30,12 @@ std::optional<std::string> take_result_payload(std::string_view& rest) {
 }
 
 bool ends_rows(std::string_view payload) {
-  return payload.starts_with('\xfe') && payload.size() <= sql_eof_bytes_max;
+  return payload.starts_with('\xfe') && payload.size() <= eof_bytes_max;
 }
 
-std::optional<sql_result> read_ok_result(std::string_view payload) {
-  auto in = sql_reader{payload.substr(1)};
-  auto result = sql_result{};
+std::optional<query_result> read_ok_result(std::string_view payload) {
+  auto in = reader{payload.substr(1)};
+  auto result = query_result{};
   result.affected = in.length().value_or(0);
   result.insert_id = in.length().value_or(0);
   result.status = static_cast<std::uint16_t>(in.integer(2));
@@ -46,7 +46,7 @@ std::optional<sql_result> read_ok_result(std::string_view payload) {
 }
 
 std::optional<sql_values> read_result_row(std::string_view payload, std::size_t count) {
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   auto result = sql_values(count);
   for (auto& x : result)
     if (const auto value = in.text())
@@ -54,7 +54,7 @@ std::optional<sql_values> read_result_row(std::string_view payload, std::size_t 
   return in.failed() ? std::nullopt : std::optional{std::move(result)};
 }
 
-std::string ok_payload_of(const sql_result& x) {
+std::string ok_payload_of(const query_result& x) {
   auto result = std::string(1, '\0');
   put_sql_length(result, x.affected);
   put_sql_length(result, x.insert_id);
@@ -67,9 +67,9 @@ std::string ok_payload_of(const sql_result& x) {
 
 } // namespace
 
-std::optional<sql_column_definition> read_sql_column(std::string_view payload) {
-  auto in = sql_reader{payload};
-  auto result = sql_column_definition{};
+std::optional<column_definition> read_sql_column(std::string_view payload) {
+  auto in = reader{payload};
+  auto result = column_definition{};
   static_cast<void>(in.text()); // Always "def".
   for (auto* x :
        {&result.schema, &result.table, &result.own_table, &result.name, &result.own_name})
@@ -85,7 +85,7 @@ std::optional<sql_column_definition> read_sql_column(std::string_view payload) {
   return in.failed() ? std::nullopt : std::optional{std::move(result)};
 }
 
-std::string sql_column_payload(const sql_column_definition& x) {
+std::string column_payload(const column_definition& x) {
   auto result = std::string{};
   put_sql_text(result, "def");
   for (const auto* each : {&x.schema, &x.table, &x.own_table, &x.name, &x.own_name})
@@ -102,15 +102,15 @@ std::string sql_column_payload(const sql_column_definition& x) {
   return result;
 }
 
-std::optional<sql_result> read_sql_result(std::string_view answer) {
+std::optional<query_result> read_sql_result(std::string_view answer) {
   auto payload = take_result_payload(answer);
   if (!payload || payload->empty())
     return std::nullopt;
   if (payload->front() == '\0')
     return read_ok_result(*payload);
   if (payload->front() == '\xff')
-    return sql_result{.failure = read_sql_error(*payload)};
-  auto result = sql_result{};
+    return query_result{.failure = read_sql_error(*payload)};
+  auto result = query_result{};
   while ((payload = take_result_payload(answer)) && !ends_rows(*payload)) {
     auto column = read_sql_column(*payload);
     if (!column)
@@ -119,7 +119,7 @@ std::optional<sql_result> read_sql_result(std::string_view answer) {
   }
   while ((payload = take_result_payload(answer)) && !ends_rows(*payload)) {
     if (payload->starts_with('\xff'))
-      return sql_result{.failure = read_sql_error(*payload)};
+      return query_result{.failure = read_sql_error(*payload)};
     auto row = read_result_row(*payload, result.columns.size());
     if (!row)
       return std::nullopt;
@@ -127,15 +127,15 @@ std::optional<sql_result> read_sql_result(std::string_view answer) {
   }
   if (!payload || result.columns.empty())
     return std::nullopt;
-  auto in = sql_reader{std::string_view{*payload}.substr(1)};
+  auto in = reader{std::string_view{*payload}.substr(1)};
   result.warnings = static_cast<std::uint16_t>(in.integer(2));
   result.status = static_cast<std::uint16_t>(in.integer(2));
   return result;
 }
 
-std::string print_sql_result(const sql_result& x) {
+std::string print_sql_result(const query_result& x) {
   if (x.failure)
-    return sql_error_packet(1, *x.failure);
+    return error_packet(1, *x.failure);
   if (x.columns.empty())
     return sql_packet(1, ok_payload_of(x));
   auto result = std::string{};
@@ -148,7 +148,7 @@ std::string print_sql_result(const sql_result& x) {
   put_sql_length(payload, x.columns.size());
   add(payload);
   for (const auto& column : x.columns)
-    add(sql_column_payload(column));
+    add(column_payload(column));
   auto end = std::string{'\xfe'};
   put_sql_integer(end, x.warnings, 2);
   put_sql_integer(end, x.status, 2);
@@ -166,4 +166,4 @@ std::string print_sql_result(const sql_result& x) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

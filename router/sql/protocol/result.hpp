@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_column_definition {
+struct column_definition {
   std::string schema{};
   std::string table{}; ///< Its alias.
   std::string own_table{};
@@ -24,21 +24,20 @@ struct sql_column_definition {
   std::uint8_t type = 0;
   std::uint16_t flags = 0;
   std::uint8_t decimals = 0;
-  bool operator==(const sql_column_definition&) const = default;
+  bool operator==(const column_definition&) const = default;
 };
 
 /// None if the payload is malformed.
-[[nodiscard]] std::optional<sql_column_definition>
-read_sql_column(std::string_view payload);
-[[nodiscard]] std::string sql_column_payload(const sql_column_definition& x);
+[[nodiscard]] std::optional<column_definition> read_sql_column(std::string_view payload);
+[[nodiscard]] std::string column_payload(const column_definition& x);
 
 /// None stands for NULL.
 using sql_values = std::vector<std::optional<std::string>>;
 
 /// An error, an OK, or rows in text.
-struct sql_result {
+struct query_result {
   std::optional<sql_error> failure{};
-  std::vector<sql_column_definition> columns{}; ///< Empty: it is an OK.
+  std::vector<column_definition> columns{}; ///< Empty: it is an OK.
   std::vector<sql_values> rows{};
   std::uint64_t affected = 0;
   std::uint64_t insert_id = 0;
@@ -48,9 +47,9 @@ struct sql_result {
 };
 
 /// Reads the packets of an answer with one result. None if they are malformed.
-[[nodiscard]] std::optional<sql_result> read_sql_result(std::string_view answer);
+[[nodiscard]] std::optional<query_result> read_sql_result(std::string_view answer);
 
 /// The packets of an answer, numbered from 1.
-[[nodiscard]] std::string print_sql_result(const sql_result& x);
+[[nodiscard]] std::string print_sql_result(const query_result& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -27,11 +27,11 @@ constexpr auto too_costly = std::string_view{
   "troupe to replace the process list, CONNECTION_ID() and the like in it. Use fewer of them'"};
 
 /// The beginning of `text` that fits into an alias, without a part of a character.
-std::string_view alias_part(std::string_view text, sql_syntax::pairs charset) {
+std::string_view alias_part(std::string_view text, syntax::pairs charset) {
   if (text.size() <= alias_bytes_max)
     return text;
   auto size = std::size_t{0};
-  if (charset == sql_syntax::pairs::none) {
+  if (charset == syntax::pairs::none) {
     // It may be UTF-8 or EUC. In both, a character begins next to each ASCII byte.
     const auto is_high
       = [text](std::size_t i) { return static_cast<unsigned char>(text[i]) >= 0x80; };
@@ -48,8 +48,8 @@ std::string_view alias_part(std::string_view text, sql_syntax::pairs charset) {
 
 /// Where a character can end with the byte of a backtick, the alias is a literal: a server
 /// would drop the byte after that character from a name. None ends with that of an apostrophe.
-std::string quoted_alias(std::string_view text, const sql_syntax& syntax) {
-  const auto quote = syntax.charset == sql_syntax::pairs::none ? '`' : '\'';
+std::string quoted_alias(std::string_view text, const sql::syntax& syntax) {
+  const auto quote = syntax.charset == sql::syntax::pairs::none ? '`' : '\'';
   const auto has_escapes = quote == '\'' && syntax.has_escapes;
   auto result = std::string{quote};
   while (!text.empty()) {
@@ -62,7 +62,7 @@ std::string quoted_alias(std::string_view text, const sql_syntax& syntax) {
   return result + quote;
 }
 
-bool ends_select_list(const sql_word& x) {
+bool ends_select_list(const lexeme& x) {
   switch (x.id) {
     case sql_id("except"):
     case sql_id("for"):
@@ -79,11 +79,11 @@ bool ends_select_list(const sql_word& x) {
     case sql_id(")"):
       return true;
     default:
-      return x.what == sql_word::kind::end;
+      return x.what == lexeme::kind::end;
   }
 }
 
-bool is_alias(const sql_word& x) {
+bool is_alias(const lexeme& x) {
   switch (x.id) {
     case sql_id("cross"):
     case sql_id("inner"):
@@ -101,7 +101,7 @@ bool is_alias(const sql_word& x) {
 }
 
 /// Whether a server executes it at once, and does not store it.
-bool is_executed(const sql_word& first) {
+bool is_executed(const lexeme& first) {
   return first.is("select") || first.is("with") || first.is("(") || first.is("insert")
          || first.is("update") || first.is("delete") || first.is("replace")
          || first.is("set") || first.is("do") || first.is("call") || first.is("show")
@@ -110,13 +110,12 @@ bool is_executed(const sql_word& first) {
 
 class rewriter {
 public:
-  rewriter(
-    std::string_view text, const sql_syntax& syntax, const sql_replacements& values)
+  rewriter(std::string_view text, const sql::syntax& syntax, const replacements& values)
       : text_{text}, syntax_{syntax}, values_{values} {
-    auto words = sql_words{text, syntax};
+    auto words = lexer{text, syntax};
     do
       words_.push_back(words.next());
-    while (words_.back().what != sql_word::kind::end);
+    while (words_.back().what != lexeme::kind::end);
     free_looks_ = words_.size();
     match_brackets();
   }
@@ -145,7 +144,7 @@ private:
     std::string text;
   };
 
-  [[nodiscard]] const sql_word& at(std::size_t i) const {
+  [[nodiscard]] const lexeme& at(std::size_t i) const {
     return words_[std::min(i, words_.size() - 1)];
   }
   [[nodiscard]] std::size_t begin_of(std::size_t i) const {
@@ -164,7 +163,7 @@ private:
   }
 
   /// Each use reads all of them, however few the asker may see.
-  const sql_process_list& clients() {
+  const process_list& clients() {
     count_looks(values_.clients->clients.size());
     return *values_.clients;
   }
@@ -187,7 +186,7 @@ private:
   template <class Number>
   void put(std::size_t first, std::size_t last, const std::optional<Number>& value) {
     const auto former = text_.substr(begin_of(first), end_of(last) - begin_of(first));
-    if (value && at(first).what == sql_word::kind::system)
+    if (value && at(first).what == lexeme::kind::system)
       replace(first, last, fmt::format("IF(1,CAST({} AS UNSIGNED),{})", *value, former));
     else if (value)
       replace(first, last, fmt::format("IF(1,{},{})", *value, former));
@@ -209,9 +208,9 @@ private:
   void look(std::size_t i) {
     const auto& x = at(i);
     const auto id = sql_id(x.inner);
-    if (x.what == sql_word::kind::system && id == sql_id("warning_count"))
+    if (x.what == lexeme::kind::system && id == sql_id("warning_count"))
       put(i, i, values_.warning_count);
-    else if (x.what == sql_word::kind::system && id == sql_id("error_count"))
+    else if (x.what == lexeme::kind::system && id == sql_id("error_count"))
       put(i, i, values_.error_count);
     else if (x.is_name() && id == sql_id("processlist") && values_.clients != nullptr)
       look_at_list(i);
@@ -222,7 +221,7 @@ private:
   void look_at_call(std::size_t i) {
     const auto& x = at(i);
     if (x.is("is_used_lock") && values_.clients != nullptr) {
-      const auto [before, after] = sql_owner_expression(clients(), syntax_.is_mysql);
+      const auto [before, after] = owner_expression(clients(), syntax_.is_mysql);
       add({begin_of(i), begin_of(i), before});
       append(closing_[i + 1], after);
     }
@@ -241,8 +240,7 @@ private:
       return;
     const auto is_full = i > 1 && at(i - 1).is("full");
     if (const auto first = i - (is_full ? 2 : 1); at(first).is("show"))
-      return replace(
-        first, i, sql_show_process_list(clients(), is_full, syntax_.is_mysql));
+      return replace(first, i, show_process_list(clients(), is_full, syntax_.is_mysql));
     const auto has_database = i > 2 && at(i - 1).is(".");
     const auto first = has_database ? i - 2 : i;
     const auto database = has_database ? at(first).inner : values_.database;
@@ -254,7 +252,7 @@ private:
     const auto alias = is_alias(at(i + 1)) ? std::string_view{} : at(i).raw;
     replace(
       first, i,
-      fmt::format("({}) {}", sql_process_table(clients(), syntax_.is_mysql), alias));
+      fmt::format("({}) {}", process_table(clients(), syntax_.is_mysql), alias));
   }
 
   /// Gives each changed column of a list the name that the server would have given it.
@@ -277,7 +275,7 @@ private:
   void keep_name(std::size_t first, std::size_t last) {
     const auto from = begin_of(first);
     const auto to = end_of(last);
-    const auto may_be_alias = at(last).is_name() || at(last).what == sql_word::kind::text;
+    const auto may_be_alias = at(last).is_name() || at(last).what == lexeme::kind::text;
     const auto next = edits_.lower_bound(from);
     const auto is_changed = next != edits_.end() && next->second.to <= to;
     if (!is_changed || (may_be_alias && !at(last).is("null")))
@@ -299,9 +297,9 @@ private:
   }
 
   std::string_view text_;
-  sql_syntax syntax_;
-  sql_replacements values_;
-  std::vector<sql_word> words_; // The last one is the end.
+  sql::syntax syntax_;
+  replacements values_;
+  std::vector<lexeme> words_; // The last one is the end.
   std::vector<std::size_t>
     closing_; // For each opening bracket, the index of its partner.
   std::size_t cost_ = 0;
@@ -313,8 +311,8 @@ private:
 } // namespace
 
 std::string
-rewrite_sql(std::string_view text, const sql_syntax& syntax, const sql_replacements& x) {
+rewrite_sql(std::string_view text, const sql::syntax& syntax, const replacements& x) {
   return rewriter{text, syntax, x}.run();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

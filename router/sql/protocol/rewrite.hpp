@@ -5,30 +5,30 @@
 /// programs are not changed.
 #pragma once
 
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/process_list.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What is none stays as it is.
-struct sql_replacements {
+struct replacements {
   std::optional<std::uint32_t> own_number{};
   std::optional<std::uint64_t> found_rows{};
   std::optional<std::int64_t> row_count{};
   std::optional<std::uint64_t> warning_count{};
   std::optional<std::uint64_t> error_count{};
-  const sql_process_list* clients = nullptr;
+  const process_list* clients = nullptr;
   std::string_view database{}; ///< The current one.
 };
 
 /// If the replacements would take too much memory or time, the result is a statement that
 /// fails with an error that says so.
 [[nodiscard]] std::string
-rewrite_sql(std::string_view text, const sql_syntax& syntax, const sql_replacements& x);
+rewrite_sql(std::string_view text, const sql::syntax& syntax, const replacements& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

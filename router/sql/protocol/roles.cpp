@@ -1,17 +1,17 @@
 #include "router/sql/protocol/roles.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
-std::string_view to_string(sql_published_roles::state x) {
+std::string_view to_string(published_roles::state x) {
   switch (x) {
-    case sql_published_roles::state::serving:
+    case published_roles::state::serving:
       return "serving";
-    case sql_published_roles::state::switching:
+    case published_roles::state::switching:
       return "switching";
-    case sql_published_roles::state::lost:
+    case published_roles::state::lost:
       return "lost";
   }
   return "?";
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

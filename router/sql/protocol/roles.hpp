@@ -10,13 +10,13 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_published_roles {
+struct published_roles {
   enum class state : std::uint8_t {
     serving,
     switching, ///< Another server becomes the master. New statements wait.
-    lost,      ///< As `switching`, until somebody acts: see `trouble`.
+    lost,      ///< As `switching`, until somebody acts: see `failure`.
   };
 
   std::uint64_t epoch = 0; ///< Increases with each switch of the master.
@@ -25,11 +25,11 @@ struct sql_published_roles {
   std::optional<actors::address> master{}; ///< None unless `serving`.
   /// Those that are, or will be, slaves of the master. Some of them may be late or down.
   std::vector<actors::address> readers{};
-  std::string trouble{};     ///< For people, if `lost`.
+  std::string failure{};     ///< For people, if `lost`.
   bool checks_hosts = false; ///< The default of `sql.check_hosts` for this group.
-  bool operator==(const sql_published_roles&) const = default;
+  bool operator==(const published_roles&) const = default;
 };
 
-[[nodiscard]] std::string_view to_string(sql_published_roles::state x);
+[[nodiscard]] std::string_view to_string(published_roles::state x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -32,26 +32,26 @@ bool is_valid(const GroupRecord& x) {
 
 } // namespace
 
-std::string sql_roles_key(std::string_view group) {
+std::string roles_key(std::string_view group) {
   return "sql/" + std::string{group} + "/roles";
 }
 
-expected<sql_published_roles> read_sql_roles(std::string_view value) {
+expected<published_roles> read_sql_roles(std::string_view value) {
   auto record = GroupRecord{};
   if (
     !record.ParseFromArray(value.data(), static_cast<int>(value.size()))
     || !is_valid(record))
     return fail(ec::malformed, "the roles of the database servers are malformed");
-  auto result = sql_published_roles{};
+  auto result = published_roles{};
   result.epoch = record.epoch();
-  result.what = static_cast<sql_published_roles::state>(state_in(record));
-  if (record.outdated() && result.what == sql_published_roles::state::serving)
-    result.what = sql_published_roles::state::switching; // It was just restored.
-  result.trouble = record.trouble();
+  result.what = static_cast<published_roles::state>(state_in(record));
+  if (record.outdated() && result.what == published_roles::state::serving)
+    result.what = published_roles::state::switching; // It was just restored.
+  result.failure = record.trouble();
   result.checks_hosts = record.check_hosts();
   for (const auto& x : record.members()) {
     result.servers.push_back(address_in(x));
-    if (x.id() == record.master() && result.what == sql_published_roles::state::serving)
+    if (x.id() == record.master() && result.what == published_roles::state::serving)
       result.master = address_in(x);
     else if (x.task() == GroupMember::NONE && !x.was_master())
       result.readers.push_back(address_in(x));
@@ -59,11 +59,11 @@ expected<sql_published_roles> read_sql_roles(std::string_view value) {
   return result;
 }
 
-std::string print_sql_roles(const sql_published_roles& x) {
+std::string print_sql_roles(const published_roles& x) {
   auto record = GroupRecord{};
   record.set_epoch(x.epoch);
   record.set_state(static_cast<GroupRecord::State>(x.what));
-  record.set_trouble(x.trouble);
+  record.set_trouble(x.failure);
   record.set_check_hosts(x.checks_hosts);
   for (const auto& server : x.servers) {
     auto& member = *record.add_members();
@@ -78,4 +78,4 @@ std::string print_sql_roles(const sql_published_roles& x) {
   return record.SerializeAsString();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

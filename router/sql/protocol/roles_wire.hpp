@@ -7,15 +7,15 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Returns the key of the entry.
-[[nodiscard]] std::string sql_roles_key(std::string_view group);
+[[nodiscard]] std::string roles_key(std::string_view group);
 
 /// Fails with ec::malformed.
-[[nodiscard]] expected<sql_published_roles> read_sql_roles(std::string_view value);
+[[nodiscard]] expected<published_roles> read_sql_roles(std::string_view value);
 
 /// The entry of a group without a supervisor, for tests.
-[[nodiscard]] std::string print_sql_roles(const sql_published_roles& x);
+[[nodiscard]] std::string print_sql_roles(const published_roles& x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

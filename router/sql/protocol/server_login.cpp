@@ -7,46 +7,46 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 // The longest login has a switch of the method, the demand for the password, a key and OK.
 constexpr auto login_packets_max = std::uint8_t{8};
 
-sql_server_login::output login_refused(std::string why) {
+server_login::output login_refused(std::string why) {
   return {.failure = sql_error{1251, "08004", std::move(why)}};
 }
 
 } // namespace
 
-sql_server_login::sql_server_login(
-  const sql_credentials& credentials, const sql_greeting& greeting, bool is_encrypted)
+server_login::server_login(
+  const sql::credentials& credentials, const sql::greeting& greeting, bool is_encrypted)
     : credentials_{&credentials}, dialect_{greeting.dialect}, is_encrypted_{is_encrypted},
-      uses_sha2_{credentials.password && greeting.method == sql_sha2_method},
+      uses_sha2_{credentials.password && greeting.method == sha2_method},
       challenge_{greeting.challenge} {}
 
-std::string sql_server_login::proof() const {
-  return uses_sha2_ ? sql_sha2_proof(*credentials_->password, challenge_)
+std::string server_login::proof() const {
+  return uses_sha2_ ? sha2_proof(*credentials_->password, challenge_)
                     : sql_proof(credentials_->key, challenge_);
 }
 
-sql_login sql_server_login::login() const {
+sql_login server_login::login() const {
   auto features = credentials_->features;
   if (is_encrypted_)
     features |= sql_with_tls;
   if (dialect_ == sql_dialect::mysql)
-    features = (features & sql_common_features) | sql_is_mysql;
+    features = (features & common_features) | sql_is_mysql;
   return {
     .features = features,
     .charset = credentials_->charset,
     .user = credentials_->user,
     .proof = proof(),
     .database = {},
-    .method = std::string{uses_sha2_ ? sql_sha2_method : std::string_view{}}};
+    .method = std::string{uses_sha2_ ? sha2_method : std::string_view{}}};
 }
 
-sql_server_login::output sql_server_login::received(std::string_view payload) {
+server_login::output server_login::received(std::string_view payload) {
   if (payload.starts_with('\xff'))
     return {.failure = read_sql_error(payload)};
   if (payload.starts_with('\0'))
@@ -55,44 +55,44 @@ sql_server_login::output sql_server_login::received(std::string_view payload) {
     return login_refused("The server does not end the login");
   if (payload.starts_with('\xfe'))
     return switch_method(payload);
-  if (uses_sha2_ && payload.starts_with(sql_more_mark))
+  if (uses_sha2_ && payload.starts_with(more_mark))
     return take_more(payload);
   return login_refused(fmt::format(
     "The server wants more than a password of '{}'; use an account with one factor",
     credentials_->user));
 }
 
-sql_server_login::output sql_server_login::switch_method(std::string_view payload) {
+server_login::output server_login::switch_method(std::string_view payload) {
   auto request = read_sql_login_request(payload);
-  uses_sha2_ = request.method == sql_sha2_method && credentials_->password;
-  if (!uses_sha2_ && request.method != sql_login_method)
+  uses_sha2_ = request.method == sha2_method && credentials_->password;
+  if (!uses_sha2_ && request.method != login_method)
     return login_refused(fmt::format(
       "The server wants the login method '{}' of '{}', and troupe supports {} only{}",
       request.method, credentials_->user,
       dialect_ == sql_dialect::mysql && credentials_->password
         ? "caching_sha2_password and mysql_native_password"
-        : sql_login_method,
+        : login_method,
       dialect_ == sql_dialect::mysql ? ". It may also have no such account for this host"
                                      : ""));
   challenge_ = std::move(request.challenge);
   return {.payload = proof()};
 }
 
-sql_server_login::output sql_server_login::take_more(std::string_view payload) {
+server_login::output server_login::take_more(std::string_view payload) {
   const auto& password = *credentials_->password;
   if (std::exchange(wants_key_, false)) {
-    if (auto sealed = sql_encrypted_password(password, challenge_, payload.substr(1)))
+    if (auto sealed = encrypted_password(password, challenge_, payload.substr(1)))
       return {.payload = std::move(sealed)};
     return login_refused(
       "The server has no RSA key that can encrypt this password; use TLS to the server "
       "(sql.server_tls)");
   }
-  if (payload == sql_fast_login_done)
+  if (payload == fast_login_done)
     return {};
-  if (payload != sql_full_login_needed)
+  if (payload != full_login_needed)
     return login_refused("The server has sent an unknown step of caching_sha2_password");
   wants_key_ = !is_encrypted_;
-  return {.payload = wants_key_ ? std::string{sql_public_key_wanted} : password + '\0'};
+  return {.payload = wants_key_ ? std::string{public_key_wanted} : password + '\0'};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-class sql_server_login {
+class server_login {
 public:
   /// What follows a packet of the server. If all is empty, another packet does.
   struct output {
@@ -23,8 +23,9 @@ public:
 
   /// @param is_encrypted the connection has TLS.
   /// @pre `credentials` outlives it.
-  sql_server_login(
-    const sql_credentials& credentials, const sql_greeting& greeting, bool is_encrypted);
+  server_login(
+    const sql::credentials& credentials, const sql::greeting& greeting,
+    bool is_encrypted);
 
   /// The reply to the greeting.
   [[nodiscard]] sql_login login() const;
@@ -36,7 +37,7 @@ private:
   [[nodiscard]] output switch_method(std::string_view payload);
   [[nodiscard]] output take_more(std::string_view payload);
 
-  const sql_credentials* credentials_;
+  const sql::credentials* credentials_;
   sql_dialect dialect_;
   bool is_encrypted_;
   bool uses_sha2_;
@@ -45,4 +46,4 @@ private:
   std::string challenge_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

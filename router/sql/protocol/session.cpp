@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -34,53 +34,53 @@ constexpr auto lasting_status = std::uint16_t{
   sql_in_transaction | sql_autocommit | sql_no_escapes | sql_in_read_only
   | sql_ansi_quotes};
 
-const auto reads_variable = "@" + std::string{sql_reads_name};
+const auto reads_variable = "@" + std::string{reads_name};
 
-sql_answer_kind answer_to(sql_command x) {
+answer_kind answer_to(command x) {
   switch (x) {
-    case sql_command::list_fields:
-      return sql_answer_kind::fields;
-    case sql_command::debug:
-    case sql_command::shutdown:
-    case sql_command::statistics:
-      return sql_answer_kind::single;
-    case sql_command::prepare:
-      return sql_answer_kind::prepared;
-    case sql_command::fetch:
-      return sql_answer_kind::rows;
-    case sql_command::long_data:
-    case sql_command::close_statement:
-      return sql_answer_kind::none;
+    case command::list_fields:
+      return answer_kind::fields;
+    case command::debug:
+    case command::shutdown:
+    case command::statistics:
+      return answer_kind::single;
+    case command::prepare:
+      return answer_kind::prepared;
+    case command::fetch:
+      return answer_kind::rows;
+    case command::long_data:
+    case command::close_statement:
+      return answer_kind::none;
     default:
-      return sql_answer_kind::result;
+      return answer_kind::result;
   }
 }
 
-bool is_about_prepared(sql_command x) {
-  return x == sql_command::execute || x == sql_command::execute_bulk
-         || x == sql_command::long_data || x == sql_command::close_statement
-         || x == sql_command::reset_statement || x == sql_command::fetch;
+bool is_about_prepared(command x) {
+  return x == command::execute || x == command::execute_bulk || x == command::long_data
+         || x == command::close_statement || x == command::reset_statement
+         || x == command::fetch;
 }
 
-bool is_boundary(sql_verb x) {
-  return x == sql_verb::begin || x == sql_verb::commit || x == sql_verb::rollback;
+bool is_boundary(verb x) {
+  return x == verb::begin || x == verb::commit || x == verb::rollback;
 }
 
 /// Whether the reports of the server say all that it changes.
 bool is_transparent(const sql_statement& x) {
-  if (x.verb == sql_verb::set)
+  if (x.verb == sql::verb::set)
     return !x.has(~std::uint32_t{sql_sets_collation});
-  return is_boundary(x.verb) || x.verb == sql_verb::use
-         || (x.verb == sql_verb::diagnostics && !x.has(sql_pins))
+  return is_boundary(x.verb) || x.verb == sql::verb::use
+         || (x.verb == sql::verb::diagnostics && !x.has(sql_pins))
          || (x.is_safe() && x.tables.empty());
 }
 
 /// Whether it may read rows, so that it belongs to the snapshot of its transaction.
 bool may_read_rows(const sql_statement& x) {
-  if (x.verb == sql_verb::other)
+  if (x.verb == sql::verb::other)
     return true;
-  const auto evaluates = x.verb == sql_verb::select || x.verb == sql_verb::set
-                         || x.verb == sql_verb::evaluate;
+  const auto evaluates = x.verb == sql::verb::select || x.verb == sql::verb::set
+                         || x.verb == sql::verb::evaluate;
   return evaluates
          && (x.has(sql_calls_routine) || (!x.tables.empty() && !x.has(sql_locks_rows)));
 }
@@ -89,22 +89,22 @@ bool may_read_rows(const sql_statement& x) {
 /// one, CALL and EXECUTE.
 bool may_commit_parts(const sql_statement& x) {
   return x.has(sql_many)
-         || ((x.verb == sql_verb::evaluate || x.verb == sql_verb::other) && x.has(sql_calls_routine | sql_pins));
+         || ((x.verb == sql::verb::evaluate || x.verb == sql::verb::other) && x.has(sql_calls_routine | sql_pins));
 }
 
-sql_syntax::pairs pairs_of(std::string_view charset) {
+syntax::pairs pairs_of(std::string_view charset) {
   if (charset == "gbk" || charset == "gb18030")
-    return sql_syntax::pairs::gbk;
+    return syntax::pairs::gbk;
   if (charset == "big5")
-    return sql_syntax::pairs::big5;
-  return charset == "sjis" || charset == "cp932" ? sql_syntax::pairs::sjis
-                                                 : sql_syntax::pairs::none;
+    return syntax::pairs::big5;
+  return charset == "sjis" || charset == "cp932" ? syntax::pairs::sjis
+                                                 : syntax::pairs::none;
 }
 
 } // namespace
 
-void sql_connection_state::reset() {
-  auto fresh = sql_connection_state{};
+void connection_state::reset() {
+  auto fresh = connection_state{};
   fresh.session = session;
   fresh.database = std::move(database); // This and the following survive.
   fresh.takes_many = takes_many;
@@ -118,7 +118,7 @@ void sql_connection_state::reset() {
   *this = std::move(fresh);
 }
 
-sql_session::sql_session(sql_session_start start)
+client_session::client_session(session_start start)
     : start_{std::move(start)}, first_tracking_{start_.tracking}, id_{start_.client} {
   syntax_.version = start_.version;
   syntax_.is_mysql = start_.is_mysql;
@@ -126,77 +126,78 @@ sql_session::sql_session(sql_session_start start)
 
 // -- before a command
 
-sql_request sql_session::read(std::string_view payload, bool is_whole) const {
-  auto result = sql_request{.command = static_cast<sql_command>(payload.front())};
+request client_session::read(std::string_view payload, bool is_whole) const {
+  auto result = request{.command = static_cast<sql::command>(payload.front())};
   result.answer = answer_to(result.command);
   result.is_whole = is_whole;
-  if (result.command == sql_command::query || result.command == sql_command::prepare) {
+  if (result.command == sql::command::query || result.command == sql::command::prepare) {
     result.what = read_sql_statement(payload.substr(1), syntax_);
     if (!is_whole) // The rest may be anything.
       result.what.traits |= sql_calls_routine | (start_.takes_many ? sql_pins : 0U);
-  } else if (result.command == sql_command::use_database) {
-    result.what.verb = sql_verb::use;
+  } else if (result.command == sql::command::use_database) {
+    result.what.verb = sql::verb::use;
   } else if (is_about_prepared(result.command)) {
-    result.prepared = sql_statement_number(payload);
+    result.prepared = statement_number(payload);
     if (result.prepared == last_statement && !prepare_has_failed_)
       result.prepared = last_prepared_;
     if (const auto* found = prepared_of(result))
       result.what = found->what;
-    result.is_bound = result.command != sql_command::execute || wants_sql_cursor(payload)
+    result.is_bound = result.command != sql::command::execute || wants_sql_cursor(payload)
                       || writer_.unfinished.contains(result.prepared);
   }
   return result;
 }
 
-const sql_prepared* sql_session::prepared_of(const sql_request& x) const {
+const sql::prepared* client_session::prepared_of(const request& x) const {
   const auto found = prepared_.find(x.prepared);
   return found == prepared_.end() ? nullptr : &found->second;
 }
 
 std::string_view
-sql_session::text_of(const sql_request& x, std::string_view payload) const {
-  if (x.command == sql_command::query || x.command == sql_command::prepare)
+client_session::text_of(const request& x, std::string_view payload) const {
+  if (x.command == sql::command::query || x.command == sql::command::prepare)
     return payload.substr(1);
   const auto* found = prepared_of(x);
   return found != nullptr ? std::string_view{found->text} : std::string_view{};
 }
 
-const std::string& sql_session::database_of(const sql_request& x) const {
+const std::string& client_session::database_of(const request& x) const {
   const auto* found = prepared_of(x);
   return found != nullptr ? found->database : start_.database;
 }
 
-std::optional<sql_error> sql_session::refusal(const sql_request& x) {
+std::optional<sql_error> client_session::refusal(const request& x) {
   if (is_about_prepared(x.command) && prepared_of(x) == nullptr)
-    return sql_unknown_statement();
-  if (x.command == sql_command::prepare && prepared_bytes_ >= prepared_bytes_max)
-    return sql_too_many_prepared(prepared_bytes_max);
+    return unknown_statement();
+  if (x.command == sql::command::prepare && prepared_bytes_ >= prepared_bytes_max)
+    return too_many_prepared(prepared_bytes_max);
   if (!x.executes())
     return std::nullopt;
   const auto& what = x.what;
   if (what.has(sql_sets_reads) && !what.reads)
-    return sql_wrong_reads();
+    return wrong_reads();
   if (
     what.has(sql_last_value) && !what.has(sql_next_value)
     && sequence_ == sequence_value::lost) {
     sequence_ = sequence_value::none;
     pin();
-    return sql_lost_sequence();
+    return lost_sequence();
   }
   if (what.has(sql_asks_found_rows) && last_.of_found_rows == holder::nobody)
-    return sql_lost_last();
+    return lost_last();
   // Saved warnings can be shown and counted. The rest needs a server that has them.
   const auto needs_list
-    = what.verb == sql_verb::diagnostics && !last_.warnings.empty() && last_.cause.empty()
-      && !(what.has(sql_shows_warnings) && x.command == sql_command::query);
+    = what.verb == sql::verb::diagnostics && !last_.warnings.empty()
+      && last_.cause.empty()
+      && !(what.has(sql_shows_warnings) && x.command == sql::command::query);
   if (what.has(sql_asks_warnings) && (last_.of_warnings == holder::nobody || needs_list))
-    return sql_lost_last();
+    return lost_last();
   return std::nullopt;
 }
 
-std::optional<std::string> sql_session::saved_answer(const sql_request& x) {
+std::optional<std::string> client_session::saved_answer(const request& x) {
   if (
-    x.command != sql_command::query || !x.what.has(sql_shows_warnings)
+    x.command != sql::command::query || !x.what.has(sql_shows_warnings)
     || last_.warnings.empty())
     return std::nullopt;
   answered_itself();
@@ -206,35 +207,35 @@ std::optional<std::string> sql_session::saved_answer(const sql_request& x) {
   return x.what.has(sql_shows_errors) ? filter_sql_rows(result, "Error") : result;
 }
 
-bool sql_session::needs_saved_reader(const sql_request& x) const {
+bool client_session::needs_saved_reader(const request& x) const {
   return (x.what.has(sql_asks_found_rows) && last_.of_found_rows == holder::reader)
          || (x.what.has(sql_asks_warnings) && last_.of_warnings == holder::reader);
 }
 
-bool sql_session::may_read_elsewhere() const {
+bool client_session::may_read_elsewhere() const {
   if (
-    keeps_state() || writer_.keeps_next || writer_.chores.has(sql_chores::audit)
+    keeps_state() || writer_.keeps_next || writer_.chores.has(sql::chores::audit)
     || reads_.needs_master)
     return false;
   if (in_transaction())
-    return (status_ & sql_in_read_only) != 0 && transaction_at_ != sql_side::writer;
+    return (status_ & sql_in_read_only) != 0 && transaction_at_ != sql::side::writer;
   return (status_ & sql_autocommit) != 0 || reads_.is_read_only;
 }
 
-sql_place sql_session::place_of(const sql_request& x) const {
-  if (transaction_at_ == sql_side::reader)
+sql_place client_session::place_of(const request& x) const {
+  if (transaction_at_ == sql::side::reader)
     return place_in_snapshot(x);
   if (!x.is_whole || x.is_bound || !may_read_elsewhere())
     return sql_place::writer;
   if (x.executes() && x.what.is_safe() && !x.what.tables.empty())
     return sql_place::reader;
-  const auto is_neutral = x.what.is_safe() || x.command == sql_command::ping
-                          || (!is_boundary(x.what.verb) && x.what.verb != sql_verb::diagnostics
+  const auto is_neutral = x.what.is_safe() || x.command == sql::command::ping
+                          || (!is_boundary(x.what.verb) && x.what.verb != sql::verb::diagnostics
                               && is_transparent(x.what) && !x.what.has(sql_sets_collation));
   return is_neutral && !in_transaction() ? sql_place::either : sql_place::writer;
 }
 
-sql_place sql_session::place_in_snapshot(const sql_request& x) const {
+sql_place client_session::place_in_snapshot(const request& x) const {
   if (!x.executes() || !may_read_rows(x.what))
     return sql_place::writer;
   return x.what.is_safe() && x.is_whole && !x.is_bound && !reads_.needs_master
@@ -242,17 +243,17 @@ sql_place sql_session::place_in_snapshot(const sql_request& x) const {
            : sql_place::conflict;
 }
 
-sql_reads sql_session::reads_of(const sql_request& x, sql_reads otherwise) const {
+sql_reads client_session::reads_of(const request& x, sql_reads otherwise) const {
   return x.what.hint.value_or(reads_.level.value_or(otherwise));
 }
 
-sql_reports sql_session::reports_for(const sql_connection_state& there) const {
+reports client_session::reports_for(const connection_state& there) const {
   return {there.reports_for_client ? nullptr : &start_.tracking, start_.reads_reports};
 }
 
 // -- after a command
 
-bool sql_session::is_final(const sql_outcome& x) {
+bool client_session::is_final(const sql_outcome& x) {
   constexpr auto interrupted = 1317;
   constexpr auto too_slow = 1969;
   constexpr auto too_slow_for_mysql = 3024;
@@ -265,67 +266,67 @@ bool sql_session::is_final(const sql_outcome& x) {
   });
 }
 
-void sql_session::answered(
-  const sql_request& x, std::string_view payload, const sql_answer& answer,
-  sql_connection_state& there, sql_side side, bool is_small) {
+void client_session::answered(
+  const request& x, std::string_view payload, const sql_answer& answer,
+  connection_state& there, sql::side side, bool is_small) {
   const auto& out = answer.outcome();
-  if (x.command == sql_command::prepare || is_about_prepared(x.command))
+  if (x.command == sql::command::prepare || is_about_prepared(x.command))
     answered_prepared(x, payload, answer, there);
-  if (x.answer == sql_answer_kind::none || x.answer == sql_answer_kind::single)
+  if (x.answer == answer_kind::none || x.answer == answer_kind::single)
     return;
   take_last(x, out, there, side);
   // At the master, a table may be a view that calls functions.
-  const auto may_repeat = x.command == sql_command::query && x.what.is_safe()
-                          && (side == sql_side::reader || x.what.tables.empty())
+  const auto may_repeat = x.command == sql::command::query && x.what.is_safe()
+                          && (side == sql::side::reader || x.what.tables.empty())
                           && is_small && payload.size() <= cause_bytes_max;
   if (out.warnings > 0 && !out.failure && may_repeat)
     last_.cause = payload;
-  if (x.command == sql_command::prepare)
+  if (x.command == sql::command::prepare)
     return;
   // After SET STATEMENT the server reports temporary values, which must not be repeated. If the
   // text may also make lasting changes, the session is pinned, and so repeats nothing.
   has_restored_ = x.what.has(sql_for_itself);
-  if (start_.is_mysql && side == sql_side::writer)
+  if (start_.is_mysql && side == sql::side::writer)
     look_for_time_hint(x, payload);
   if (!has_restored_ || x.what.has(sql_pins))
     take_reports(out, there);
   if (
-    writer_.clock == sql_clock::set_by_client && x.command == sql_command::query
-    && x.what.verb == sql_verb::set && !out.failure)
+    writer_.clock == sql_clock::set_by_client && x.command == sql::command::query
+    && x.what.verb == sql::verb::set && !out.failure)
     look_for_default_time(payload);
   take_transaction(x, out, there, side);
-  if (side == sql_side::reader)
+  if (side == sql::side::reader)
     return;
-  if (x.executes() || x.command == sql_command::fetch) {
+  if (x.executes() || x.command == sql::command::fetch) {
     take_state(x, payload, out);
-    there.is_dirty = there.is_dirty || writer_.chores.has(sql_chores::save);
+    there.is_dirty = there.is_dirty || writer_.chores.has(sql::chores::save);
   }
   if (start_.is_mysql)
     take_mysql_ending(x, out, there);
   else // An error has no status and no reports.
-    writer_.chores.add(sql_chores::report, out.failure || out.has_hidden_changes);
+    writer_.chores.add(sql::chores::report, out.failure || out.has_hidden_changes);
   // A reset would end the locks, but not what else it may have done.
   there.is_spoiled = there.is_spoiled || writer_.is_pinned();
   there.settings = settings_;
 }
 
-void sql_session::answered_itself() {
+void client_session::answered_itself() {
   ++last_.number;
   last_.row_count = 0;
 }
 
-void sql_session::refused(const sql_request& x) {
+void client_session::refused(const request& x) {
   // Otherwise `last_statement` would stand for the one before.
-  prepare_has_failed_ = prepare_has_failed_ || x.command == sql_command::prepare;
+  prepare_has_failed_ = prepare_has_failed_ || x.command == sql::command::prepare;
 }
 
-void sql_session::take_reports(const sql_outcome& out, sql_connection_state& there) {
+void client_session::take_reports(const sql_outcome& out, connection_state& there) {
   if (out.database) {
     there.database = start_.database = *out.database;
     is_name_of_login_ = false;
   }
   if (!out.position.empty()) {
-    position_.demand(sql_position{out.position});
+    position_.demand(sql::position{out.position});
     // A MySQL slave may have a transaction without an earlier one whose GTID was lost.
     position_is_known_ = position_is_known_ || !start_.is_mysql;
   }
@@ -348,7 +349,7 @@ void sql_session::take_reports(const sql_outcome& out, sql_connection_state& the
   take_settings();
 }
 
-void sql_session::take_settings() {
+void client_session::take_settings() {
   const auto isolation
     = settings_.get(start_.is_mysql ? "transaction_isolation" : "tx_isolation");
   syntax_.charset = pairs_of(settings_.get("character_set_client"));
@@ -363,7 +364,7 @@ void sql_session::take_settings() {
     = isolation == "SERIALIZABLE" || settings_.get("sql_auto_is_null") == "ON";
 }
 
-void sql_session::take_status(std::uint16_t status, sql_connection_state& there) {
+void client_session::take_status(std::uint16_t status, connection_state& there) {
   if (in_transaction() && (status & sql_in_transaction) == 0)
     abort_transaction();
   status_ = status & lasting_status;
@@ -376,32 +377,31 @@ void sql_session::take_status(std::uint16_t status, sql_connection_state& there)
   there.transaction = in_transaction() ? transaction_ : 0;
 }
 
-void sql_session::abort_transaction() {
+void client_session::abort_transaction() {
   status_ &= static_cast<std::uint16_t>(~(sql_in_transaction | sql_in_read_only));
   ++transaction_;
   transaction_at_.reset();
 }
 
-void sql_session::take_transaction(
-  const sql_request& x, const sql_outcome& out, sql_connection_state& there,
-  sql_side side) {
+void client_session::take_transaction(
+  const request& x, const sql_outcome& out, connection_state& there, sql::side side) {
   const auto& what = x.what;
   const auto ends = x.executes() && is_boundary(what.verb) && !out.failure;
   // AND CHAIN keeps what SET TRANSACTION has chosen.
   const auto is_special = writer_.keeps_next || what.has(sql_takes_snapshot)
-                          || (what.verb != sql_verb::begin && ends);
+                          || (what.verb != sql::verb::begin && ends);
   if (ends)
     abort_transaction();
   if (out.has_status)
     take_status(out.status, there);
   // Until the chore has asked: a failed statement may have begun a transaction.
-  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql_side::writer)
+  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql::side::writer)
     take_status(status_ | sql_in_transaction, there);
-  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql_side::reader)
+  if (out.failure && (status_ & sql_autocommit) == 0 && side == sql::side::reader)
     take_status(status_ | sql_in_transaction | sql_in_read_only, there);
   if (!x.executes())
     return;
-  const auto decides = side == sql_side::reader
+  const auto decides = side == sql::side::reader
                          ? reads_.has_snapshots && may_read_rows(what)
                          : is_special || (reads_.has_snapshots && may_read_rows(what));
   if (in_transaction() && !transaction_at_ && decides)
@@ -409,28 +409,28 @@ void sql_session::take_transaction(
   // A statement without InnoDB tables does not use it up.
   writer_.keeps_next
     = (what.has(sql_for_next) && !out.failure)
-      || (writer_.keeps_next && !ends && !in_transaction() && what.verb != sql_verb::write);
+      || (writer_.keeps_next && !ends && !in_transaction() && what.verb != sql::verb::write);
 }
 
-void sql_session::take_state(
-  const sql_request& x, std::string_view payload, const sql_outcome& out) {
+void client_session::take_state(
+  const request& x, std::string_view payload, const sql_outcome& out) {
   const auto& what = x.what;
   if (out.insert_id != 0)
     insert_id_ = out.insert_id;
-  writer_.chores.add(sql_chores::save, !is_transparent(what));
-  const auto is_explained = (what.verb == sql_verb::set && !what.has(sql_calls_routine))
-                            || what.verb == sql_verb::use || what.has(sql_for_itself);
+  writer_.chores.add(sql::chores::save, !is_transparent(what));
+  const auto is_explained = (what.verb == sql::verb::set && !what.has(sql_calls_routine))
+                            || what.verb == sql::verb::use || what.has(sql_for_itself);
   if (what.has(sql_pins | sql_last_value) || (out.changed_session && !is_explained))
     pin();
   if (what.has(sql_sets_role))
-    writer_.pinned = sql_pin::for_good;
+    writer_.pinned = sql::pin::for_good;
   writer_.chores.add(
-    sql_chores::audit,
+    sql::chores::audit,
     out.has_hidden_changes || what.has(sql_for_itself)
       || (what.has(sql_calls_routine) && (out.failure || what.has(sql_asks_tracking))));
-  writer_.chores.add(sql_chores::report, what.has(sql_for_itself | sql_sets_collation));
+  writer_.chores.add(sql::chores::report, what.has(sql_for_itself | sql_sets_collation));
   writer_.chores.add(
-    sql_chores::results,
+    sql::chores::results,
     what.has(sql_sets_collation)
       || (what.has(sql_asks_tracking) && !what.is_within_transaction()));
   if (what.has(sql_next_value))
@@ -450,17 +450,17 @@ void sql_session::take_state(
     take_settings();
   }
   if (what.has(sql_asks_tracking) && !what.is_within_transaction()) {
-    writer_.chores.add(sql_chores::tracking);
+    writer_.chores.add(sql::chores::tracking);
     if (!out.failure)
       writer_.unreported = read_sql_assigned(text_of(x, payload), syntax_);
-    if (what.verb != sql_verb::set)
+    if (what.verb != sql::verb::set)
       pin();
   }
   take_locks(x, payload, out.failure.has_value());
 }
 
-void sql_session::take_locks(
-  const sql_request& x, std::string_view payload, bool has_failed) {
+void client_session::take_locks(
+  const request& x, std::string_view payload, bool has_failed) {
   if (x.what.has(sql_locks_tables) && (!has_failed || x.what.has(sql_many)))
     writer_.locks.has_tables = true;
   else if (x.what.has(sql_unlocks_tables) && !has_failed)
@@ -469,7 +469,7 @@ void sql_session::take_locks(
     const auto* prepared = prepared_of(x);
     const auto calls = read_sql_lock_calls(
       text_of(x, payload), prepared != nullptr ? prepared->syntax : syntax_,
-      prepared != nullptr && !x.is_bound ? sql_text_parameters(payload, *prepared)
+      prepared != nullptr && !x.is_bound ? text_parameters(payload, *prepared)
                                          : std::vector<std::string>{});
     // With a condition, it may not have been called.
     const auto has_released = calls.releases_all && !has_failed && x.what.tables.empty();
@@ -481,29 +481,28 @@ void sql_session::take_locks(
       writer_.locks.names.clear();
     }
   }
-  writer_.chores.remove(sql_chores::locks);
+  writer_.chores.remove(sql::chores::locks);
   writer_.chores.add(
-    sql_chores::locks,
+    sql::chores::locks,
     !writer_.locks.names.empty() && x.what.has(sql_named_lock | sql_calls_routine));
 }
 
-void sql_session::take_last(
-  const sql_request& x, const sql_outcome& out, sql_connection_state& there,
-  sql_side side) {
+void client_session::take_last(
+  const request& x, const sql_outcome& out, connection_state& there, sql::side side) {
   const auto& what = x.what;
   there.last_statement = ++last_.number;
   last_.row_count = out.row_count;
   // At MySQL each statement removes the warnings, and other commands repeat their number.
-  const auto is_statement = x.executes() || x.command == sql_command::prepare;
+  const auto is_statement = x.executes() || x.command == sql::command::prepare;
   const auto clears = start_.is_mysql ? is_statement : what.clears_warnings();
   const auto has_warnings
     = out.failure
-      || (out.warnings > 0 && (!start_.is_mysql || is_statement || x.command == sql_command::fetch));
-  const auto is_list = what.verb == sql_verb::diagnostics && !out.failure;
+      || (out.warnings > 0 && (!start_.is_mysql || is_statement || x.command == sql::command::fetch));
+  const auto is_list = what.verb == sql::verb::diagnostics && !out.failure;
   // Only the connection knows whether another statement has removed its warnings.
   const auto is_held_elsewhere = last_.of_warnings != holder_of(side);
   const auto may_clear = !start_.is_mysql && !is_transparent(what)
-                         && what.verb != sql_verb::select && what.verb != sql_verb::set
+                         && what.verb != sql::verb::select && what.verb != sql::verb::set
                          && is_held_elsewhere && !what.has(sql_asks_warnings)
                          && (!what.has(sql_defines_database) || what.has(sql_many));
   const auto had_warnings
@@ -519,19 +518,19 @@ void sql_session::take_last(
   }
   if (
     !x.executes() || (start_.is_mysql && out.failure)
-    || !(what.has(sql_selects | sql_calls_routine) || what.verb == sql_verb::show))
+    || !(what.has(sql_selects | sql_calls_routine) || what.verb == sql::verb::show))
     return;
   there.last_select = last_.select = last_.number;
   last_.found_rows = out.rows;
-  const auto is_counted = what.verb == sql_verb::select && !out.failure && !x.is_bound
+  const auto is_counted = what.verb == sql::verb::select && !out.failure && !x.is_bound
                           && !what.has(sql_counts_otherwise);
   last_.of_found_rows = is_counted ? holder::session : holder_of(side);
 }
 
-void sql_session::answered_prepared(
-  const sql_request& x, std::string_view payload, const sql_answer& answer,
-  sql_connection_state& there) {
-  if (x.command == sql_command::prepare) {
+void client_session::answered_prepared(
+  const request& x, std::string_view payload, const sql_answer& answer,
+  connection_state& there) {
+  if (x.command == sql::command::prepare) {
     prepare_has_failed_ = answer.outcome().failure.has_value();
     if (prepare_has_failed_)
       return;
@@ -552,51 +551,51 @@ void sql_session::answered_prepared(
   constexpr auto last_row_sent = 0x80;
   const auto flags = answer.outcome().status;
   const auto has_rows = (flags & sql_has_cursor) != 0 && (flags & last_row_sent) == 0;
-  if (x.command == sql_command::long_data || has_rows)
+  if (x.command == sql::command::long_data || has_rows)
     writer_.unfinished.insert(x.prepared);
   else if (!text_of(x, payload).empty())
     writer_.unfinished.erase(x.prepared);
 }
 
-void sql_session::closed_statement(std::uint32_t number) {
+void client_session::closed_statement(std::uint32_t number) {
   if (const auto closed = prepared_.extract(number))
     prepared_bytes_ -= sql_bytes_of(closed.mapped());
   writer_.unfinished.erase(number);
 }
 
-void sql_session::has_seen(const sql_position& x) {
+void client_session::has_seen(const sql::position& x) {
   if (!std::exchange(position_is_known_, true))
     position_ = x;
 }
 
 // -- resets and losses
 
-void sql_session::reset() {
+void client_session::reset() {
   start_.tracking = first_tracking_;
-  auto fresh = sql_session{std::move(start_)};
+  auto fresh = client_session{std::move(start_)};
   fresh.id_ = id_ + id_step;
   fresh.is_name_of_login_ = false;
   fresh.last_prepared_ = last_prepared_;
   fresh.position_ = std::move(position_);
   fresh.position_is_known_ = position_is_known_;
-  if (writer_.pinned == sql_pin::for_good)
-    fresh.writer_.pinned = sql_pin::for_good;
+  if (writer_.pinned == sql::pin::for_good)
+    fresh.writer_.pinned = sql::pin::for_good;
   *this = std::move(fresh);
 }
 
-void sql_session::gave_up(sql_side side) {
-  if (side == sql_side::reader)
+void client_session::gave_up(sql::side side) {
+  if (side == sql::side::reader)
     return;
   if (sequence_ != sequence_value::none)
     sequence_ = sequence_value::lost;
   routines_.clear();
 }
 
-void sql_session::lost(sql_side side, bool sent) {
+void client_session::lost(sql::side side, bool sent) {
   for (auto* each : {&last_.of_found_rows, &last_.of_warnings})
     if (*each == holder_of(side))
       *each = holder::nobody;
-  if (side == sql_side::reader) {
+  if (side == sql::side::reader) {
     if (transaction_at_ == side)
       abort_transaction();
     return;
@@ -608,7 +607,7 @@ void sql_session::lost(sql_side side, bool sent) {
 }
 
 /// Whether it may be executed twice, if there is no transaction.
-bool sql_session::is_repeatable(const sql_request& x) const {
+bool client_session::is_repeatable(const request& x) const {
   if (!x.is_whole)
     return false;
   // Without autocommit, what it has begun is rolled back.
@@ -616,14 +615,13 @@ bool sql_session::is_repeatable(const sql_request& x) const {
          || ((status_ & sql_autocommit) == 0 && x.what.is_within_transaction());
 }
 
-sql_recovery
-sql_session::after_loss(const sql_request& x, bool sent, sql_side side) const {
-  using enum sql_recovery;
-  if (side == sql_side::reader) // Slaves execute no writes.
+recovery client_session::after_loss(const request& x, bool sent, sql::side side) const {
+  using enum recovery;
+  if (side == sql::side::reader) // Slaves execute no writes.
     return transaction_at_ == side ? lost_transaction : repeat;
   if (keeps_state())
     return lost_session;
-  if (in_transaction() && x.what.verb == sql_verb::rollback)
+  if (in_transaction() && x.what.verb == sql::verb::rollback)
     return repeat; // It is rolled back already.
   if (in_transaction())
     return sent && x.executes() && !x.what.is_within_transaction()
@@ -635,39 +633,37 @@ sql_session::after_loss(const sql_request& x, bool sent, sql_side side) const {
   return writer_.keeps_next ? lost_transaction : repeat;
 }
 
-sql_recovery
-sql_session::after_read_only(const sql_request& x, const sql_outcome& out) const {
+recovery client_session::after_read_only(const request& x, const sql_outcome& out) const {
   // Only a result before the error has a status.
   const auto may_have_effect
     = x.executes() && (out.has_status || may_commit_parts(x.what));
-  const auto result = after_loss(x, may_have_effect, sql_side::writer);
+  const auto result = after_loss(x, may_have_effect, sql::side::writer);
   // The client has sent all of a long statement already, and will not do so again.
-  return result == sql_recovery::repeat && !x.is_whole ? sql_recovery::lost_transaction
-                                                       : result;
+  return result == recovery::repeat && !x.is_whole ? recovery::lost_transaction : result;
 }
 
 // -- facts
 
-bool sql_session::is_attached() const {
+bool client_session::is_attached() const {
   return sequence_ == sequence_value::present || !routines_.empty()
          || last_.of_warnings == holder::writer;
 }
 
-std::optional<std::chrono::seconds> sql_session::timeout(std::string_view name) const {
+std::optional<std::chrono::seconds> client_session::timeout(std::string_view name) const {
   const auto value = settings_.get(name);
   if (value.empty())
     return std::nullopt;
   return std::chrono::seconds{parse_sql_number<std::int64_t>(value).value_or(0)};
 }
 
-std::string sql_session::welcome(std::uint8_t number) const {
+std::string client_session::welcome(std::uint8_t number) const {
   if (start_.database.empty() || !start_.tracking.database || !start_.reads_reports)
-    return sql_ok_packet(number, status_);
+    return ok_packet(number, status_);
   auto name = std::string{};
   auto changes = std::string{'\1'};
   put_sql_text(name, start_.database);
   put_sql_text(changes, name);
-  return sql_ok_packet(number, status_ | sql_session_changed, changes);
+  return ok_packet(number, status_ | sql_session_changed, changes);
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -33,19 +33,19 @@
 #include <utility>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Begins the hint that gives one write at MySQL its time.
-constexpr auto sql_time_hint = std::string_view{"/*+ SET_VAR(timestamp="};
+constexpr auto time_hint = std::string_view{"/*+ SET_VAR(timestamp="};
 
 /// One of the two connections of a session.
-enum class sql_side : std::uint8_t { reader, writer };
+enum class side : std::uint8_t { reader, writer };
 
 /// What a connection to a server has of a session.
-struct sql_connection_state {
+struct connection_state {
   std::uint64_t session = 0; ///< Whose state it is.
   std::string database;
-  sql_settings settings;            ///< Empty: the server's defaults.
+  sql::settings settings;           ///< Empty: the server's defaults.
   std::uint64_t insert_id = 0;      ///< The value of LAST_INSERT_ID().
   std::uint64_t transaction = 0;    ///< The session's number of it. 0: none is open.
   std::uint64_t last_statement = 0; ///< The session's number of it. 0: one of troupe.
@@ -53,7 +53,7 @@ struct sql_connection_state {
   std::string login_results{}; ///< `character_set_results` after the login, if known.
   std::optional<std::string>
     login_names{}; ///< The same for MySQL, as `SET NAMES` takes it.
-  sql_statements_there statements{};
+  statements_there statements{};
   bool is_new = true;              ///< It has the present global settings.
   bool is_writable = false;        ///< It has seen that its server is not read-only.
   bool reports_changes = false;    ///< The server reports all that troupe needs.
@@ -78,22 +78,22 @@ struct sql_connection_state {
 };
 
 /// A command of a client, and what is known about it.
-struct sql_request {
-  sql_command command = sql_command::ping;
+struct request {
+  sql::command command = sql::command::ping;
   sql_statement what{};
-  sql_answer_kind answer = sql_answer_kind::result;
+  answer_kind answer = answer_kind::result;
   std::uint32_t prepared = 0; ///< The client's number of the statement.
   bool is_whole = true;       ///< Otherwise it is too long to be repeated.
   bool is_bound = false;      ///< The server keeps rows or parameters of it.
 
   /// Filled in by the caller:
   bool lacks_database = false; ///< The current one does not exist any more.
-  std::optional<sql_process_list> clients{};
+  std::optional<process_list> clients{};
   bool has_plain_tables = false; ///< None of them is a view that calls a routine.
 
   [[nodiscard]] bool executes() const {
-    return command == sql_command::query || command == sql_command::execute
-           || command == sql_command::execute_bulk;
+    return command == sql::command::query || command == sql::command::execute
+           || command == sql::command::execute_bulk;
   }
 };
 
@@ -133,15 +133,15 @@ struct sql_step {
   };
   kind what{};
   std::string payload;
-  sql_answer_kind answer = sql_answer_kind::result;
+  answer_kind answer = answer_kind::result;
   std::uint32_t statement = 0; ///< The client's number.
-  std::size_t rewritten = 0;   ///< As in `sql_prepared_there`.
-  sql_settings settings{};     ///< That the connection has afterwards.
+  std::size_t rewritten = 0;   ///< As in `prepared_there`.
+  sql::settings settings{};    ///< That the connection has afterwards.
   bool saves = false;          ///< As for `next_chore`.
 };
 
 /// What follows when the connection of a request is lost.
-enum class sql_recovery : std::uint8_t {
+enum class recovery : std::uint8_t {
   repeat,           ///< Another connection executes it.
   lost_transaction, ///< The client can repeat its transaction.
   unknown_outcome,  ///< It may have been executed.
@@ -149,18 +149,18 @@ enum class sql_recovery : std::uint8_t {
 };
 
 /// What a session begins with.
-struct sql_session_start {
+struct session_start {
   std::uint32_t client = 0; ///< Its number, which is not 0.
   std::string database{};
   bool takes_many = false;
   bool reads_reports = false; ///< The client has CLIENT_SESSION_TRACK.
-  sql_tracking tracking{};
-  std::uint32_t version = sql_syntax{}.version;
+  sql::tracking tracking{};
+  std::uint32_t version = syntax{}.version;
   bool is_mysql = false;
 };
 
 /// What a client can ask about its last statements, apart from any connection.
-struct sql_last_answer {
+struct last_answer {
   std::int64_t row_count = 0;
   std::optional<std::uint64_t> found_rows = 0; ///< None: only a connection knows them.
 
@@ -168,86 +168,84 @@ struct sql_last_answer {
   std::optional<std::string> warnings = std::string{};
 };
 
-class sql_session {
+class client_session {
 public:
-  explicit sql_session(sql_session_start start);
+  explicit client_session(session_start start);
 
   /// Classifies a command. `payload` is only its beginning unless `is_whole`.
-  [[nodiscard]] sql_request read(std::string_view payload, bool is_whole = true) const;
+  [[nodiscard]] request read(std::string_view payload, bool is_whole = true) const;
 
   /// The error that answers it without a server, if there is one.
-  [[nodiscard]] std::optional<sql_error> refusal(const sql_request& x);
+  [[nodiscard]] std::optional<sql_error> refusal(const request& x);
 
   /// The answer to SHOW WARNINGS or ERRORS, if no connection has them any more.
-  [[nodiscard]] std::optional<std::string> saved_answer(const sql_request& x);
+  [[nodiscard]] std::optional<std::string> saved_answer(const request& x);
 
-  [[nodiscard]] sql_place place_of(const sql_request& x) const;
+  [[nodiscard]] sql_place place_of(const request& x) const;
 
   /// The level that the statement or the session has asked for.
-  [[nodiscard]] sql_reads reads_of(const sql_request& x, sql_reads otherwise) const;
+  [[nodiscard]] sql_reads reads_of(const request& x, sql_reads otherwise) const;
 
   /// Takes over a connection that may have the state of another session. Call it before
   /// `next_step`.
-  void adopt(sql_connection_state& there) const;
+  void adopt(connection_state& there) const;
 
   /// Returns the next step on a connection; none if it is ready.
   [[nodiscard]] std::optional<sql_step>
-  next_step(const sql_request& x, sql_connection_state& there, sql_side side) const;
+  next_step(const request& x, connection_state& there, sql::side side) const;
 
   /// Returns what has to be done between two commands; none if nothing.
   /// @param saves the connection must keep nothing that the session may need.
   [[nodiscard]] std::optional<sql_step>
-  next_chore(const sql_connection_state& there, sql_side side, bool saves) const;
+  next_chore(const connection_state& there, sql::side side, bool saves) const;
 
   /// Whether it asks about a statement that only the connection to a slave knows.
-  [[nodiscard]] bool needs_saved_reader(const sql_request& x) const;
+  [[nodiscard]] bool needs_saved_reader(const request& x) const;
 
   /// A step has succeeded, or a chore has ended. `bytes` is its answer.
   void stepped(
     const sql_step& x, const sql_answer& answer, std::string_view bytes,
-    sql_connection_state& there, sql_side side);
+    connection_state& there, sql::side side);
 
   /// Makes the payload of a request fit for a connection that needs no further step. None:
   /// it fits as it is.
-  [[nodiscard]] std::optional<std::string> payload_there(
-    const sql_request& x, std::string_view payload, sql_connection_state& there);
+  [[nodiscard]] std::optional<std::string>
+  payload_there(const request& x, std::string_view payload, connection_state& there);
 
   /// The reports that the client gets with the answer.
-  [[nodiscard]] sql_reports reports_for(const sql_connection_state& there) const;
+  [[nodiscard]] reports reports_for(const connection_state& there) const;
 
   /// Whether the client may get this outcome from a slave.
   [[nodiscard]] static bool is_final(const sql_outcome& x);
 
   /// The request has been answered. `is_small`: troupe could keep the answer.
   void answered(
-    const sql_request& x, std::string_view payload, const sql_answer& answer,
-    sql_connection_state& there, sql_side side, bool is_small = true);
+    const request& x, std::string_view payload, const sql_answer& answer,
+    connection_state& there, sql::side side, bool is_small = true);
 
   /// troupe has answered a command itself, with an OK.
   void answered_itself();
 
   /// troupe has answered a command itself, with an error.
-  void refused(const sql_request& x);
+  void refused(const request& x);
   void closed_statement(std::uint32_t number);
 
   /// Forgets everything but the database, a role and its own writes.
   void reset();
 
   /// Another client has the connection. It was saved, if that was needed.
-  void gave_up(sql_side side);
+  void gave_up(sql::side side);
 
   /// The session does not have this connection any more, and what it has kept.
   /// @param sent as for `after_loss`.
-  void lost(sql_side side, bool sent);
+  void lost(sql::side side, bool sent);
 
   /// Call it before `lost`.
   /// @param sent the server may have executed the request.
-  [[nodiscard]] sql_recovery
-  after_loss(const sql_request& x, bool sent, sql_side side) const;
+  [[nodiscard]] recovery after_loss(const request& x, bool sent, sql::side side) const;
 
   /// As `after_loss`, if the master has answered that it is read-only.
-  [[nodiscard]] sql_recovery
-  after_read_only(const sql_request& x, const sql_outcome& out) const;
+  [[nodiscard]] recovery after_read_only(const request& x, const sql_outcome& out) const;
 
   /// The chores roll it back.
   void abort_transaction();
@@ -257,7 +255,7 @@ public:
   void set_takes_many(bool x) { start_.takes_many = x; }
 
   /// The master has these transactions, and with them all of the client.
-  void has_seen(const sql_position& x);
+  void has_seen(const sql::position& x);
 
   [[nodiscard]] bool in_transaction() const {
     return (status_ & sql_in_transaction) != 0;
@@ -277,7 +275,7 @@ public:
 
   /// Whether a trigger, view or routine may have left something on the writer.
   [[nodiscard]] bool may_hide_state() const {
-    return writer_.chores.has(sql_chores::save);
+    return writer_.chores.has(sql::chores::save);
   }
 
   /// An audit has released a lock that troupe did not know of.
@@ -297,10 +295,10 @@ public:
 
   /// The text of a statement. Empty for other commands.
   [[nodiscard]] std::string_view
-  text_of(const sql_request& x, std::string_view payload) const;
+  text_of(const request& x, std::string_view payload) const;
 
   /// The database in which its names are.
-  [[nodiscard]] const std::string& database_of(const sql_request& x) const;
+  [[nodiscard]] const std::string& database_of(const request& x) const;
 
   /// A variable such as `wait_timeout`. None unless the session has set it.
   [[nodiscard]] std::optional<std::chrono::seconds> timeout(std::string_view name) const;
@@ -309,11 +307,11 @@ public:
   [[nodiscard]] std::string welcome(std::uint8_t number) const;
 
   [[nodiscard]] std::uint16_t status() const { return status_; }
-  [[nodiscard]] const sql_syntax& syntax() const { return syntax_; }
+  [[nodiscard]] const sql::syntax& syntax() const { return syntax_; }
   [[nodiscard]] const std::string& database() const { return start_.database; }
 
   /// The client's own writes. Null if they are not known.
-  [[nodiscard]] const sql_position* position() const {
+  [[nodiscard]] const sql::position* position() const {
     return position_is_known_ ? &position_ : nullptr;
   }
 
@@ -321,20 +319,20 @@ public:
 
   /// Takes the settings of the session that the client has used last.
   /// @pre neither has a chore.
-  void follow(const sql_session& other);
+  void follow(const client_session& other);
 
   /// The next command is executed in this database.
   void use(std::string_view name);
 
   /// Prepares a statement when it is first executed here.
-  void share(std::uint32_t number, sql_prepared statement);
+  void share(std::uint32_t number, sql::prepared statement);
 
-  [[nodiscard]] sql_last_answer last_answer() const;
-  void take_over(const sql_last_answer& x);
+  [[nodiscard]] sql::last_answer last_answer() const;
+  void take_over(const sql::last_answer& x);
 
   /// Null if there is none.
-  [[nodiscard]] const sql_prepared* prepared(std::uint32_t number) const;
-  [[nodiscard]] const sql_settings& settings() const { return settings_; }
+  [[nodiscard]] const sql::prepared* prepared(std::uint32_t number) const;
+  [[nodiscard]] const sql::settings& settings() const { return settings_; }
   [[nodiscard]] bool takes_many() const { return start_.takes_many; }
   [[nodiscard]] bool has_table_locks() const { return writer_.locks.has_tables; }
 
@@ -375,98 +373,95 @@ private:
     std::string cause{}; ///< A read that gives these warnings again, as a payload.
   };
 
-  [[nodiscard]] static holder holder_of(sql_side x) {
-    return x == sql_side::reader ? holder::reader : holder::writer;
+  [[nodiscard]] static holder holder_of(sql::side x) {
+    return x == sql::side::reader ? holder::reader : holder::writer;
   }
 
   // In session.cpp:
-  [[nodiscard]] bool is_repeatable(const sql_request& x) const;
+  [[nodiscard]] bool is_repeatable(const request& x) const;
   [[nodiscard]] bool may_read_elsewhere() const;
-  [[nodiscard]] sql_place place_in_snapshot(const sql_request& x) const;
-  [[nodiscard]] const sql_prepared* prepared_of(const sql_request& x) const;
-  void take_reports(const sql_outcome& out, sql_connection_state& there);
+  [[nodiscard]] sql_place place_in_snapshot(const request& x) const;
+  [[nodiscard]] const sql::prepared* prepared_of(const request& x) const;
+  void take_reports(const sql_outcome& out, connection_state& there);
   void take_settings();
-  void take_status(std::uint16_t status, sql_connection_state& there);
+  void take_status(std::uint16_t status, connection_state& there);
   void take_transaction(
-    const sql_request& x, const sql_outcome& out, sql_connection_state& there,
-    sql_side side);
-  void take_state(const sql_request& x, std::string_view payload, const sql_outcome& out);
-  void take_locks(const sql_request& x, std::string_view payload, bool has_failed);
+    const request& x, const sql_outcome& out, connection_state& there, sql::side side);
+  void take_state(const request& x, std::string_view payload, const sql_outcome& out);
+  void take_locks(const request& x, std::string_view payload, bool has_failed);
   void take_last(
-    const sql_request& x, const sql_outcome& out, sql_connection_state& there,
-    sql_side side);
+    const request& x, const sql_outcome& out, connection_state& there, sql::side side);
   void answered_prepared(
-    const sql_request& x, std::string_view payload, const sql_answer& answer,
-    sql_connection_state& there);
+    const request& x, std::string_view payload, const sql_answer& answer,
+    connection_state& there);
 
   // In session_sharing.cpp:
   void take_local_setting(const std::string& name);
 
   // In session_steps.cpp:
   [[nodiscard]] std::optional<sql_step>
-  first_step(const sql_connection_state& there, sql_side side) const;
+  first_step(const connection_state& there, sql::side side) const;
   [[nodiscard]] std::optional<sql_step> context_step(
-    const sql_request& x, sql_settings wanted, const std::string& wanted_database,
-    sql_connection_state& there, sql_side side) const;
+    const request& x, sql::settings wanted, const std::string& wanted_database,
+    connection_state& there, sql::side side) const;
   [[nodiscard]] std::optional<sql_step>
-  prepare_step(const sql_request& x, sql_connection_state& there, sql_side side) const;
+  prepare_step(const request& x, connection_state& there, sql::side side) const;
   [[nodiscard]] std::optional<sql_step>
-  last_step(const sql_request& x, const sql_connection_state& there, sql_side side) const;
+  last_step(const request& x, const connection_state& there, sql::side side) const;
   [[nodiscard]] std::optional<sql_step> question(bool saves) const;
-  [[nodiscard]] std::optional<std::string> rewritten(
-    const sql_request& x, std::string_view text, const sql_connection_state& there) const;
-  [[nodiscard]] bool has_stale_transaction(const sql_connection_state& there) const;
-  void take_rows(
-    const sql_step& x, const std::vector<sql_row>& rows, sql_connection_state& there);
-  void take_results(const sql_step& x, const sql_row& row, sql_connection_state& there);
+  [[nodiscard]] std::optional<std::string>
+  rewritten(const request& x, std::string_view text, const connection_state& there) const;
+  [[nodiscard]] bool has_stale_transaction(const connection_state& there) const;
+  void
+  take_rows(const sql_step& x, const std::vector<sql_row>& rows, connection_state& there);
+  void take_results(const sql_step& x, const sql_row& row, connection_state& there);
   /// For a step that asks for rows.
   void take_answer(
-    const sql_step& x, std::string_view bytes, sql_connection_state& there,
-    sql_side side);
+    const sql_step& x, std::string_view bytes, connection_state& there, sql::side side);
   void take_warnings(std::string_view bytes);
-  void chore_failed(sql_connection_state& there, sql_side side);
+  void chore_failed(connection_state& there, sql::side side);
   [[nodiscard]] std::optional<sql_step>
-  own_chore(const sql_connection_state& there, sql_side side, bool saves) const;
-  [[nodiscard]] sql_step login_step(const sql_connection_state& there) const;
-  [[nodiscard]] std::string all_reports(const sql_connection_state& there) const;
+  own_chore(const connection_state& there, sql::side side, bool saves) const;
+  [[nodiscard]] sql_step login_step(const connection_state& there) const;
+  [[nodiscard]] std::string all_reports(const connection_state& there) const;
   [[nodiscard]] static sql_step warnings_step();
-  void take_report(const sql_outcome& out, sql_connection_state& there);
+  void take_report(const sql_outcome& out, connection_state& there);
 
   // In session_mysql.cpp. `next` is what would follow otherwise.
   [[nodiscard]] std::optional<sql_step>
-  mysql_step(const sql_request& x, std::optional<sql_step> next, sql_side side) const;
-  void look_for_time_hint(const sql_request& x, std::string_view payload);
+  mysql_step(const request& x, std::optional<sql_step> next, sql::side side) const;
+  void look_for_time_hint(const request& x, std::string_view payload);
   void look_for_default_time(std::string_view payload);
   [[nodiscard]] std::optional<sql_step> mysql_chore(
-    const sql_connection_state& there, std::optional<sql_step> next, sql_side side,
+    const connection_state& there, std::optional<sql_step> next, sql::side side,
     bool saves) const;
   void take_mysql_ending(
-    const sql_request& x, const sql_outcome& out, const sql_connection_state& there);
-  void take_late_reports(const sql_outcome& out, sql_connection_state& there);
+    const request& x, const sql_outcome& out, const connection_state& there);
+  void take_late_reports(const sql_outcome& out, connection_state& there);
 
-  sql_session_start start_; // With the present values.
-  sql_tracking first_tracking_;
+  session_start start_; // With the present values.
+  tracking first_tracking_;
   std::uint64_t id_;
   bool is_name_of_login_ = true; // The database is in the character set of the client.
-  sql_settings settings_;        // Empty until a server has reported them.
+  sql::settings settings_;       // Empty until a server has reported them.
   std::uint16_t status_ = sql_autocommit;
-  std::map<std::uint32_t, sql_prepared> prepared_;
+  std::map<std::uint32_t, sql::prepared> prepared_;
   std::size_t prepared_bytes_ = 0;
   std::uint32_t last_prepared_ = 0;
   bool prepare_has_failed_ = false;
   last_statements last_;
   std::uint64_t insert_id_ = 0; // A guess until the writer is saved.
-  sql_position position_;
+  sql::position position_;
   bool position_is_known_ = true;
 
   // What follows from `settings_` and `status_`:
-  sql_syntax syntax_;
+  sql::syntax syntax_;
   read_rules reads_;
 
-  std::uint64_t transaction_ = 1;          // The number of the present or next one.
-  std::optional<sql_side> transaction_at_; // Where it reads, once that is decided.
+  std::uint64_t transaction_ = 1;           // The number of the present or next one.
+  std::optional<sql::side> transaction_at_; // Where it reads, once that is decided.
 
-  sql_writer_state writer_;
+  writer_state writer_;
   std::string local_setting_;
   std::vector<std::uint64_t> routines_;
   sequence_value sequence_ = sequence_value::none;
@@ -474,4 +469,4 @@ private:
   bool has_restored_ = false; // The next report has what SET STATEMENT has restored.
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,9 +4,9 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-void sql_session::follow(const sql_session& other) {
+void client_session::follow(const client_session& other) {
   constexpr auto of_settings
     = std::uint16_t{sql_autocommit | sql_no_escapes | sql_ansi_quotes};
   // The client may have written here before a reset.
@@ -23,26 +23,26 @@ void sql_session::follow(const sql_session& other) {
   prepare_has_failed_ = other.prepare_has_failed_;
 }
 
-void sql_session::use(std::string_view name) {
+void client_session::use(std::string_view name) {
   if (start_.database == name)
     return;
   start_.database = name;
   is_name_of_login_ = false;
 }
 
-void sql_session::share(std::uint32_t number, sql_prepared statement) {
+void client_session::share(std::uint32_t number, sql::prepared statement) {
   closed_statement(number);
   prepared_bytes_ += sql_bytes_of(statement);
   prepared_.emplace(number, std::move(statement));
 }
 
-const sql_prepared* sql_session::prepared(std::uint32_t number) const {
+const sql::prepared* client_session::prepared(std::uint32_t number) const {
   const auto found = prepared_.find(number);
   return found == prepared_.end() ? nullptr : &found->second;
 }
 
-sql_last_answer sql_session::last_answer() const {
-  auto result = sql_last_answer{last_.row_count, std::nullopt, std::nullopt};
+sql::last_answer client_session::last_answer() const {
+  auto result = sql::last_answer{last_.row_count, std::nullopt, std::nullopt};
   if (last_.of_found_rows == holder::session)
     result.found_rows = last_.found_rows;
   if (last_.of_warnings == holder::session)
@@ -50,7 +50,7 @@ sql_last_answer sql_session::last_answer() const {
   return result;
 }
 
-void sql_session::take_over(const sql_last_answer& x) {
+void client_session::take_over(const sql::last_answer& x) {
   ++last_.number; // So no connection has executed the last statement.
   last_.select = 0;
   last_.row_count = x.row_count;
@@ -62,7 +62,7 @@ void sql_session::take_over(const sql_last_answer& x) {
     last_.of_warnings = holder::nobody;
 }
 
-void sql_session::take_local_setting(const std::string& name) {
+void client_session::take_local_setting(const std::string& name) {
   pin();
   if (name == "timestamp")
     writer_.clock = sql_clock::set_by_client;
@@ -70,4 +70,4 @@ void sql_session::take_local_setting(const std::string& name) {
     local_setting_ = name;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

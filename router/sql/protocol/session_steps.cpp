@@ -2,9 +2,9 @@
 //
 // Each query has a LIMIT, because the session may have set `sql_select_limit`.
 
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/rewrite.hpp"
 #include "router/sql/protocol/session.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -12,7 +12,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -44,7 +44,7 @@ constexpr auto count_objects = std::string_view{
   "+ (SELECT SUM(variable_value) FROM information_schema.session_status WHERE variable_name "
   "IN ('COM_CREATE_TEMPORARY_TABLE', 'COM_PREPARE_SQL', 'COM_EXECUTE_IMMEDIATE'))"};
 
-// The executor has looked for variables by `sql_mysql_hidden_query`.
+// The executor has looked for variables by `mysql_hidden_query`.
 constexpr auto mysql_audit
   = "SELECT LAST_INSERT_ID() AS id, 0 AS hidden, RELEASE_ALL_LOCKS() AS locks LIMIT 1";
 
@@ -52,12 +52,12 @@ constexpr auto changing_traits = std::uint32_t{
   sql_asks_found_rows | sql_asks_row_count | sql_asks_warnings | sql_asks_own_number
   | sql_asks_clients | sql_asks_owner};
 
-std::string payload_of(sql_command command, std::string_view rest = {}) {
+std::string payload_of(sql::command command, std::string_view rest = {}) {
   return std::string{static_cast<char>(command)}.append(rest);
 }
 
 sql_step query_step(step_kind what, std::string_view text) {
-  return {what, payload_of(sql_command::query, text)};
+  return {what, payload_of(command::query, text)};
 }
 
 /// @param assignments each with a comma before it.
@@ -88,7 +88,7 @@ std::vector<std::string> names_after(const std::vector<std::string>& assigned) {
 
 } // namespace
 
-void sql_session::adopt(sql_connection_state& there) const {
+void client_session::adopt(connection_state& there) const {
   if (there.session == id_)
     return;
   // A session begins with the present global settings.
@@ -101,15 +101,15 @@ void sql_session::adopt(sql_connection_state& there) const {
   there.interrupt();
 }
 
-bool sql_session::has_stale_transaction(const sql_connection_state& there) const {
+bool client_session::has_stale_transaction(const connection_state& there) const {
   return there.transaction != 0
          && (!in_transaction() || there.transaction != transaction_);
 }
 
 // -- before a command
 
-std::optional<sql_step> sql_session::next_step(
-  const sql_request& x, sql_connection_state& there, sql_side side) const {
+std::optional<sql_step> client_session::next_step(
+  const request& x, connection_state& there, sql::side side) const {
   auto step = first_step(there, side);
   if (!step)
     step = prepare_step(x, there, side);
@@ -122,49 +122,49 @@ std::optional<sql_step> sql_session::next_step(
   return step;
 }
 
-std::string sql_session::all_reports(const sql_connection_state& there) const {
+std::string client_session::all_reports(const connection_state& there) const {
   const auto sets_gtids = start_.is_mysql && there.transaction == 0;
   return fmt::format("{}{}", report_all, sets_gtids ? report_gtids : "");
 }
 
 /// The next step of a session that does not know its settings yet.
-sql_step sql_session::login_step(const sql_connection_state& there) const {
+sql_step client_session::login_step(const connection_state& there) const {
   if (
     start_.is_mysql && id_ == start_.client && !there.has_login_names
     && !there.login_names->empty())
     return query_step(step_kind::login_names, "SET NAMES " + *there.login_names);
-  auto names = sql_login_settings(start_.is_mysql);
+  auto names = login_settings(start_.is_mysql);
   if (start_.is_mysql || !there.login_results.empty()) // That would change its collation.
     std::erase(names, "character_set_results");
   return report_step(all_reports(there), names);
 }
 
 std::optional<sql_step>
-sql_session::first_step(const sql_connection_state& there, sql_side side) const {
+client_session::first_step(const connection_state& there, sql::side side) const {
   if (start_.is_mysql && !there.login_names)
     return query_step(
-      side == sql_side::writer ? step_kind::check_role : step_kind::read_login,
+      side == sql::side::writer ? step_kind::check_role : step_kind::read_login,
       results_query);
   if (there.needs_reset)
-    return sql_step{step_kind::reset, payload_of(sql_command::reset)};
+    return sql_step{step_kind::reset, payload_of(command::reset)};
   // A former master accepts the writes of administrators.
-  if (side == sql_side::writer && !there.is_writable)
+  if (side == sql::side::writer && !there.is_writable)
     return query_step(step_kind::check_role, results_query);
   if (settings_.empty())
     return login_step(there);
   if (there.takes_many != start_.takes_many)
     return sql_step{
       step_kind::set_option,
-      payload_of(sql_command::set_option, {start_.takes_many ? "\0\0" : "\1\0", 2}),
-      sql_answer_kind::rows};
+      payload_of(command::set_option, {start_.takes_many ? "\0\0" : "\1\0", 2}),
+      answer_kind::rows};
   if (has_stale_transaction(there))
     return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
   return std::nullopt;
 }
 
-std::optional<sql_step> sql_session::context_step(
-  const sql_request& x, sql_settings wanted, const std::string& wanted_database,
-  sql_connection_state& there, sql_side side) const {
+std::optional<sql_step> client_session::context_step(
+  const request& x, sql::settings wanted, const std::string& wanted_database,
+  connection_state& there, sql::side side) const {
   const auto looks_again = there.has_old_rights && x.executes()
                            && x.what.clears_warnings() && !x.what.has(changing_traits)
                            && !in_transaction();
@@ -185,7 +185,7 @@ std::optional<sql_step> sql_session::context_step(
     && there.transaction == 0 && !x.what.has(sql_asks_warnings))
     all += report_gtids;
   if (
-    side == sql_side::writer && !writer_.chores.has(sql_chores::save)
+    side == sql::side::writer && !writer_.chores.has(sql::chores::save)
     && there.insert_id != insert_id_)
     all += fmt::format(",@@session.last_insert_id={}", insert_id_);
   if (!all.empty()) {
@@ -196,11 +196,11 @@ std::optional<sql_step> sql_session::context_step(
   if (!changes_database)
     return std::nullopt;
   return sql_step{
-    step_kind::use_database, payload_of(sql_command::use_database, wanted_database)};
+    step_kind::use_database, payload_of(command::use_database, wanted_database)};
 }
 
-std::optional<sql_step> sql_session::prepare_step(
-  const sql_request& x, sql_connection_state& there, sql_side side) const {
+std::optional<sql_step> client_session::prepare_step(
+  const request& x, connection_state& there, sql::side side) const {
   const auto* prepared = prepared_of(x);
   if (prepared == nullptr || writer_.unfinished.contains(x.prepared))
     return std::nullopt;
@@ -210,29 +210,28 @@ std::optional<sql_step> sql_session::prepare_step(
       found != there.statements.end()) {
     if (found->second.rewritten == hash || !x.executes())
       return std::nullopt;
-    auto payload = payload_of(sql_command::close_statement);
+    auto payload = payload_of(command::close_statement);
     put_sql_integer(payload, found->second.number, 4);
-    return sql_step{
-      step_kind::close_statement, payload, sql_answer_kind::none, x.prepared};
+    return sql_step{step_kind::close_statement, payload, answer_kind::none, x.prepared};
   }
   if (
     auto step = context_step(
       x, settings_.for_reading_like(prepared->settings), prepared->database, there, side))
     return step;
   return sql_step{
-    step_kind::prepare, payload_of(sql_command::prepare, text ? *text : prepared->text),
-    sql_answer_kind::prepared, x.prepared, hash};
+    step_kind::prepare, payload_of(command::prepare, text ? *text : prepared->text),
+    answer_kind::prepared, x.prepared, hash};
 }
 
-std::optional<sql_step> sql_session::last_step(
-  const sql_request& x, const sql_connection_state& there, sql_side side) const {
+std::optional<sql_step> client_session::last_step(
+  const request& x, const connection_state& there, sql::side side) const {
   // Both servers are in a read-only transaction, so that both give its status.
   if (in_transaction() && there.transaction == 0)
     return query_step(step_kind::begin, "START TRANSACTION READ ONLY");
   if (!x.executes())
     return std::nullopt;
   if (x.what.has(sql_asks_warnings) && last_.of_warnings != holder_of(side)) {
-    if (x.what.verb == sql_verb::diagnostics && !last_.cause.empty())
+    if (x.what.verb == sql::verb::diagnostics && !last_.cause.empty())
       return sql_step{step_kind::warnings, last_.cause};
     if (there.has_warnings)
       return query_step(step_kind::warnings, "DO (SELECT 1 FROM (SELECT 1) t)");
@@ -245,12 +244,12 @@ std::optional<sql_step> sql_session::last_step(
   return set_step(step_kind::client_tracking, all);
 }
 
-std::optional<std::string> sql_session::rewritten(
-  const sql_request& x, std::string_view text, const sql_connection_state& there) const {
+std::optional<std::string> client_session::rewritten(
+  const request& x, std::string_view text, const connection_state& there) const {
   if (!x.what.has(changing_traits) || !x.is_whole)
     return std::nullopt;
   const auto* prepared = prepared_of(x);
-  auto values = sql_replacements{
+  auto values = replacements{
     .own_number = start_.client,
     .clients = x.clients ? &*x.clients : nullptr,
     .database = database_of(x)};
@@ -268,10 +267,10 @@ std::optional<std::string> sql_session::rewritten(
   return rewrite_sql(text, prepared != nullptr ? prepared->syntax : syntax_, values);
 }
 
-std::optional<std::string> sql_session::payload_there(
-  const sql_request& x, std::string_view payload, sql_connection_state& there) {
+std::optional<std::string> client_session::payload_there(
+  const request& x, std::string_view payload, connection_state& there) {
   there.is_new = false;
-  if (x.command == sql_command::query) {
+  if (x.command == sql::command::query) {
     const auto text = rewritten(x, payload.substr(1), there);
     return text ? std::optional{payload_of(x.command, *text)} : std::nullopt;
   }
@@ -284,8 +283,8 @@ std::optional<std::string> sql_session::payload_there(
 
 // -- between two commands
 
-std::optional<sql_step> sql_session::next_chore(
-  const sql_connection_state& there, sql_side side, bool saves) const {
+std::optional<sql_step> client_session::next_chore(
+  const connection_state& there, sql::side side, bool saves) const {
   if (there.session != id_)
     return std::nullopt;
   if (start_.is_mysql)
@@ -293,22 +292,22 @@ std::optional<sql_step> sql_session::next_chore(
   return own_chore(there, side, saves);
 }
 
-sql_step sql_session::warnings_step() {
+sql_step client_session::warnings_step() {
   return query_step(step_kind::read_warnings, "SHOW WARNINGS LIMIT 65535");
 }
 
-std::optional<sql_step> sql_session::own_chore(
-  const sql_connection_state& there, sql_side side, bool saves) const {
+std::optional<sql_step> client_session::own_chore(
+  const connection_state& there, sql::side side, bool saves) const {
   if (has_stale_transaction(there))
     return query_step(step_kind::rollback, "ROLLBACK AND NO CHAIN NO RELEASE");
-  const auto is_writer = side == sql_side::writer;
+  const auto is_writer = side == sql::side::writer;
   const auto* clock
     = writer_.clock == sql_clock::stopped_by_hint ? ",@@session.timestamp=DEFAULT" : "";
-  if (is_writer && !writer_.chores.has(sql_chores::tracking) && there.reports_for_client)
+  if (is_writer && !writer_.chores.has(sql::chores::tracking) && there.reports_for_client)
     return report_step(clock + all_reports(there), names_after(writer_.unreported));
   if (
-    is_writer && !writer_.chores.has(sql_chores::tracking)
-    && writer_.chores.has(sql_chores::report))
+    is_writer && !writer_.chores.has(sql::chores::tracking)
+    && writer_.chores.has(sql::chores::report))
     return report_step(clock, {"collation_connection"});
   if (saves && last_.of_warnings == holder_of(side))
     return warnings_step();
@@ -319,16 +318,16 @@ std::optional<sql_step> sql_session::own_chore(
 }
 
 /// The next query that the writer has to answer.
-std::optional<sql_step> sql_session::question(bool saves) const {
-  if (writer_.chores.has(sql_chores::tracking))
+std::optional<sql_step> client_session::question(bool saves) const {
+  if (writer_.chores.has(sql::chores::tracking))
     return query_step(
       step_kind::read_tracking,
       fmt::format(
         tracking_query,
         start_.is_mysql ? ", @@session.session_track_gtids AS gtids" : ""));
-  if (writer_.chores.has(sql_chores::results))
+  if (writer_.chores.has(sql::chores::results))
     return query_step(step_kind::read_results, results_query);
-  if (writer_.chores.has(sql_chores::locks)) {
+  if (writer_.chores.has(sql::chores::locks)) {
     auto columns = std::string{};
     auto number = 0;
     for (const auto& x : writer_.locks.names)
@@ -336,8 +335,8 @@ std::optional<sql_step> sql_session::question(bool saves) const {
     return query_step(step_kind::read_locks, fmt::format("SELECT 1{} LIMIT 1", columns));
   }
   // It reads tables, which removes the warnings.
-  const auto is_due = writer_.chores.has(sql_chores::audit)
-                      || (saves && writer_.chores.has(sql_chores::save));
+  const auto is_due = writer_.chores.has(sql::chores::audit)
+                      || (saves && writer_.chores.has(sql::chores::save));
   if (!is_due || keeps_writer() || last_.of_warnings == holder::writer)
     return std::nullopt;
   // No query tells whether a connection has a lock, except the one that releases them.
@@ -349,16 +348,16 @@ std::optional<sql_step> sql_session::question(bool saves) const {
         "SELECT LAST_INSERT_ID() AS id, n > 0 AS hidden, 0 {} AS locks FROM (SELECT {} {} AS n) t "
         "LIMIT 1",
         saves ? "/*M!100502 + IF(n > 0, 0, RELEASE_ALL_LOCKS()) */" : "", count_variables,
-        writer_.chores.has(sql_chores::audit) ? count_objects : ""));
+        writer_.chores.has(sql::chores::audit) ? count_objects : ""));
   result.saves = saves;
   return result;
 }
 
 // -- their answers
 
-void sql_session::stepped(
+void client_session::stepped(
   const sql_step& x, const sql_answer& answer, std::string_view bytes,
-  sql_connection_state& there, sql_side side) {
+  connection_state& there, sql::side side) {
   const auto& out = answer.outcome();
   there.last_statement = 0;
   there.is_new = false;
@@ -385,7 +384,7 @@ void sql_session::stepped(
     case step_kind::settings:
       there.settings = x.settings;
       there.reports_changes = !there.reports_for_client;
-      if (side == sql_side::writer && !writer_.chores.has(sql_chores::save))
+      if (side == sql::side::writer && !writer_.chores.has(sql::chores::save))
         there.insert_id = insert_id_;
       return;
     case step_kind::use_database:
@@ -425,21 +424,21 @@ void sql_session::stepped(
   }
 }
 
-void sql_session::take_report(const sql_outcome& out, sql_connection_state& there) {
+void client_session::take_report(const sql_outcome& out, connection_state& there) {
   const auto is_first = settings_.empty();
   for (const auto& name : writer_.unreported)
     if (!is_repeatable_setting(name, {}))
       pin();
   there.reports_changes = true;
   there.reports_for_client = false;
-  writer_.chores.remove(sql_chores::report);
-  writer_.late_reports = sql_late_reports::none;
+  writer_.chores.remove(sql::chores::report);
+  writer_.late_reports = sql::late_reports::none;
   writer_.unreported.clear();
   take_reports(out, there);
   if (writer_.clock == sql_clock::stopped_by_hint)
     writer_.clock = sql_clock::running;
   if (is_first && start_.is_mysql && !there.has_login_names) {
-    writer_.chores.add(sql_chores::results);
+    writer_.chores.add(sql::chores::results);
   } else if (is_first && (start_.is_mysql || !there.login_results.empty())) {
     settings_.set(
       "character_set_results", there.login_names.value_or(there.login_results));
@@ -448,8 +447,8 @@ void sql_session::take_report(const sql_outcome& out, sql_connection_state& ther
   take_status(out.status, there);
 }
 
-void sql_session::take_answer(
-  const sql_step& x, std::string_view bytes, sql_connection_state& there, sql_side side) {
+void client_session::take_answer(
+  const sql_step& x, std::string_view bytes, connection_state& there, sql::side side) {
   there.last_select = 0;
   const auto rows = read_sql_rows(bytes);
   if (!rows || rows->empty())
@@ -466,10 +465,10 @@ void sql_session::take_answer(
   }
 }
 
-void sql_session::take_results(
-  const sql_step& x, const sql_row& row, sql_connection_state& there) {
+void client_session::take_results(
+  const sql_step& x, const sql_row& row, connection_state& there) {
   const auto value
-    = sql_results_setting(value_of(row, "results"), value_of(row, "connection"));
+    = results_setting(value_of(row, "results"), value_of(row, "connection"));
   const auto read_only = value_of(row, "read_only");
   if (x.what != step_kind::read_results) {
     there.is_writable = read_only == "0" || read_only == "OFF";
@@ -479,15 +478,15 @@ void sql_session::take_results(
       there.login_results = value;
     return;
   }
-  writer_.chores.remove(sql_chores::results);
+  writer_.chores.remove(sql::chores::results);
   if (read_only.empty()) // The result is in UTF-16, for example.
     pin();
   settings_.set("character_set_results", value);
   there.settings = settings_;
 }
 
-void sql_session::take_rows(
-  const sql_step& x, const std::vector<sql_row>& rows, sql_connection_state& there) {
+void client_session::take_rows(
+  const sql_step& x, const std::vector<sql_row>& rows, connection_state& there) {
   const auto& row = rows.front();
   const auto is_set
     = [&row](std::string_view column) { return value_of(row, column) == "1"; };
@@ -496,27 +495,27 @@ void sql_session::take_rows(
       value_of(row, "variables"), is_set("db"), is_set("state"),
       value_of(row, "transactions"),
       there.reports_gtids ? start_.tracking.gtids : value_of(row, "gtids")};
-    writer_.chores.remove(sql_chores::tracking);
+    writer_.chores.remove(sql::chores::tracking);
   } else if (x.what == step_kind::read_locks) {
     auto number = 0;
     for (auto i = writer_.locks.names.begin(); i != writer_.locks.names.end();)
       i = is_set(fmt::format("l{}", number++)) ? std::next(i)
                                                : writer_.locks.names.erase(i);
-    writer_.chores.remove(sql_chores::locks);
+    writer_.chores.remove(sql::chores::locks);
   } else {
     there.insert_id = insert_id_ = number_of<std::uint64_t>(row, "id").value_or(0);
     there.has_warnings = false;
-    writer_.chores.remove(sql_chores::audit);
+    writer_.chores.remove(sql::chores::audit);
     if (value_of(row, "hidden") != "0")
       pin();
     there.is_spoiled = there.is_spoiled || writer_.is_pinned();
     has_lost_lock_ = !writer_.is_pinned() && value_of(row, "locks") != "0";
     if (x.saves && !writer_.is_pinned())
-      writer_.chores.remove(sql_chores::save);
+      writer_.chores.remove(sql::chores::save);
   }
 }
 
-void sql_session::take_warnings(std::string_view bytes) {
+void client_session::take_warnings(std::string_view bytes) {
   const auto rows = read_sql_rows(bytes).value_or(std::vector<sql_row>{});
   last_.of_warnings = holder::session;
   last_.warnings = rows.empty() ? std::string_view{} : bytes;
@@ -528,7 +527,7 @@ void sql_session::take_warnings(std::string_view bytes) {
 }
 
 /// What cannot be read stays where it is.
-void sql_session::chore_failed(sql_connection_state& there, sql_side side) {
+void client_session::chore_failed(connection_state& there, sql::side side) {
   for (auto* each : {&last_.of_found_rows, &last_.of_warnings})
     if (*each == holder_of(side))
       *each = holder::nobody;
@@ -540,13 +539,13 @@ void sql_session::chore_failed(sql_connection_state& there, sql_side side) {
     there.transaction = 0;
     there.needs_reset = true;
   }
-  if (side == sql_side::reader)
+  if (side == sql::side::reader)
     return;
   pin();
   if (writer_.clock == sql_clock::stopped_by_hint)
     take_local_setting("timestamp");
   writer_.chores.keep_only_audits();
-  writer_.late_reports = sql_late_reports::none;
+  writer_.late_reports = sql::late_reports::none;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

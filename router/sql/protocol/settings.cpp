@@ -1,12 +1,12 @@
 #include "router/sql/protocol/settings.hpp"
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -45,14 +45,14 @@ std::string assignment(std::string_view name, std::string_view value) {
 
 } // namespace
 
-std::string_view sql_settings::get(std::string_view name) const {
+std::string_view settings::get(std::string_view name) const {
   if (!values_)
     return {};
   const auto found = values_->find(name);
   return found == values_->end() ? std::string_view{} : found->second;
 }
 
-std::vector<std::string> sql_settings::names() const {
+std::vector<std::string> settings::names() const {
   auto result = std::vector<std::string>{};
   if (values_)
     for (const auto& x : *values_)
@@ -61,7 +61,7 @@ std::vector<std::string> sql_settings::names() const {
   return result;
 }
 
-void sql_settings::set(const std::string& name, std::string_view value) {
+void settings::set(const std::string& name, std::string_view value) {
   if (values_ && values_->contains(name) && get(name) == value)
     return;
   if (values_.use_count() != 1)
@@ -70,7 +70,7 @@ void sql_settings::set(const std::string& name, std::string_view value) {
   (*values_)[name] = value;
 }
 
-sql_settings sql_settings::for_reading_like(const sql_settings& other) const {
+settings settings::for_reading_like(const settings& other) const {
   auto result = *this;
   for (const auto* name :
        {"character_set_client", "character_set_connection", "collation_connection",
@@ -80,7 +80,7 @@ sql_settings sql_settings::for_reading_like(const sql_settings& other) const {
   return result;
 }
 
-std::string sql_settings::assignments(const sql_settings& from) const {
+std::string settings::assignments(const settings& from) const {
   auto result = std::string{};
   if (!values_ || is_same(from))
     return result;
@@ -105,7 +105,7 @@ std::string sql_settings::assignments(const sql_settings& from) const {
   return result;
 }
 
-const std::vector<std::string>& sql_login_settings(bool is_mysql) {
+const std::vector<std::string>& login_settings(bool is_mysql) {
   const auto with = [](std::vector<std::string> all) {
     all.insert(
       all.end(),
@@ -125,7 +125,7 @@ const std::vector<std::string>& sql_login_settings(bool is_mysql) {
   return is_mysql ? of_mysql : of_mariadb;
 }
 
-std::string sql_results_setting(std::string_view charset, std::string_view collation) {
+std::string results_setting(std::string_view charset, std::string_view collation) {
   const auto fits
     = !charset.empty() && collation.starts_with(fmt::format("{}_", charset));
   return fits ? fmt::format("{} COLLATE {}", charset, collation) : std::string{charset};
@@ -167,7 +167,7 @@ bool is_repeatable_setting(std::string_view name, std::string_view value) {
   }
 }
 
-bool sql_tracking::reports(std::string_view variable) const {
+bool tracking::reports(std::string_view variable) const {
   for (auto rest = std::string_view{variables}; !rest.empty();) {
     const auto name = rest.substr(0, rest.find(','));
     if (name == variable || name == "*")
@@ -177,11 +177,11 @@ bool sql_tracking::reports(std::string_view variable) const {
   return false;
 }
 
-std::string sql_tracking::assignments() const {
+std::string tracking::assignments() const {
   return fmt::format(
     "@@session.session_track_system_variables={},@@session.session_track_schema={:d},"
     "@@session.session_track_state_change={:d},@@session.session_track_transaction_info={}",
     sql_literal(variables), database, state, sql_literal(transactions));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

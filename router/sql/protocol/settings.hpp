@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Copies are cheap, and share their values.
-class sql_settings {
+class settings {
 public:
   [[nodiscard]] bool empty() const { return !values_; }
 
@@ -22,12 +22,12 @@ public:
   void set(const std::string& name, std::string_view value);
 
   /// These settings, with those of `other` that decide how a statement is read.
-  [[nodiscard]] sql_settings for_reading_like(const sql_settings& other) const;
+  [[nodiscard]] settings for_reading_like(const settings& other) const;
 
   /// What turns `from` into these settings, each with a comma before it.
-  [[nodiscard]] std::string assignments(const sql_settings& from) const;
+  [[nodiscard]] std::string assignments(const settings& from) const;
 
-  [[nodiscard]] bool is_same(const sql_settings& other) const {
+  [[nodiscard]] bool is_same(const settings& other) const {
     return values_ == other.values_;
   }
 
@@ -39,18 +39,18 @@ private:
 
 /// The variables whose values at the login a session takes to every connection, because they
 /// change the results of reads. So the global values of a slave do not matter.
-[[nodiscard]] const std::vector<std::string>& sql_login_settings(bool is_mysql = false);
+[[nodiscard]] const std::vector<std::string>& login_settings(bool is_mysql = false);
 
-/// The value of `character_set_results` for `sql_settings`. The variable holds a collation that
+/// The value of `character_set_results` for `settings`. The variable holds a collation that
 /// it does not show. The login and SET NAMES give it that of the connection.
 [[nodiscard]] std::string
-sql_results_setting(std::string_view charset, std::string_view collation);
+results_setting(std::string_view charset, std::string_view collation);
 
 /// Whether another connection behaves the same with this value.
 [[nodiscard]] bool is_repeatable_setting(std::string_view name, std::string_view value);
 
 /// What a client has asked its server to report (`session_track_*`).
-struct sql_tracking {
+struct tracking {
   std::string variables; ///< With commas, or "*".
   bool database = false;
   bool state = false;
@@ -61,7 +61,7 @@ struct sql_tracking {
 
   /// For `SET`, without a comma before it.
   [[nodiscard]] std::string assignments() const;
-  bool operator==(const sql_tracking&) const = default;
+  bool operator==(const tracking&) const = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,7 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -59,14 +59,14 @@ apply_rsa(EVP_PKEY* key, std::string_view bytes, Begin begin, Apply apply) {
 
 } // namespace
 
-std::string sql_sha2_proof(std::string_view password, std::string_view challenge) {
+std::string sha2_proof(std::string_view password, std::string_view challenge) {
   if (password.empty())
     return {};
   const auto once = sha256_of(password);
   return masked(once, sha256_of(sha256_of(once).append(challenge)));
 }
 
-std::optional<std::string> sql_encrypted_password(
+std::optional<std::string> encrypted_password(
   std::string_view password, std::string_view challenge, std::string_view public_key) {
   if (public_key.empty() || public_key.size() > public_key_bytes_max)
     return std::nullopt;
@@ -81,8 +81,8 @@ std::optional<std::string> sql_encrypted_password(
     EVP_PKEY_encrypt);
 }
 
-std::optional<sql_rsa_key> sql_rsa_key::make() {
-  auto result = sql_rsa_key{};
+std::optional<rsa_key> rsa_key::make() {
+  auto result = rsa_key{};
   result.key_.reset(
     EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", login_key_bits), EVP_PKEY_free);
   const auto out = owned_bio{BIO_new(BIO_s_mem()), BIO_free};
@@ -97,7 +97,7 @@ std::optional<sql_rsa_key> sql_rsa_key::make() {
 }
 
 std::optional<std::string>
-sql_rsa_key::password_in(std::string_view encrypted, std::string_view challenge) const {
+rsa_key::password_in(std::string_view encrypted, std::string_view challenge) const {
   auto plain = apply_rsa(key_.get(), encrypted, EVP_PKEY_decrypt_init, EVP_PKEY_decrypt);
   if (!plain)
     return std::nullopt;
@@ -108,4 +108,4 @@ sql_rsa_key::password_in(std::string_view encrypted, std::string_view challenge)
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

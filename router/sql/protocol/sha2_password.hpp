@@ -15,35 +15,35 @@
 
 #include <openssl/types.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-inline constexpr auto sql_sha2_method = std::string_view{"caching_sha2_password"};
+inline constexpr auto sha2_method = std::string_view{"caching_sha2_password"};
 
 /// Payloads between the proof and the end of the login.
-inline constexpr auto sql_more_mark = '\x01'; ///< Begins those of the server.
-inline constexpr auto sql_fast_login_done = std::string_view{"\x01\x03"};
-inline constexpr auto sql_full_login_needed = std::string_view{"\x01\x04"};
-inline constexpr auto sql_public_key_wanted = std::string_view{"\x02"};
+inline constexpr auto more_mark = '\x01'; ///< Begins those of the server.
+inline constexpr auto fast_login_done = std::string_view{"\x01\x03"};
+inline constexpr auto full_login_needed = std::string_view{"\x01\x04"};
+inline constexpr auto public_key_wanted = std::string_view{"\x02"};
 
 /// The client's answer to a challenge. Empty for an empty password.
 [[nodiscard]] std::string
-sql_sha2_proof(std::string_view password, std::string_view challenge);
+sha2_proof(std::string_view password, std::string_view challenge);
 
 /// The password of a full login without TLS. None if `public_key` is no RSA key in PEM, or
 /// too small for the password.
-[[nodiscard]] std::optional<std::string> sql_encrypted_password(
+[[nodiscard]] std::optional<std::string> encrypted_password(
   std::string_view password, std::string_view challenge, std::string_view public_key);
 
 /// The key with which a server receives passwords without TLS. Immutable.
-class sql_rsa_key {
+class rsa_key {
 public:
   /// Makes a new key of 2,048 bits, which takes about 0.2 s. None if OpenSSL cannot.
-  [[nodiscard]] static std::optional<sql_rsa_key> make();
+  [[nodiscard]] static std::optional<rsa_key> make();
 
   /// In PEM.
   [[nodiscard]] const std::string& public_key() const { return public_key_; }
 
-  /// Undoes `sql_encrypted_password`, which takes about 1 ms.
+  /// Undoes `encrypted_password`, which takes about 1 ms.
   [[nodiscard]] std::optional<std::string>
   password_in(std::string_view encrypted, std::string_view challenge) const;
 
@@ -52,4 +52,4 @@ private:
   std::string public_key_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

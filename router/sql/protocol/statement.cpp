@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
-using word_kind = sql_word::kind;
+using word_kind = lexeme::kind;
 
 // More are left to the master.
 constexpr std::size_t names_max = 64;
@@ -23,49 +23,49 @@ bool is_about_server(std::string_view database) {
          || id == sql_id("mysql") || id == sql_id("sys");
 }
 
-sql_verb verb_of(const sql_word& first) {
+verb verb_of(const lexeme& first) {
   switch (first.id) {
     case sql_id("select"):
     case sql_id("values"):
     case sql_id("with"):
-      return sql_verb::select;
+      return verb::select;
     case sql_id("desc"):
     case sql_id("describe"):
     case sql_id("explain"):
     case sql_id("show"):
-      return sql_verb::show;
+      return verb::show;
     case sql_id("delete"):
     case sql_id("insert"):
     case sql_id("replace"):
     case sql_id("update"):
-      return sql_verb::write;
+      return verb::write;
     case sql_id("set"):
-      return sql_verb::set;
+      return verb::set;
     case sql_id("use"):
-      return sql_verb::use;
+      return verb::use;
     case sql_id("call"):
     case sql_id("do"):
-      return sql_verb::evaluate;
+      return verb::evaluate;
     case sql_id("begin"):
-      return sql_verb::begin;
+      return verb::begin;
     case sql_id("commit"):
-      return sql_verb::commit;
+      return verb::commit;
     case sql_id("rollback"):
-      return sql_verb::rollback;
+      return verb::rollback;
     case sql_id("release"):
     case sql_id("savepoint"):
-      return sql_verb::savepoint;
+      return verb::savepoint;
     case sql_id("get"):
-      return sql_verb::diagnostics;
+      return verb::diagnostics;
     case sql_id("kill"):
-      return sql_verb::kill;
+      return verb::kill;
     default:
-      return sql_verb::other;
+      return verb::other;
   }
 }
 
 /// Servers do not report what these statements leave behind.
-std::uint32_t traits_of_first(const sql_word& first) {
+std::uint32_t traits_of_first(const lexeme& first) {
   switch (first.id) {
     case sql_id("backup"):
     case sql_id("execute"):
@@ -124,7 +124,7 @@ std::optional<std::uint32_t> traits_of_call(std::uint64_t id) {
 class table_reader {
 public:
   /// `next` is the word after `x`.
-  void add(const sql_word& x, const sql_word& next, sql_statement& result) {
+  void add(const lexeme& x, const lexeme& next, sql_statement& result) {
     if (expects_table_ && x.is_name() && !begins_query(x))
       return take_name(x, next, result);
     const auto expected = std::exchange(expects_table_, false);
@@ -160,11 +160,11 @@ public:
   }
 
 private:
-  static bool begins_query(const sql_word& x) {
+  static bool begins_query(const lexeme& x) {
     return x.is("select") || x.is("with") || x.is("values");
   }
 
-  void look_at_clause(const sql_word& x, const sql_word& next) {
+  void look_at_clause(const lexeme& x, const lexeme& next) {
     if (x.is("select"))
       set(queries_, true);
     // An index hint has FOR ORDER BY, so only these words certainly end the list.
@@ -175,7 +175,7 @@ private:
       set(lists_, false);
   }
 
-  void take_name(const sql_word& x, const sql_word& next, sql_statement& result) {
+  void take_name(const lexeme& x, const lexeme& next, sql_statement& result) {
     if (next.is(".")) {
       database_ = x.inner;
       return;
@@ -207,7 +207,7 @@ private:
 
 class statement_reader {
 public:
-  statement_reader(std::string_view text, const sql_syntax& syntax)
+  statement_reader(std::string_view text, const sql::syntax& syntax)
       : text_{text}, is_mysql_{syntax.is_mysql}, words_{text, syntax}, next_{
                                                                          words_.next()} {}
 
@@ -220,7 +220,7 @@ public:
         look();
     }
     if (result_.has(sql_many)) { // Nothing is known about the order of their effects.
-      result_.verb = sql_verb::other;
+      result_.verb = sql::verb::other;
       result_.traits &= ~std::uint32_t{sql_unlocks_tables | sql_shows_warnings};
     }
     // The reports of lasting changes cannot be told from those of the temporary values.
@@ -274,9 +274,9 @@ private:
     } else if (is_mysql_ && first_.is("set") && word_.is("resource")) {
       mark(sql_pins);
     } else if (first_.is("start") && word_.is("transaction")) {
-      result_.verb = sql_verb::begin;
+      result_.verb = sql::verb::begin;
     } else if (first_.is("begin") && !word_.is("work")) { // A compound statement.
-      result_.verb = sql_verb::other;
+      result_.verb = sql::verb::other;
       mark(sql_calls_routine);
     } else if (first_.is("show")) {
       look_at_subject();
@@ -286,7 +286,7 @@ private:
       if (word_.is("statement") && !is_mysql_)
         mark(sql_for_itself);
       if (word_.is("statement") || word_.is("password") || word_.is("default"))
-        result_.verb = sql_verb::other;
+        result_.verb = sql::verb::other;
     }
   }
 
@@ -317,7 +317,7 @@ private:
   void look_at_subject() {
     if (!word_.is("warnings") && !word_.is("errors") && !word_.is("count"))
       return;
-    result_.verb = sql_verb::diagnostics;
+    result_.verb = sql::verb::diagnostics;
     mark(sql_asks_warnings);
     if (word_.is("errors"))
       mark(sql_shows_errors);
@@ -329,9 +329,9 @@ private:
     // An account is written `name@host`, without a blank.
     const auto is_host = (last_.is_name() || last_.what == word_kind::text)
                          && last_.raw.end() == word_.raw.begin()
-                         && (result_.verb == sql_verb::show || first_.is("grant")
+                         && (result_.verb == sql::verb::show || first_.is("grant")
                              || first_.is("revoke") || result_.has(sql_defines));
-    if (sql_id(word_.inner) != sql_id(sql_reads_name))
+    if (sql_id(word_.inner) != sql_id(reads_name))
       return mark(is_host ? 0U : sql_pins);
     mark(sql_of_master);
     const auto is_target = first_.is("set") && (last_.is("set") || last_.is(","));
@@ -389,7 +389,7 @@ private:
       mark(sql_pins);
     if (
       result_.has(sql_for_itself) && last_.is("for")
-      && verb_of(word_) == sql_verb::write) {
+      && verb_of(word_) == sql::verb::write) {
       writes_for_itself_ = true;
       has_values_ = false;
     }
@@ -400,7 +400,7 @@ private:
     // These name a table or an index, and its columns.
     if (
       traits_of_first(first_) == sql_defines
-      || ((result_.verb == sql_verb::write || writes_for_itself_) && !has_values_))
+      || ((result_.verb == sql::verb::write || writes_for_itself_) && !has_values_))
       return;
     const auto is_own = last_.is(".") || first_.is("call");
     const auto traits = traits_of_call(word_.id);
@@ -467,7 +467,7 @@ private:
         if (!word_.is("share") || last_.is("in") || last_.is("for"))
           mark(sql_locks_rows);
         if (first_.is("with") && last_.is(")") && !word_.is("share"))
-          result_.verb = sql_verb::write;
+          result_.verb = sql::verb::write;
         break;
       case sql_id("export"):
       case sql_id("lock"):
@@ -489,7 +489,7 @@ private:
           mark(sql_sets_collation);
         break;
       case sql_id("table"): // A query of MySQL.
-        if (is_mysql_ && result_.verb == sql_verb::select)
+        if (is_mysql_ && result_.verb == sql::verb::select)
           mark(sql_calls_routine);
         break;
       case sql_id("global"):
@@ -504,7 +504,7 @@ private:
         break;
       case sql_id("to"):
         if (first_.is("rollback"))
-          result_.verb = sql_verb::savepoint;
+          result_.verb = sql::verb::savepoint;
         break;
       case sql_id("variables"):
         if (first_.is("show") && may_show_tracking())
@@ -522,11 +522,11 @@ private:
 
   std::string_view text_;
   bool is_mysql_;
-  sql_words words_;
-  sql_word next_;
-  sql_word word_;
-  sql_word last_;
-  sql_word first_;        // Of the present statement.
+  lexer words_;
+  lexeme next_;
+  lexeme word_;
+  lexeme last_;
+  lexeme first_;          // Of the present statement.
   std::size_t count_ = 0; // Of its words.
   table_reader tables_;
   sql_statement result_;
@@ -543,24 +543,24 @@ bool sql_statement::is_harmless() const {
   if (has(sql_calls_routine | sql_next_value | sql_named_lock))
     return false;
   // INTO OUTFILE writes.
-  if (verb == sql_verb::select)
+  if (verb == sql::verb::select)
     return !has(sql_of_master) || !has(sql_counts_otherwise);
-  return verb == sql_verb::show || verb == sql_verb::set || verb == sql_verb::use
-         || verb == sql_verb::diagnostics;
+  return verb == sql::verb::show || verb == sql::verb::set || verb == sql::verb::use
+         || verb == sql::verb::diagnostics;
 }
 
 bool sql_statement::is_within_transaction() const {
-  return verb == sql_verb::select || verb == sql_verb::show || verb == sql_verb::write
-         || verb == sql_verb::savepoint || verb == sql_verb::diagnostics;
+  return verb == sql::verb::select || verb == sql::verb::show || verb == sql::verb::write
+         || verb == sql::verb::savepoint || verb == sql::verb::diagnostics;
 }
 
 bool sql_statement::clears_warnings() const {
-  return has(sql_has_from | sql_defines_table) || verb == sql_verb::write
-         || verb == sql_verb::show;
+  return has(sql_has_from | sql_defines_table) || verb == sql::verb::write
+         || verb == sql::verb::show;
 }
 
-sql_statement read_sql_statement(std::string_view text, const sql_syntax& syntax) {
+sql_statement read_sql_statement(std::string_view text, const sql::syntax& syntax) {
   return statement_reader{text, syntax}.read();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -4,8 +4,8 @@
 /// so a word that is misunderstood sends the statement to the master.
 #pragma once
 
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/reads.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -13,10 +13,10 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What the first words say.
-enum class sql_verb : std::uint8_t {
+enum class verb : std::uint8_t {
   other,
   select,
   show, ///< Also DESCRIBE and EXPLAIN.
@@ -33,7 +33,7 @@ enum class sql_verb : std::uint8_t {
 };
 
 /// What else it contains. These are bits.
-enum sql_trait : std::uint32_t {
+enum trait : std::uint32_t {
   sql_of_master = 1U << 0,     ///< A question about the server, for example.
   sql_calls_routine = 1U << 1, ///< Or a function that troupe does not know.
   sql_pins = 1U << 2,          ///< It leaves state that no other connection can get.
@@ -67,18 +67,18 @@ enum sql_trait : std::uint32_t {
   sql_defines_database = 1U << 30,
 };
 
-struct sql_table_name {
+struct table_name {
   std::string database; ///< Empty: the current one.
   std::string name;
-  bool operator==(const sql_table_name&) const = default;
+  bool operator==(const table_name&) const = default;
 };
 
 struct sql_statement {
-  sql_verb verb = sql_verb::other;
+  sql::verb verb = sql::verb::other;
   std::uint32_t traits = 0;
 
   /// What a `SELECT` reads, except the tables that describe the server.
-  std::vector<sql_table_name> tables{};
+  std::vector<table_name> tables{};
   std::vector<std::uint64_t> routines{}; ///< The `sql_id` of their names.
   std::optional<sql_reads> hint{};       ///< From a comment.
 
@@ -90,7 +90,7 @@ struct sql_statement {
 
   /// Whether a slave gives the same answer, if no table is a view that is not safe.
   [[nodiscard]] bool is_safe() const {
-    return verb == sql_verb::select
+    return verb == sql::verb::select
            && !has(~std::uint32_t{sql_selects | sql_counts_otherwise | sql_has_from});
   }
 
@@ -105,6 +105,6 @@ struct sql_statement {
 };
 
 [[nodiscard]] sql_statement
-read_sql_statement(std::string_view text, const sql_syntax& syntax = {});
+read_sql_statement(std::string_view text, const sql::syntax& syntax = {});
 
-} // namespace troupe::router
+} // namespace troupe::sql

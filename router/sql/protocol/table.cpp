@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 std::optional<std::vector<sql_row>> read_sql_rows(std::string_view answer) {
   auto all = read_sql_result(answer);
@@ -34,4 +34,4 @@ std::string value_of(const sql_row& row, std::string_view column) {
   return found == row.end() ? std::string{} : found->second;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

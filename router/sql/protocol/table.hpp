@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 using sql_row = std::map<std::string, std::string, std::less<>>;
 
@@ -31,4 +31,4 @@ number_of(const sql_row& row, std::string_view column) {
   return parse_sql_number<Number>(value_of(row, column));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

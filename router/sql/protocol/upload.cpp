@@ -4,16 +4,16 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-std::size_t sql_upload::take(std::string_view bytes, std::string& out) {
+std::size_t upload::take(std::string_view bytes, std::string& out) {
   auto taken = std::size_t{0};
   while (!ended_ && taken < bytes.size()) {
     if (rest_ == 0) {
       header_ += bytes[taken++];
       if (header_.size() < sql_header_bytes)
         continue;
-      rest_ = sql_payload_bytes(header_);
+      rest_ = payload_bytes(header_);
       header_.back() = static_cast<char>(++last_number_);
       out += header_;
       is_last_ = how_ == ending::short_packet ? rest_ < sql_payload_max : rest_ == 0;
@@ -29,4 +29,4 @@ std::size_t sql_upload::take(std::string_view bytes, std::string& out) {
   return taken;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What a client has sent and nobody has taken yet.
-class sql_input {
+class input {
 public:
   void add(std::string_view bytes) { bytes_ += bytes; }
   [[nodiscard]] std::string_view view() const {
@@ -34,7 +34,7 @@ private:
 };
 
 /// Follows packets whose content passes unread: a large command, or a file.
-class sql_upload {
+class upload {
 public:
   enum class ending : std::uint8_t {
     short_packet, ///< Of a command: the first packet that is not full.
@@ -42,7 +42,7 @@ public:
   };
 
   /// `first`: the number that the server expects of the first packet.
-  void begin(ending how, std::uint8_t first) { *this = sql_upload{how, first}; }
+  void begin(ending how, std::uint8_t first) { *this = upload{how, first}; }
 
   /// Returns how many of the bytes belong to the upload, and appends them to `out`. The
   /// packets are numbered anew, because a client that compresses counts otherwise.
@@ -53,10 +53,10 @@ public:
   /// The number of the last packet.
   [[nodiscard]] std::uint8_t last_number() const { return last_number_; }
 
-  sql_upload() = default;
+  upload() = default;
 
 private:
-  sql_upload(ending how, std::uint8_t first)
+  upload(ending how, std::uint8_t first)
       : how_{how}, ended_{false}, last_number_{static_cast<std::uint8_t>(first - 1)} {}
 
   ending how_ = ending::short_packet;
@@ -67,4 +67,4 @@ private:
   std::uint8_t last_number_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,11 +1,11 @@
 #include "router/sql/protocol/vocabulary.hpp"
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <array>
 #include <cstddef>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -155,7 +155,7 @@ constexpr auto more_pure_functions = word_table<256>{
 
 } // namespace
 
-bool is_reserved_sql_word(std::uint64_t id, bool is_mysql) {
+bool is_reserved_sql_lexeme(std::uint64_t id, bool is_mysql) {
   constexpr auto offset = sql_id("offset");
   constexpr auto returning = sql_id("returning");
   return reserved_words.contains(id) || (!is_mysql && (id == offset || id == returning));
@@ -174,18 +174,18 @@ bool is_plain_sql_call(std::uint64_t id, bool is_mysql) {
          || (!is_mysql && mariadb_calls.contains(id));
 }
 
-sql_function sql_function_of(std::uint64_t id) {
+function function_of(std::uint64_t id) {
   if (aggregate_functions.contains(id))
-    return sql_function::aggregate;
+    return function::aggregate;
   if (ordered_functions.contains(id))
-    return sql_function::ordered_aggregate;
+    return function::ordered_aggregate;
   if (varying_functions.contains(id))
-    return sql_function::varying;
+    return function::varying;
   if (session_functions.contains(id))
-    return sql_function::of_session;
+    return function::of_session;
   const auto is_pure = reserved_words.contains(id) || is_plain_sql_call(id, false)
                        || mysql_calls.contains(id) || more_pure_functions.contains(id);
-  return is_pure ? sql_function::pure : sql_function::unknown;
+  return is_pure ? function::pure : function::unknown;
 }
 
 bool is_sql_server_database(std::string_view name) {
@@ -193,4 +193,4 @@ bool is_sql_server_database(std::string_view name) {
          || (name.size() == 18 && (sql_id(name) == sql_id("information_schema") || sql_id(name) == sql_id("performance_schema")));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

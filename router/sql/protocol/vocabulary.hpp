@@ -4,15 +4,15 @@
 #include <cstdint>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Whether it cannot be a name without quotes. Words that only MySQL reserves are left out.
-[[nodiscard]] bool is_reserved_sql_word(std::uint64_t id, bool is_mysql);
+[[nodiscard]] bool is_reserved_sql_lexeme(std::uint64_t id, bool is_mysql);
 
 /// Whether it can end an `INTERVAL`.
 [[nodiscard]] bool is_sql_time_unit(std::uint64_t id);
 
-enum class sql_function : std::uint8_t {
+enum class function : std::uint8_t {
   unknown,   ///< It may be a stored one.
   pure,      ///< Or a type or a keyword. The present time counts as constant.
   varying,   ///< Two calls, or two servers, may give different results.
@@ -21,7 +21,7 @@ enum class sql_function : std::uint8_t {
   of_session, ///< It needs the state of one connection, or the files of one server.
 };
 
-[[nodiscard]] sql_function sql_function_of(std::uint64_t id);
+[[nodiscard]] function function_of(std::uint64_t id);
 [[nodiscard]] bool is_sql_aggregate(std::uint64_t id);
 
 /// Whether the word before a bracket is a type, a keyword, or a built-in function that any
@@ -31,4 +31,4 @@ enum class sql_function : std::uint8_t {
 /// Whether each server has a database of this name for itself.
 [[nodiscard]] bool is_sql_server_database(std::string_view name);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// For how long no other connection can take its place.
-enum class sql_pin : std::uint8_t { none, until_reset, for_good };
+enum class pin : std::uint8_t { none, until_reset, for_good };
 
 enum class sql_clock : std::uint8_t {
   running,
@@ -20,10 +20,10 @@ enum class sql_clock : std::uint8_t {
 };
 
 /// Reports that MySQL holds back until its next OK.
-enum class sql_late_reports : std::uint8_t { none, possible, urgent };
+enum class late_reports : std::uint8_t { none, possible, urgent };
 
 /// What the server has not reported, so that a chore has to ask.
-class sql_chores {
+class chores {
 public:
   enum kind : std::uint8_t {
     report = 1,   ///< The status and the settings.
@@ -43,7 +43,7 @@ private:
   int all_ = 0;
 };
 
-struct sql_held_locks {
+struct held_locks {
   std::set<std::string> names{}; ///< Expressions for those that it may have.
   bool has_unknown_names = false;
   bool has_tables = false;
@@ -53,24 +53,24 @@ struct sql_held_locks {
   }
 };
 
-struct sql_writer_state {
-  sql_pin pinned = sql_pin::none;
-  sql_held_locks locks{};
+struct writer_state {
+  sql::pin pinned = sql::pin::none;
+  held_locks locks{};
   sql_clock clock = sql_clock::running;
   bool keeps_next = false; ///< Since SET TRANSACTION.
 
   /// Prepared statements whose parameters, rows or only text the server has.
   std::set<std::uint32_t> unfinished{};
 
-  sql_chores chores{};
-  sql_late_reports late_reports = sql_late_reports::none;
+  sql::chores chores{};
+  sql::late_reports late_reports = sql::late_reports::none;
   std::vector<std::string> unreported{}; ///< Variables.
 
-  void pin() { pinned = std::max(pinned, sql_pin::until_reset); }
-  [[nodiscard]] bool is_pinned() const { return pinned != sql_pin::none; }
+  void pin() { pinned = std::max(pinned, sql::pin::until_reset); }
+  [[nodiscard]] bool is_pinned() const { return pinned != sql::pin::none; }
   [[nodiscard]] bool may_report_late() const {
-    return late_reports != sql_late_reports::none;
+    return late_reports != sql::late_reports::none;
   }
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 #include <charconv>
 #include <system_error>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -114,21 +114,21 @@ bool put_binary_time(std::string& to, std::string_view text) {
   return in.is_valid();
 }
 
-bool put_binary_value(std::string& to, std::string_view text, sql_wire_type type) {
-  if (const auto bytes = sql_integer_bytes(type); bytes > 0)
+bool put_binary_value(std::string& to, std::string_view text, wire_type type) {
+  if (const auto bytes = integer_bytes(type); bytes > 0)
     return put_binary_integer(to, text, bytes);
   switch (type) {
-    case sql_wire_type::float32:
+    case wire_type::float32:
       return put_binary_real<float, std::uint32_t>(to, text);
-    case sql_wire_type::float64:
+    case wire_type::float64:
       return put_binary_real<double, std::uint64_t>(to, text);
-    case sql_wire_type::date:
-    case sql_wire_type::datetime:
-    case sql_wire_type::timestamp:
+    case wire_type::date:
+    case wire_type::datetime:
+    case wire_type::timestamp:
       return put_binary_date(to, text);
-    case sql_wire_type::time:
+    case wire_type::time:
       return put_binary_time(to, text);
-    case sql_wire_type::null:
+    case wire_type::null:
       return false;
     default:
       put_sql_text(to, text);
@@ -138,17 +138,17 @@ bool put_binary_value(std::string& to, std::string_view text, sql_wire_type type
 
 } // namespace
 
-std::size_t sql_integer_bytes(sql_wire_type x) {
+std::size_t integer_bytes(wire_type x) {
   switch (x) {
-    case sql_wire_type::int8:
+    case wire_type::int8:
       return 1;
-    case sql_wire_type::int16:
-    case sql_wire_type::year:
+    case wire_type::int16:
+    case wire_type::year:
       return 2;
-    case sql_wire_type::int24:
-    case sql_wire_type::int32:
+    case wire_type::int24:
+    case wire_type::int32:
       return 4;
-    case sql_wire_type::int64:
+    case wire_type::int64:
       return 8;
     default:
       return 0;
@@ -156,10 +156,10 @@ std::size_t sql_integer_bytes(sql_wire_type x) {
 }
 
 bool put_sql_binary_row(
-  std::string& to, std::string_view text_row, std::span<const sql_wire_type> types) {
+  std::string& to, std::string_view text_row, std::span<const wire_type> types) {
   const auto nulls_at = to.size() + 1;
   to.append(1 + (first_null_bit + types.size() + 7) / 8, '\0');
-  auto in = sql_reader{text_row};
+  auto in = reader{text_row};
   auto bit = first_null_bit;
   for (const auto type : types) {
     if (const auto value = in.text(); !value)
@@ -171,4 +171,4 @@ bool put_sql_binary_row(
   return in.rest().empty();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

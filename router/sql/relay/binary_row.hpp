@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The types of columns and parameters that troupe tells apart.
-enum class sql_wire_type : std::uint8_t {
+enum class wire_type : std::uint8_t {
   old_decimal = 0,
   int8 = 1,
   int16 = 2,
@@ -41,10 +41,10 @@ enum class sql_wire_type : std::uint8_t {
 };
 
 /// The bytes of an integer of this type in a packet. 0 for all other types.
-[[nodiscard]] std::size_t sql_integer_bytes(sql_wire_type x);
+[[nodiscard]] std::size_t integer_bytes(wire_type x);
 
 /// Appends the payload of the binary row. False if a value does not fit its type.
 [[nodiscard]] bool put_sql_binary_row(
-  std::string& to, std::string_view text_row, std::span<const sql_wire_type> types);
+  std::string& to, std::string_view text_row, std::span<const wire_type> types);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -40,7 +40,7 @@ sql_error sorts_by_parameter() {
     "A parameter is a whole item of ORDER BY or GROUP BY", "Name the column there");
 }
 
-bool is_operator_word(const sql_word& x) {
+bool is_operator_word(const lexeme& x) {
   switch (x.id) {
     case sql_id("and"):
     case sql_id("between"):
@@ -58,7 +58,7 @@ bool is_operator_word(const sql_word& x) {
     case sql_id("xor"):
       return true;
     default:
-      return x.what == sql_word::kind::sign && !x.is(",") && !x.is(")") && !x.is(";");
+      return x.what == lexeme::kind::sign && !x.is(",") && !x.is(")") && !x.is(";");
   }
 }
 
@@ -66,7 +66,7 @@ bool is_operator_word(const sql_word& x) {
 /// parameter does not.
 class sort_lists {
 public:
-  void take(const sql_word& before, const sql_word& x) {
+  void take(const lexeme& before, const lexeme& x) {
     const auto is_in_list = !depths_.empty() && depths_.back() == depth_;
     if (x.is("by") && (before.is("order") || before.is("group"))) {
       if (!is_in_list)
@@ -88,7 +88,7 @@ public:
   }
 
   /// Whether the next word would be a whole item, if `rest` follows it.
-  [[nodiscard]] bool is_whole_item(sql_words rest) const {
+  [[nodiscard]] bool is_whole_item(lexer rest) const {
     if (brackets_ < 0)
       return false;
     auto x = rest.next();
@@ -106,13 +106,13 @@ private:
 
 /// None if one is a whole item of ORDER BY or GROUP BY.
 std::optional<std::vector<placeholder>>
-find_placeholders(std::string_view text, const sql_syntax& syntax) {
+find_placeholders(std::string_view text, const sql::syntax& syntax) {
   auto result = std::vector<placeholder>{};
-  auto words = sql_words{text, syntax};
+  auto words = lexer{text, syntax};
   auto lists = sort_lists{};
-  auto before = sql_word{};
+  auto before = lexeme{};
   auto since_limit = std::size_t{3}; // Words, as in `LIMIT 1, ?`.
-  for (auto x = words.next(); x.what != sql_word::kind::end;
+  for (auto x = words.next(); x.what != lexeme::kind::end;
        before = std::exchange(x, words.next())) {
     if (x.is("?")) {
       if (lists.is_whole_item(words))
@@ -121,7 +121,7 @@ find_placeholders(std::string_view text, const sql_syntax& syntax) {
         {static_cast<std::size_t>(x.raw.data() - text.data()),
          since_limit == 0 || (since_limit == 2 && before.is(",")) || before.is("offset")
            || before.is("first") || before.is("next") || before.is("examined")});
-    } else if (x.what == sql_word::kind::text && before.is("?")) {
+    } else if (x.what == lexeme::kind::text && before.is("?")) {
       result.back().is_before_text = true;
     }
     since_limit = x.is("limit") && !before.is(".") ? 0 : since_limit + 1;
@@ -134,7 +134,7 @@ find_placeholders(std::string_view text, const sql_syntax& syntax) {
 class statement_filler {
 public:
   statement_filler(
-    std::string_view text, const sql_syntax& syntax, std::vector<placeholder> places,
+    std::string_view text, const sql::syntax& syntax, std::vector<placeholder> places,
     std::size_t bytes_max)
       : text_{text}, syntax_{syntax}, places_{std::move(places)}, bytes_max_{bytes_max} {}
 
@@ -153,8 +153,8 @@ public:
       if (bytes_ + to.size() + value->bytes.size() > bytes_max_)
         return too_long();
       if (const auto fault = put(to, places_[i], *value, keyword))
-        return *fault == sql_literal_fault::malformed ? malformed_parameters()
-                                                      : inexpressible(i);
+        return *fault == literal_fault::malformed ? malformed_parameters()
+                                                  : inexpressible(i);
     }
     to += text_.substr(done);
     bytes_ += to.size();
@@ -165,15 +165,15 @@ public:
 
 private:
   /// A blank separates the literal from a word. Behind `--`, it would begin a comment.
-  std::optional<sql_literal_fault> put(
-    std::string& to, const placeholder& place, const sql_parameter_value& value,
+  std::optional<literal_fault> put(
+    std::string& to, const placeholder& place, const parameter_value& value,
     std::string_view keyword) const {
     constexpr auto separators = std::string_view{" \t\r\n(),=<>+-"};
     if (!to.empty() && separators.find(to.back()) == separators.npos)
       to += ' ';
     if (place.is_before_text)
       to += '(';
-    auto result = std::optional<sql_literal_fault>{};
+    auto result = std::optional<literal_fault>{};
     if (!keyword.empty())
       to += keyword;
     else if (place.is_row_count)
@@ -204,33 +204,32 @@ private:
   }
 
   std::string_view text_;
-  sql_syntax syntax_;
+  sql::syntax syntax_;
   std::vector<placeholder> places_;
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::vector<std::string> texts_;
 };
 
-using optional_value = std::optional<sql_parameter_value>;
+using optional_value = std::optional<parameter_value>;
 
 /// A value without bytes. None if the client has sent no types.
-optional_value typed_value(const sql_parameter_state& state, std::size_t index) {
+optional_value typed_value(const parameter_state& state, std::size_t index) {
   if (state.types.size() < 2 * index + 2)
     return std::nullopt;
-  return sql_parameter_value{
-    static_cast<sql_wire_type>(state.types[2 * index]),
+  return parameter_value{
+    static_cast<wire_type>(state.types[2 * index]),
     (state.types[2 * index + 1] & unsigned_parameter) != 0};
 }
 
-optional_value
-take_value(sql_reader& in, const sql_parameter_state& state, std::size_t index) {
+optional_value take_value(reader& in, const parameter_state& state, std::size_t index) {
   auto result = typed_value(state, index);
   if (result)
     result->bytes = take_sql_parameter(in, result->type);
   return in.failed() ? std::nullopt : result;
 }
 
-void take_types(sql_reader& in, sql_parameter_state& state) {
+void take_types(reader& in, parameter_state& state) {
   if (const auto types = in.bytes(std::size_t{2} * state.count); !in.failed())
     state.types = types;
 }
@@ -242,9 +241,9 @@ struct execution_head {
   std::string_view nulls{};
 };
 
-execution_head take_head(sql_reader& in, sql_parameter_state& state) {
+execution_head take_head(reader& in, parameter_state& state) {
   auto result = execution_head{};
-  result.is_bulk = static_cast<sql_command>(in.integer(1)) == sql_command::execute_bulk;
+  result.is_bulk = static_cast<command>(in.integer(1)) == command::execute_bulk;
   in.integer(4); // The number of the statement.
   result.flags = in.integer(result.is_bulk ? 2 : 1);
   if (result.is_bulk) {
@@ -260,7 +259,7 @@ execution_head take_head(sql_reader& in, sql_parameter_state& state) {
 }
 
 std::optional<sql_error>
-fill_bulk(statement_filler& filler, sql_reader& in, const sql_parameter_state& state) {
+fill_bulk(statement_filler& filler, reader& in, const parameter_state& state) {
   const auto value_of = [&](std::size_t i, std::string_view& keyword) -> optional_value {
     const auto indicator = static_cast<bulk_indicator>(in.integer(1));
     if (in.failed() || indicator > bulk_indicator::ignore)
@@ -269,7 +268,7 @@ fill_bulk(statement_filler& filler, sql_reader& in, const sql_parameter_state& s
       return take_value(in, state, i);
     if (indicator != bulk_indicator::null)
       keyword = indicator == bulk_indicator::ignore ? "IGNORE" : "DEFAULT";
-    return sql_parameter_value{};
+    return parameter_value{};
   };
   auto result = filler.add(value_of);
   while (!result && !in.rest().empty())
@@ -279,11 +278,11 @@ fill_bulk(statement_filler& filler, sql_reader& in, const sql_parameter_state& s
 
 } // namespace
 
-std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
-  std::string_view text, const sql_syntax& syntax, std::string_view payload,
-  sql_parameter_state& state, std::size_t bytes_max) {
+std::variant<sql_error, std::vector<std::string>> with_parameters(
+  std::string_view text, const sql::syntax& syntax, std::string_view payload,
+  parameter_state& state, std::size_t bytes_max) {
   const auto long_data = std::exchange(state.long_data, {});
-  auto in = sql_reader{payload};
+  auto in = reader{payload};
   const auto head = take_head(in, state);
   if (in.failed() || (head.is_bulk && (state.count == 0 || !long_data.empty())))
     return malformed_parameters();
@@ -302,12 +301,12 @@ std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
   const auto value_of = [&](std::size_t i, std::string_view&) -> optional_value {
     const auto sent = long_data.find(static_cast<std::uint16_t>(i));
     if (sent == long_data.end())
-      return (head.nulls[i / 8] >> i % 8 & 1) != 0 ? sql_parameter_value{}
+      return (head.nulls[i / 8] >> i % 8 & 1) != 0 ? parameter_value{}
                                                    : take_value(in, state, i);
     const auto typed = typed_value(state, i);
     if (!typed || !is_sql_string_type(typed->type))
       return std::nullopt;
-    return sql_parameter_value{typed->type, false, sent->second};
+    return parameter_value{typed->type, false, sent->second};
   };
   if (auto why = head.is_bulk ? fill_bulk(filler, in, state) : filler.add(value_of))
     return std::move(*why);
@@ -315,19 +314,19 @@ std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
 }
 
 std::optional<sql_error>
-check_sql_parameters(std::string_view text, const sql_syntax& syntax) {
+check_sql_parameters(std::string_view text, const sql::syntax& syntax) {
   return find_placeholders(text, syntax) ? std::nullopt
                                          : std::optional{sorts_by_parameter()};
 }
 
-sql_prepared_columns read_sql_prepared_columns(std::string_view answer) {
-  auto packets = sql_reader{answer};
+prepared_columns read_sql_prepared_columns(std::string_view answer) {
+  auto packets = reader{answer};
   const auto next_payload = [&packets] {
     const auto size = packets.integer(3);
     packets.integer(1);
     return packets.bytes(size);
   };
-  auto first = sql_reader{next_payload()};
+  auto first = reader{next_payload()};
   const auto is_ok = first.integer(1) == 0;
   first.integer(4); // The number of the statement.
   const auto columns = first.integer(2);
@@ -336,18 +335,18 @@ sql_prepared_columns read_sql_prepared_columns(std::string_view answer) {
     return {.is_exact_as_text = false};
   for (std::uint64_t i = 0; parameters > 0 && i <= parameters; ++i) // With their EOF.
     next_payload();
-  auto result = sql_prepared_columns{};
+  auto result = prepared_columns{};
   while (result.names.size() < columns) {
     auto column = read_sql_column(next_payload());
     if (!column)
       return {.is_exact_as_text = false};
-    const auto type = static_cast<sql_wire_type>(column->type);
+    const auto type = static_cast<wire_type>(column->type);
     const auto is_rounded = column->decimals > 0 && column->decimals < floating_decimals;
-    if (type == sql_wire_type::float32 || (type == sql_wire_type::float64 && is_rounded))
+    if (type == wire_type::float32 || (type == wire_type::float64 && is_rounded))
       result.is_exact_as_text = false;
     result.names.push_back(std::move(column->name));
   }
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

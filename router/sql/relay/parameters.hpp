@@ -1,8 +1,8 @@
 /// Turns the execution of a prepared statement into a text, so that its key can be found.
 #pragma once
 
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/packet.hpp"
-#include "router/sql/protocol/words.hpp"
 
 #include <cstdint>
 #include <map>
@@ -12,10 +12,10 @@
 #include <variant>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What the port knows of a prepared statement besides its text.
-struct sql_parameter_state {
+struct parameter_state {
   std::uint16_t count = 0;
   std::string types{}; ///< Two bytes each. Clients send them only when they change.
   std::map<std::uint16_t, std::string> long_data{}; ///< By the number of the parameter.
@@ -25,24 +25,24 @@ struct sql_parameter_state {
 /// and one for each row of COM_STMT_BULK_EXECUTE. Remembers the types, and uses up the long
 /// data. Texts beyond `bytes_max` together are refused.
 /// @param syntax must be that of the session which executes the texts.
-[[nodiscard]] std::variant<sql_error, std::vector<std::string>> sql_with_parameters(
-  std::string_view text, const sql_syntax& syntax, std::string_view payload,
-  sql_parameter_state& state, std::size_t bytes_max);
+[[nodiscard]] std::variant<sql_error, std::vector<std::string>> with_parameters(
+  std::string_view text, const sql::syntax& syntax, std::string_view payload,
+  parameter_state& state, std::size_t bytes_max);
 
-/// The refusal that `sql_with_parameters` gives for this text with any values.
+/// The refusal that `with_parameters` gives for this text with any values.
 [[nodiscard]] std::optional<sql_error>
-check_sql_parameters(std::string_view text, const sql_syntax& syntax);
+check_sql_parameters(std::string_view text, const sql::syntax& syntax);
 
 /// What the answer to COM_STMT_PREPARE says of the result.
-struct sql_prepared_columns {
+struct prepared_columns {
   std::vector<std::string> names{};
 
-  /// No column loses digits as text, as FLOAT and DOUBLE(10,2) do. So `sql_relay` can convert
+  /// No column loses digits as text, as FLOAT and DOUBLE(10,2) do. So `relay` can convert
   /// the rows.
   bool is_exact_as_text = true;
 };
 
 /// @param answer all its packets.
-[[nodiscard]] sql_prepared_columns read_sql_prepared_columns(std::string_view answer);
+[[nodiscard]] prepared_columns read_sql_prepared_columns(std::string_view answer);
 
-} // namespace troupe::router
+} // namespace troupe::sql

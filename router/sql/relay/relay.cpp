@@ -1,14 +1,14 @@
 #include "router/sql/relay/relay.hpp"
 
 #include "router/sql/map/refusal.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 #include "router/sql/relay/binary_row.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -59,7 +59,7 @@ sql_error unreadable_answer() {
 
 } // namespace
 
-class sql_relay::state {
+class relay::state {
 public:
   void begin_command(std::uint8_t command) {
     number_ = static_cast<std::uint8_t>(command + 1);
@@ -94,7 +94,7 @@ public:
   }
 
   void fail(sql_error why, std::string& out) {
-    out += sql_error_packet(number_++, why);
+    out += error_packet(number_++, why);
     failure = std::move(why);
     has_sent = true;
     is_open_ = false;
@@ -116,7 +116,7 @@ private:
   bool read_whole(std::string_view& in, std::string& out) {
     if (!head_.empty() || is_continued_ || in.size() < sql_header_bytes)
       return false;
-    const auto size = sql_payload_bytes(in);
+    const auto size = payload_bytes(in);
     if (size == sql_payload_max || in.size() < sql_header_bytes + size)
       return false;
     note_number(in);
@@ -131,7 +131,7 @@ private:
     in.remove_prefix(1);
     if (head_.size() < sql_header_bytes)
       return;
-    const auto size = sql_payload_bytes(head_);
+    const auto size = payload_bytes(head_);
     if (!is_continued_ && size > 0 && head_.size() == sql_header_bytes)
       return;
     note_number(head_);
@@ -226,7 +226,7 @@ private:
   // -- Payloads --------------------------------------------------------------------------
 
   static bool is_eof(std::string_view first, std::size_t size) {
-    return first.starts_with('\xfe') && size <= sql_eof_bytes_max;
+    return first.starts_with('\xfe') && size <= eof_bytes_max;
   }
 
   [[nodiscard]] bool is_row(std::string_view first, std::size_t size) const {
@@ -240,7 +240,7 @@ private:
       send(payload, out);
     } else if (payload.starts_with('\xff')) {
       auto why = read_sql_error(payload);
-      why.text = sql_without_slots(why.text, part_.database);
+      why.text = without_slots(why.text, part_.database);
       fail(std::move(why), out);
     } else if (phase_ != phase::first) {
       if (is_eof(payload, payload.size()))
@@ -258,7 +258,7 @@ private:
   }
 
   void take_count(std::string_view payload, std::string& out) {
-    auto in = sql_reader{payload};
+    auto in = reader{payload};
     const auto count = in.length().value_or(0);
     if (in.failed() || count == 0)
       return fail(unreadable_answer(), out);
@@ -288,8 +288,8 @@ private:
     const auto index = column_++;
     if (repeats_definitions_)
       return;
-    types_.push_back(static_cast<sql_wire_type>(payload[payload.size() - type_from_end]));
-    auto in = sql_reader{payload};
+    types_.push_back(static_cast<wire_type>(payload[payload.size() - type_from_end]));
+    auto in = reader{payload};
     const auto next = [&in] { return in.text().value_or(std::string_view{}); };
     const auto position = [&] { return payload.size() - in.rest().size(); };
     next(); // Always "def".
@@ -331,7 +331,7 @@ private:
   }
 
   void take_eof(std::string_view payload, std::string& out) {
-    auto in = sql_reader{payload.substr(1)};
+    auto in = reader{payload.substr(1)};
     const auto count = static_cast<std::uint16_t>(in.integer(2));
     const auto status = static_cast<std::uint16_t>(in.integer(2));
     if (in.failed() || column_ != columns_)
@@ -353,7 +353,7 @@ private:
   }
 
   void take_ok(std::string_view payload, std::string& out) {
-    auto in = sql_reader{payload.substr(1)};
+    auto in = reader{payload.substr(1)};
     const auto affected = in.length().value_or(0);
     const auto id = in.length().value_or(0);
     const auto status = static_cast<std::uint16_t>(in.integer(2));
@@ -415,25 +415,23 @@ private:
   bool repeats_definitions_ = false;
   std::uint64_t columns_ = 0;
   std::uint64_t column_ = 0; // Definitions that this part has had.
-  std::vector<sql_wire_type> types_;
+  std::vector<wire_type> types_;
   std::uint16_t warnings_before_ = 0; // Of the ends that were left out.
 };
 
-sql_relay::sql_relay() : state_{std::make_unique<state>()} {}
-sql_relay::~sql_relay() = default;
+relay::relay() : state_{std::make_unique<state>()} {}
+relay::~relay() = default;
 
-void sql_relay::begin_command(std::uint8_t command) { state_->begin_command(command); }
-void sql_relay::begin_part(const sql_relay_part& x) { state_->begin_part(x); }
-void sql_relay::read(std::string_view bytes, std::string& out) {
-  state_->read(bytes, out);
-}
-void sql_relay::fail(const sql_error& why, std::string& out) { state_->fail(why, out); }
-const std::optional<sql_error>& sql_relay::failure() const { return state_->failure; }
-std::uint64_t sql_relay::rows() const { return state_->rows; }
-std::uint16_t sql_relay::warnings() const { return state_->warnings; }
-bool sql_relay::has_sent() const { return state_->has_sent; }
+void relay::begin_command(std::uint8_t command) { state_->begin_command(command); }
+void relay::begin_part(const sql_relay_part& x) { state_->begin_part(x); }
+void relay::read(std::string_view bytes, std::string& out) { state_->read(bytes, out); }
+void relay::fail(const sql_error& why, std::string& out) { state_->fail(why, out); }
+const std::optional<sql_error>& relay::failure() const { return state_->failure; }
+std::uint64_t relay::rows() const { return state_->rows; }
+std::uint16_t relay::warnings() const { return state_->warnings; }
+bool relay::has_sent() const { return state_->has_sent; }
 
-std::string sql_without_slots(std::string_view text, std::string_view database) {
+std::string without_slots(std::string_view text, std::string_view database) {
   auto result = std::string{};
   auto done = std::size_t{0};
   for (auto at = database.empty() ? text.npos : text.find(database); at != text.npos;
@@ -451,4 +449,4 @@ std::string sql_without_slots(std::string_view text, std::string_view database) 
   return result.append(text.substr(done));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

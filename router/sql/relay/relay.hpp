@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What happens to the answer of one statement. All that is pointed to outlives that answer.
 struct sql_relay_part {
@@ -38,12 +38,12 @@ struct sql_relay_part {
   std::uint16_t status_mask = 0;
 };
 
-class sql_relay {
+class relay {
 public:
-  sql_relay();
-  ~sql_relay();
-  sql_relay(const sql_relay&) = delete;
-  sql_relay& operator=(const sql_relay&) = delete;
+  relay();
+  ~relay();
+  relay(const relay&) = delete;
+  relay& operator=(const relay&) = delete;
 
   /// The client has sent a command, whose last packet has the number `command`. The first
   /// packet of its answer gets the next number.
@@ -76,7 +76,6 @@ private:
 };
 
 /// A text of a server, in which the schemas of a sharded database have that one's name.
-[[nodiscard]] std::string
-sql_without_slots(std::string_view text, std::string_view database);
+[[nodiscard]] std::string without_slots(std::string_view text, std::string_view database);
 
-} // namespace troupe::router
+} // namespace troupe::sql

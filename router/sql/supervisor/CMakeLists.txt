@@ -22,7 +22,7 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     control_io.cpp
     group_actor.cpp
     group_part.cpp
-    group_questions.cpp
+    group_rpcs.cpp
     groups.proto
     groups_actor.cpp
     mysql_statements.cpp
@@ -33,7 +33,7 @@ troupe_library(NAME router_sql_supervisor LEVEL 1
     posix_mysql_work.cpp
     posix_server.cpp
     record_wire.cpp
-    server_questions.cpp
+    server_rpcs.cpp
     sql_commands.cpp
     statement_parts.cpp
     tls_certificate.cpp

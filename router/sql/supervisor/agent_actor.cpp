@@ -7,7 +7,7 @@
 #include <limits>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -23,12 +23,12 @@ constexpr auto script_deadline = std::chrono::minutes{1};
 
 // -- the worker
 
-void sql_worker_state::on(const sql_work& x) {
+void worker_state::on(const sql_work& x) {
   if (x.what != sql_job_kind::copy)
     return end(x, do_sql_job(x.what, x.on, x.domain, environment_->owner));
   if (x.on.process.dialect == sql_dialect::mysql)
     return clone(x);
-  auto target = sql_copy_target::open(x.on);
+  auto target = copy_target::open(x.on);
   if (!target)
     return end(x, target.error());
   target_ = std::move(*target);
@@ -36,7 +36,7 @@ void sql_worker_state::on(const sql_work& x) {
 }
 
 /// The server fetches the data itself. The node of the source only says whether it may.
-void sql_worker_state::clone(const sql_work& x) {
+void worker_state::clone(const sql_work& x) {
   environment_->read_part(
     self_, x.from.node, {x.ticket, 0, x.from.process},
     [=, this](const expected<sql_copy_part>& part) {
@@ -46,7 +46,7 @@ void sql_worker_state::clone(const sql_work& x) {
     });
 }
 
-void sql_worker_state::copy(const sql_work& x, std::uint64_t number) {
+void worker_state::copy(const sql_work& x, std::uint64_t number) {
   environment_->read_part(
     self_, x.from.node, {x.ticket, number, x.from.process},
     [=, this](const expected<sql_copy_part>& part) {
@@ -60,24 +60,24 @@ void sql_worker_state::copy(const sql_work& x, std::uint64_t number) {
     });
 }
 
-void sql_worker_state::end(const sql_work& x, error why) {
+void worker_state::end(const sql_work& x, error why) {
   target_.reset();
   // mariadb-backup would keep its lock at the source, and the next attempt would wait for it.
   if (why && x.what == sql_job_kind::copy)
     environment_->read_part(
       self_, x.from.node, {x.ticket, no_more_parts, x.from.process},
       [](const expected<sql_copy_part>&) {});
-  self_->send(agent_, sql_work_ended{x.ticket, x.on.own_port, std::move(why)});
+  self_->send(agent_, work_ended{x.ticket, x.on.own_port, std::move(why)});
 }
 
-caf::result<sql_copy_part> sql_worker_state::on(const sql_copy_read& x) {
+caf::result<sql_copy_part> worker_state::on(const copy_read& x) {
   if (x.number == 0 && x.from.dialect == sql_dialect::mysql) {
     if (auto why = check_mysql_donor(x.from))
       return why;
     return sql_copy_part{};
   }
   if (x.number == 0) {
-    auto source = sql_copy_source::open(x.from);
+    auto source = copy_source::open(x.from);
     if (!source)
       return source.error();
     source_ = std::move(*source);
@@ -96,23 +96,22 @@ caf::result<sql_copy_part> sql_worker_state::on(const sql_copy_read& x) {
   return sql_copy_part{std::move(*bytes)};
 }
 
-void sql_worker_state::on(const sql_run_script& x) {
-  const auto done = run_program({.command = x.command}, {}, script_deadline);
+void worker_state::on(const run_script& x) {
+  const auto done = actors::run_program({.command = x.command}, {}, script_deadline);
   if (!done)
     environment_->context->log.error(
       "the script for new roles of database servers has failed; check sql.script", "why",
       done.error());
 }
 
-sql_worker_actor::behavior_type make_sql_worker(
-  sql_worker_pointer self, const sql_agent_environment* environment,
-  sql_agent_actor agent) {
+worker_actor::behavior_type make_sql_worker(
+  worker_pointer self, const agent_environment* environment, agent_actor agent) {
   actors::install_defaults(self, environment->context);
   self->state.start(environment, std::move(agent));
   return {
     [self](const sql_work& x) { self->state.on(x); },
-    [self](const sql_copy_read& x) { return self->state.on(x); },
-    [](const sql_inspect& x) -> caf::result<sql_instance> {
+    [self](const copy_read& x) { return self->state.on(x); },
+    [](const sql_inspect& x) -> caf::result<instance> {
       auto found = find_sql_server(x.port);
       if (found)
         return std::move(*found);
@@ -124,31 +123,30 @@ sql_worker_actor::behavior_type make_sql_worker(
         return sql_disk{*free};
       return free.error();
     },
-    [self](const sql_run_script& x) { self->state.on(x); },
+    [self](const run_script& x) { self->state.on(x); },
   };
 }
 
 // -- the agent
 
-sql_worker_actor sql_agent_state::worker_of(const std::string& key) {
+worker_actor agent_state::worker_of(const std::string& key) {
   auto& result = workers_[key];
   if (!result && environment_->has_threads)
     result = self_->spawn<caf::detached + caf::linked>(
-      make_sql_worker, environment_, sql_agent_actor{self_});
+      make_sql_worker, environment_, agent_actor{self_});
   else if (!result)
-    result
-      = self_->spawn<caf::linked>(make_sql_worker, environment_, sql_agent_actor{self_});
+    result = self_->spawn<caf::linked>(make_sql_worker, environment_, agent_actor{self_});
   return result;
 }
 
-sql_worker_actor sql_agent_state::reader_of(const std::string& ticket) {
+worker_actor agent_state::reader_of(const std::string& ticket) {
   auto& clock = *environment_->context->clock;
   const auto end = readers_[ticket] = clock.now() + read_pause_max;
   alarm_.plan(self_, clock, end);
   return worker_of(ticket);
 }
 
-void sql_agent_state::tick(std::uint64_t number) {
+void agent_state::tick(std::uint64_t number) {
   if (!alarm_.rings(number))
     return;
   auto& clock = *environment_->context->clock;
@@ -165,16 +163,16 @@ void sql_agent_state::tick(std::uint64_t number) {
   }
 }
 
-caf::result<sql_work_state> sql_agent_state::on(const sql_work& x) {
+caf::result<work_state> agent_state::on(const sql_work& x) {
   auto& last = (*environment_->works)[x.on.own_port];
   if (!last.has_ended && !caf::actor_cast<caf::strong_actor_ptr>(last.worker)) {
     last.has_ended = true;
-    last.trouble = fail(ec::stopping, "the actor that did this work has ended");
+    last.failure = fail(ec::stopping, "the actor that did this work has ended");
   }
   if (last.ticket == x.ticket) {
-    if (last.has_ended && last.trouble)
-      return last.trouble;
-    return sql_work_state{last.has_ended};
+    if (last.has_ended && last.failure)
+      return last.failure;
+    return work_state{last.has_ended};
   }
   if (x.term < last.term)
     return fail(ec::wrong_state, "another node supervises the server now");
@@ -185,28 +183,27 @@ caf::result<sql_work_state> sql_agent_state::on(const sql_work& x) {
   environment_->context->log.info(
     "works on a database server", "server", x.on.address, "work", x.what);
   self_->send(worker, x);
-  return sql_work_state{false};
+  return work_state{false};
 }
 
-void sql_agent_state::on(const sql_work_ended& x) {
+void agent_state::on(const work_ended& x) {
   auto& last = (*environment_->works)[x.port];
   if (last.ticket != x.ticket)
     return;
   last.has_ended = true;
-  last.trouble = x.trouble;
-  if (x.trouble)
+  last.failure = x.failure;
+  if (x.failure)
     environment_->context->log.warn(
-      "the work on a database server has failed", "port", x.port, "why", x.trouble);
+      "the work on a database server has failed", "port", x.port, "why", x.failure);
 }
 
-sql_agent_actor::behavior_type make_sql_agent(
-  sql_agent_actor::stateful_pointer<sql_agent_state> self,
-  const sql_agent_environment* environment) {
+agent_actor::behavior_type make_sql_agent(
+  agent_actor::stateful_pointer<agent_state> self, const agent_environment* environment) {
   actors::install_defaults(self, environment->context);
   self->state.start(environment);
   return {
     [self](const sql_work& x) { return self->state.on(x); },
-    [self](const sql_copy_read& x) {
+    [self](const copy_read& x) {
       return self->delegate(self->state.reader_of(x.ticket), x);
     },
     [self](const sql_inspect& x) {
@@ -215,10 +212,10 @@ sql_agent_actor::behavior_type make_sql_agent(
     [self](const sql_measure& x) {
       return self->delegate(self->state.worker_of("disks"), x);
     },
-    [self](const sql_run_script& x) { self->send(self->state.worker_of("script"), x); },
-    [self](const sql_work_ended& x) { self->state.on(x); },
+    [self](const run_script& x) { self->send(self->state.worker_of("script"), x); },
+    [self](const work_ended& x) { self->state.on(x); },
     [self](caf::tick_atom, std::uint64_t number) { self->state.tick(number); },
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -13,25 +13,25 @@ using namespace std::chrono_literals;
 // wait for transactions.
 constexpr auto catch_up_max = duration{4s};
 
-using state = sql_record::state;
+using state = record::state;
 
 } // namespace
 
 // -- a master is lost
 
 /// The present master does not answer, or it has been restarted.
-void sql_supervisor::replace_master(sql_record& next, time_point now) const {
-  auto missing = sql_server_ids{};
+void supervisor::replace_master(sql::record& next, time_point now) const {
+  auto missing = server_ids{};
   auto is_known = true;
   for (const auto id : next.holders) {
     if (is_missing(id, now))
       missing.insert(id);
-    else if (facts_of(id) == nullptr)
+    else if (info_of(id) == nullptr)
       is_known = false;
   }
   // Not only holders: an operator may want a server that lacks writes.
   const auto reaches_any = std::ranges::any_of(
-    next.members, [this](const sql_member& x) { return facts_of(x.id) != nullptr; });
+    next.members, [this](const member& x) { return info_of(x.id) != nullptr; });
   if (!reaches_any || next.holders.empty())
     return; // Perhaps it is this node that is isolated.
   if (!missing.empty())
@@ -43,17 +43,17 @@ void sql_supervisor::replace_master(sql_record& next, time_point now) const {
 }
 
 /// What it has to do before it follows the next one.
-sql_task sql_supervisor::task_of_lost_master(const sql_record& x) const {
+sql_task supervisor::task_of_lost_master(const sql::record& x) const {
   // A restart has closed it, and MariaDB has dropped what nobody had confirmed.
-  if (const auto* facts = facts_of(x.master); facts != nullptr && facts->is_read_only)
+  if (const auto* info = info_of(x.master); info != nullptr && info->is_read_only)
     return sql_task::none;
   return rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
 }
 
-void sql_supervisor::begin_switch(sql_record& next, sql_task of_former) const {
+void supervisor::begin_switch(sql::record& next, sql_task of_former) const {
   ++next.epoch;
   next.what = state::switching;
-  next.trouble.clear();
+  next.failure.clear();
   next.former = std::exchange(next.master, 0);
   next.is_alone = false;
   if (auto* former = next.find(next.former)) {
@@ -69,7 +69,7 @@ void sql_supervisor::begin_switch(sql_record& next, sql_task of_former) const {
   }
 }
 
-bool sql_supervisor::is_missing(sql_server_id id, time_point now) const {
+bool supervisor::is_missing(sql_server_id id, time_point now) const {
   const auto* x = find(id);
   return is_down(id, now) || (x != nullptr && x->cannot_replay);
 }
@@ -78,15 +78,15 @@ bool sql_supervisor::is_missing(sql_server_id id, time_point now) const {
 
 /// It tells the whole truth: it receives nothing more, and nothing that it has received
 /// is only in its relay log from before a restart.
-bool sql_supervisor::is_sealed(sql_server_id id) const {
-  const auto* x = facts_of(id);
+bool supervisor::is_sealed(sql_server_id id) const {
+  const auto* x = info_of(id);
   return x != nullptr && x->is_read_only && !x->receives
          && (x->applies || !x->master || find(id)->is_replayed);
 }
 
-void sql_supervisor::choose(sql_record& next, time_point now) const {
+void supervisor::choose(sql::record& next, time_point now) const {
   auto* former = next.find(next.former);
-  const auto* old = facts_of(next.former);
+  const auto* old = info_of(next.former);
   const auto is_open = old != nullptr && !old->is_read_only;
   const auto is_planned = former->task == sql_task::none;
   const auto fails
@@ -98,16 +98,16 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
     former->task = rules_.rejoins ? sql_task::restart : sql_task::ask_restart;
     return;
   }
-  auto missing = sql_server_ids{};
+  auto missing = server_ids{};
   auto is_ready = !is_planned || (old != nullptr && !must_close_former());
-  auto all = sql_position{};
+  auto all = position{};
   for (const auto id : next.holders) {
     if (is_missing(id, now))
       missing.insert(id);
     else if (!is_sealed(id))
       is_ready = false;
     else
-      all.add(facts_of(id)->received);
+      all.add(info_of(id)->received);
   }
   const auto has_returned = !is_planned && next.holders.contains(next.former);
   if (is_open && (fails || !missing.empty() || has_returned))
@@ -117,7 +117,7 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
   if (!missing.empty())
     return report_missing(next, missing);
   next.what = state::switching;
-  next.trouble.clear();
+  next.failure.clear();
   if (!is_ready || report_conflict(next, all))
     return;
   next.master = best_candidate(next, all);
@@ -130,28 +130,27 @@ void sql_supervisor::choose(sql_record& next, time_point now) const {
 
 /// The server that has applied everything. 0: none has, yet.
 sql_server_id
-sql_supervisor::best_candidate(const sql_record& next, const sql_position& all) const {
+supervisor::best_candidate(const sql::record& next, const position& all) const {
   const auto is_able = [&](sql_server_id id) {
-    return next.holders.contains(id) && is_sealed(id)
-           && facts_of(id)->applied.covers(all);
+    return next.holders.contains(id) && is_sealed(id) && info_of(id)->applied.covers(all);
   };
   if (is_able(next.wanted))
     return next.wanted;
   const auto found
     = std::ranges::find_if(next.holders, [&](auto id) { return is_able(id); });
   // The one that an operator wants may need a moment.
-  const auto* wanted = facts_of(next.wanted);
+  const auto* wanted = info_of(next.wanted);
   const auto waits = wanted != nullptr && wanted->received.covers(all);
   return found == next.holders.end() || waits ? 0 : *found;
 }
 
 /// The former master has never ended, so it has all that it has acknowledged. If that is not
 /// true any more, it is closed, and the holders decide again.
-void sql_supervisor::give_back(sql_record& next) const {
+void supervisor::give_back(sql::record& next) const {
   next.master = std::exchange(next.former, 0);
   next.wanted = 0;
   next.what = state::serving;
-  next.trouble.clear();
+  next.failure.clear();
   next.holders.insert(next.master);
   auto& master = *next.find(next.master);
   master.task = sql_task::none;
@@ -161,16 +160,16 @@ void sql_supervisor::give_back(sql_record& next) const {
 
 // -- it opens
 
-void sql_supervisor::finish_switch(sql_record& next, time_point now) const {
+void supervisor::finish_switch(sql::record& next, time_point now) const {
   if (is_down(next.master, now) && next.find(next.master)->task == sql_task::none)
     return report_missing(next, {next.master});
-  const auto* facts = facts_of(next.master);
+  const auto* info = info_of(next.master);
   // A server of a former group answers before its installation has restarted it.
-  if (facts == nullptr || next.find(next.master)->task == sql_task::install)
+  if (info == nullptr || next.find(next.master)->task == sql_task::install)
     return;
-  next.trouble.clear();
+  next.failure.clear();
   next.what = state::switching;
-  if (facts->is_read_only || facts->waits_for_slaves == next.is_alone)
+  if (info->is_read_only || info->waits_for_slaves == next.is_alone)
     return;
   next.what = state::serving;
   next.former = next.wanted = 0;
@@ -179,20 +178,19 @@ void sql_supervisor::finish_switch(sql_record& next, time_point now) const {
 }
 
 /// Says what is missing, and what an operator can do.
-void sql_supervisor::report_missing(
-  sql_record& next, const sql_server_ids& missing) const {
+void supervisor::report_missing(sql::record& next, const server_ids& missing) const {
   auto text = std::string{};
   for (const auto id : missing)
     text += (text.empty() ? "" : ", ") + name_of(next, id)
             + (is_short_of_disk(id) ? " (its disk is full)" : "");
   text += missing.size() == 1 ? " does not answer" : " do not answer";
-  if (next.what == state::lost && next.trouble.starts_with(text))
+  if (next.what == state::lost && next.failure.starts_with(text))
     return; // The rest may be less complete now.
   text += ", and may have writes that no other server has. ";
   for (const auto& x : next.members)
     if (const auto* known = find(x.id);
-        known != nullptr && known->facts && !missing.contains(x.id)) {
-      const auto& has = known->facts->received;
+        known != nullptr && known->info && !missing.contains(x.id)) {
+      const auto& has = known->info->received;
       text += to_string(x.address) + " has " + (has.empty() ? "no GTID" : to_string(has))
               + ". ";
     }
@@ -201,8 +199,8 @@ void sql_supervisor::report_missing(
   next.what = state::lost;
   if (!newest.empty())
     text += "The newest acknowledged write that was seen is " + to_string(newest) + ". ";
-  next.trouble = text + "Start what is missing, or accept the loss: sql switchover "
+  next.failure = text + "Start what is missing, or accept the loss: sql switchover "
                  + group_ + " SERVER --accept-loss";
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

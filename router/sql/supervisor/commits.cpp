@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -17,12 +17,12 @@ constexpr auto stranger_after = duration{std::chrono::seconds{10}};
 // -- heartbeats
 
 /// Without a slave, a heartbeat would wait, and so would the copy that makes a new slave.
-void sql_supervisor::beat_next(output& out, time_point now) {
+void supervisor::beat_next(output& out, time_point now) {
   const auto& r = *record_;
-  const auto* facts = facts_of(r.master);
+  const auto* info = info_of(r.master);
   if (
-    next_ || r.what != sql_record::state::serving || facts == nullptr
-    || facts->is_read_only || (facts->waits_for_slaves && !has_confirming_slave(r)))
+    next_ || r.what != sql::record::state::serving || info == nullptr
+    || info->is_read_only || (info->waits_for_slaves && !has_confirming_slave(r)))
     return;
   auto& master = servers_[r.master];
   if (master.is_beating || now < master.beat_at)
@@ -34,12 +34,12 @@ void sql_supervisor::beat_next(output& out, time_point now) {
   out.heartbeat = r.master;
 }
 
-sql_supervisor::output
-sql_supervisor::beaten(sql_server_id id, const error& trouble, time_point now) {
+supervisor::output
+supervisor::beaten(sql_server_id id, const error& failure, time_point now) {
   auto& x = servers_[id];
   x.is_beating = false;
-  x.beat_trouble = trouble ? sentence_of(trouble) : std::string{};
-  if (!trouble)
+  x.beat_failure = failure ? sentence_of(failure) : std::string{};
+  if (!failure)
     x.unproven_since.reset();
   return tick(now);
 }
@@ -47,33 +47,33 @@ sql_supervisor::beaten(sql_server_id id, const error& trouble, time_point now) {
 // -- commits that do not wait
 
 /// Notes after a check whether the master may have acknowledged commits that no holder has.
-void sql_supervisor::watch_confirmations(sql_server_id id, time_point now) {
+void supervisor::watch_confirmations(sql_server_id id, time_point now) {
   if (!is_in_charge() || record_->is_outdated)
     return;
   const auto& r = *record_;
   auto& x = servers_[id];
-  const auto& facts = *x.facts;
-  const auto before = std::exchange(x.unconfirmed_commits, facts.unconfirmed_commits);
+  const auto& info = *x.info;
+  const auto before = std::exchange(x.unconfirmed_commits, info.unconfirmed_commits);
   if (is_confirming(r, id))
-    if (auto& open = servers_[r.master].unconfirmed; open && facts.received.covers(*open))
+    if (auto& open = servers_[r.master].unconfirmed; open && info.received.covers(*open))
       open.reset();
-  const auto is_master = id == r.master && r.former == 0 && !facts.is_read_only;
+  const auto is_master = id == r.master && r.former == 0 && !info.is_read_only;
   const auto known = std::ranges::count_if(
-    r.members, [&](const sql_member& y) { return y.id != id && !is_silent_slave(y.id); });
-  if (!is_master || std::cmp_less_equal(facts.confirming_slaves, known))
+    r.members, [&](const member& y) { return y.id != id && !is_silent_slave(y.id); });
+  if (!is_master || std::cmp_less_equal(info.confirming_slaves, known))
     x.stranger_since.reset();
   else if (!x.stranger_since)
     x.stranger_since = now;
   if (!is_master || r.is_alone)
     return;
   const auto has_counted
-    = facts.unconfirmed_commits > 0 && facts.unconfirmed_commits != before;
+    = info.unconfirmed_commits > 0 && info.unconfirmed_commits != before;
   // The count of a first check may be from a time when the master was alone.
-  const auto is_certain = (has_counted && before) || facts.has_given_up
-                          || (!facts.waits_for_slaves && !r.holders.contains(id))
+  const auto is_certain = (has_counted && before) || info.has_given_up
+                          || (!info.waits_for_slaves && !r.holders.contains(id))
                           || now - x.stranger_since.value_or(now) >= stranger_after;
   if (is_certain || has_counted)
-    x.unconfirmed = facts.applied;
+    x.unconfirmed = info.applied;
   if (is_certain || (x.unconfirmed && x.unconfirmed_at))
     x.unconfirmed_at = now;
 }
@@ -81,22 +81,22 @@ void sql_supervisor::watch_confirmations(sql_server_id id, time_point now) {
 // -- commits that wait
 
 /// Compares the facts of a check with those of the check before.
-void sql_supervisor::watch_commits(
-  sql_server_id id, const sql_member_facts& facts, time_point now) {
+void supervisor::watch_commits(
+  sql_server_id id, const member_info& info, time_point now) {
   auto& x = servers_[id];
-  const auto has_stalled = x.facts && x.facts->waiting_commits > 0
-                           && facts.waiting_commits > 0
-                           && facts.confirmed_commits == x.facts->confirmed_commits;
+  const auto has_stalled = x.info && x.info->waiting_commits > 0
+                           && info.waiting_commits > 0
+                           && info.confirmed_commits == x.info->confirmed_commits;
   if (!has_stalled)
     x.stalled_since.reset();
   else if (!x.stalled_since)
     x.stalled_since = x.checked_at;
 
   // A slave with a full disk or a silent network says that it is connected.
-  const auto* master = record_ ? facts_of(record_->master) : nullptr;
-  const auto has_moved = !x.facts || x.facts->read_up_to != facts.read_up_to;
-  const auto has_all = master != nullptr && facts.received.covers(master->applied);
-  if (!facts.is_connected || has_moved || has_all)
+  const auto* master = record_ ? info_of(record_->master) : nullptr;
+  const auto has_moved = !x.info || x.info->read_up_to != info.read_up_to;
+  const auto has_all = master != nullptr && info.received.covers(master->applied);
+  if (!info.is_connected || has_moved || has_all)
     x.behind_since.reset();
   else if (master != nullptr && !x.behind_since)
     x.behind_since = now;
@@ -106,24 +106,24 @@ void sql_supervisor::watch_commits(
 /// A slave confirms a transaction once, when it arrives. If that confirmation is lost with
 /// its connection, or if the slave did not confirm at that time, the commit waits for good.
 /// Later commits cannot help, because they wait behind it.
-std::optional<sql_order>
-sql_supervisor::order_for_stalled(const sql_record& x, time_point now) const {
+std::optional<server_command>
+supervisor::order_for_stalled(const sql::record& x, time_point now) const {
   const auto& master = *find(x.master);
   if (!master.stalled_since || now < master.acknowledge_at)
     return std::nullopt;
   for (const auto id : x.holders) {
     if (!is_confirming(x, id))
       continue;
-    const auto& slave = *facts_of(id);
-    if (slave.received.covers(master.facts->applied) && !slave.read_up_to.file.empty())
-      return sql_order{
-        .to = x.master, .what = sql_order_kind::acknowledge, .up_to = slave.read_up_to};
+    const auto& slave = *info_of(id);
+    if (slave.received.covers(master.info->applied) && !slave.read_up_to.file.empty())
+      return server_command{
+        .to = x.master, .what = order_kind::acknowledge, .up_to = slave.read_up_to};
   }
   return std::nullopt;
 }
 
-std::optional<sql_commit_wait> sql_supervisor::commit_wait(time_point now) const {
-  if (!is_in_charge() || record_->what != sql_record::state::serving)
+std::optional<sql::commit_wait> supervisor::commit_wait(time_point now) const {
+  if (!is_in_charge() || record_->what != sql::record::state::serving)
     return std::nullopt;
   const auto* master = find(record_->master);
   if (master == nullptr)
@@ -132,18 +132,18 @@ std::optional<sql_commit_wait> sql_supervisor::commit_wait(time_point now) const
     = std::min(master->unproven_since.value_or(now), master->stalled_since.value_or(now));
   if (now - since < rules_.silent_max)
     return std::nullopt;
-  auto result = sql_commit_wait{now - since, {}};
+  auto result = sql::commit_wait{now - since, {}};
   if (master->stalled_since)
     result.why = rules_.alone_after > duration{0}
                    ? "no slave confirms them; start a slave, or wait for sql.alone_after"
                    : "no slave confirms them; start a slave";
   else if (is_short_of_disk(record_->master))
     result.why = "its disk is almost full; delete files there, or enlarge it";
-  else if (!master->beat_trouble.empty())
-    result.why = "the write of a check fails: " + master->beat_trouble;
+  else if (!master->beat_failure.empty())
+    result.why = "the write of a check fails: " + master->beat_failure;
   else
     result.why = "a lock or its disk holds them up; see SHOW PROCESSLIST there";
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,20 +2,20 @@
 
 #include "actors/base/config_value.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
 using namespace std::chrono_literals;
 
-std::string_view to_string(sql_rejoin x) {
-  return x == sql_rejoin::automatic ? "auto" : "manual";
+std::string_view to_string(rejoin x) {
+  return x == rejoin::automatic ? "auto" : "manual";
 }
 
-const std::vector<config_key>& sql_group_config::keys() {
-  using c = sql_group_config;
+const std::vector<config_key>& group_config::keys() {
+  using c = group_config;
   constexpr auto key = config_section<c>{"sql"};
   static const auto result = std::vector{
     key.choice(
-      "rejoin", &c::rejoin, {sql_rejoin::automatic, sql_rejoin::manual},
+      "rejoin", &c::rejoin, {sql::rejoin::automatic, sql::rejoin::manual},
       "What happens to a master that has failed and returns. With `auto` it becomes a "
       "slave. With `manual` it waits for `sql rejoin`, and you can look at it before."),
     key(
@@ -39,6 +39,6 @@ const std::vector<config_key>& sql_group_config::keys() {
   return result;
 }
 
-error sql_group_config::validate() const { return check_ranges(keys(), *this); }
+error group_config::validate() const { return check_ranges(keys(), *this); }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,14 +11,14 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-enum class sql_rejoin : std::uint8_t { automatic, manual };
+enum class rejoin : std::uint8_t { automatic, manual };
 
-[[nodiscard]] std::string_view to_string(sql_rejoin x);
+[[nodiscard]] std::string_view to_string(rejoin x);
 
-struct sql_group_config {
-  sql_rejoin rejoin = sql_rejoin::automatic;
+struct group_config {
+  sql::rejoin rejoin = sql::rejoin::automatic;
   std::chrono::milliseconds alone_after{10'000};
   std::chrono::milliseconds drain_max{3'000};
   byte_size disk_free_min = mib(512);
@@ -28,4 +28,4 @@ struct sql_group_config {
   [[nodiscard]] error validate() const;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

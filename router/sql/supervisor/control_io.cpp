@@ -12,7 +12,7 @@
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -33,7 +33,7 @@ constexpr auto many_results = std::uint64_t{1} << 17;
 
 constexpr auto charset = std::uint8_t{45}; // utf8mb4
 
-const auto lock_name = sql_text(sql_control_lock);
+const auto lock_name = sql_text(control_lock);
 
 bool may_fail(const std::string& statement) {
   return statement.starts_with("KILL ") || statement.starts_with(sql_may_fail);
@@ -48,9 +48,9 @@ bool is_sent_alone(const std::string& statement) {
 
 /// A statement that may wait as long as commits do. It has a connection of its own, so that
 /// checks and orders go on.
-class sql_control::side_query final : public sql_connection_user {
+class control::side_query final : public connection_user {
 public:
-  side_query(sql_control& all, std::function<void(const expected<sql_row>&)> done)
+  side_query(control& all, std::function<void(const expected<sql_row>&)> done)
       : all_{all}, done_{std::move(done)} {}
   ~side_query() { close(); }
 
@@ -89,7 +89,7 @@ private:
     std::shared_ptr {
       connection_
       } -> ask(
-        sql_query_payload(text_), sql_answer_kind::result,
+        query_payload(text_), answer_kind::result,
         [this](const sql_answer& answer, const std::string& bytes) {
           if (const auto& failure = answer.outcome().failure)
             return end(failure->text);
@@ -107,26 +107,28 @@ private:
       done_(troupe::fail(ec::wrong_state, std::move(why)));
   }
 
-  void connection_lost(sql_connection&, const sql_error& why) override { end(why.text); }
+  void connection_lost(client_connection&, const sql_error& why) override {
+    end(why.text);
+  }
 
-  sql_control& all_;
+  control& all_;
   std::function<void(const expected<sql_row>&)> done_;
   std::string text_;
-  std::shared_ptr<sql_connection> connection_; // Null while there is none.
-  time_point deadline_ = time_point::max();    // Of the statement in progress.
+  std::shared_ptr<client_connection> connection_; // Null while there is none.
+  time_point deadline_ = time_point::max();       // Of the statement in progress.
 };
 
 // -- one server
 
-class sql_control::link final : public sql_connection_user,
-                                public std::enable_shared_from_this<link> {
+class control::link final : public connection_user,
+                            public std::enable_shared_from_this<link> {
 public:
   using rows_callback = std::function<void(const std::vector<sql_row>& rows)>;
 
-  link(sql_control& all, sql_server_id id, actors::address where)
+  link(control& all, sql_server_id id, actors::address where)
       : all_{all}, id_{id}, where_{std::move(where)}, name_{*all.environment_.context},
         heartbeat_{
-          all, [this](const auto& x) { tell(sql_beat_done{x ? error{} : x.error()}); }},
+          all, [this](const auto& x) { tell(beat_done{x ? error{} : x.error()}); }},
         binlog_query_{all, [this](const auto& x) {
                         knows_binlog_ = !!x;
                         if (x)
@@ -153,10 +155,10 @@ public:
       else if (!binlog_query_.is_running())
         binlog_query_.begin(
           endpoint_, where_.host,
-          sql_binlog_query(all_.dialect_, value_of(variables, "version")));
+          binlog_query(all_.dialect_, value_of(variables, "version")));
       ask(all_.queries_.slave, [this, variables](const auto& slave) {
         deadline_ = time_point::max();
-        tell(read_facts(
+        tell(read_info(
           all_.dialect_, variables, slave.empty() ? sql_row{} : slave.front(), binlog_));
       });
     });
@@ -185,7 +187,7 @@ public:
   }
 
 private:
-  void tell(decltype(sql_server_event::what) what) {
+  void tell(decltype(server_event::what) what) {
     if (!is_closed_)
       all_.environment_.tell({id_, std::move(what)});
   }
@@ -243,7 +245,7 @@ private:
           if (found.empty() || value_of(found.front(), "locked") != "1")
             return fail(false, "another supervisor has not released it yet");
           deadline_ = time_point::max();
-          tell(sql_controlled{});
+          tell(controlled{});
         });
       };
       if (owner.empty())
@@ -295,7 +297,7 @@ private:
   void send_last_command() {
     if (const auto x = connection_)
       x->ask(
-        script_.last_command, sql_answer_kind::result,
+        script_.last_command, answer_kind::result,
         [self = shared_from_this()](const sql_answer&, const std::string&) {
           self->fail(false, "the supervisor connects again");
         });
@@ -305,16 +307,16 @@ private:
     deadline_ = time_point::max();
     may_fail_ = false;
     script_ = {};
-    tell(sql_order_done{std::move(why)});
+    tell(order_done{std::move(why)});
   }
 
   /// An error ends the order, or the connection if there is none.
   void ask(std::string statement, rows_callback done) {
     if (!connection_)
       return;
-    const auto payload = sql_query_payload(statement);
+    const auto payload = query_payload(statement);
     connection_->ask(
-      payload, sql_answer_kind::result,
+      payload, answer_kind::result,
       [self = shared_from_this(), done = std::move(done),
        statement
        = std::move(statement)](const sql_answer& answer, const std::string& bytes) {
@@ -333,7 +335,7 @@ private:
       end_order(troupe::fail(ec::wrong_state, why.text));
   }
 
-  void connection_lost(sql_connection&, const sql_error& why) override {
+  void connection_lost(client_connection&, const sql_error& why) override {
     fail(false, why.text);
   }
 
@@ -347,20 +349,20 @@ private:
     name_.cancel();
     if (const auto x = std::exchange(connection_, nullptr))
       x->close();
-    tell(sql_uncontrolled{is_refused, why});
+    tell(uncontrolled{is_refused, why});
   }
 
-  sql_control& all_;
+  control& all_;
   sql_server_id id_;
   actors::address where_;
   actors::name_query name_;
   side_query heartbeat_;
   side_query binlog_query_;
   sql_row binlog_;
-  bool knows_binlog_ = false;                  // Only a restart changes its filters.
-  tcp::endpoint endpoint_;                     // As it was looked up last.
-  std::shared_ptr<sql_connection> connection_; // Null while there is none.
-  sql_script script_;                          // Empty unless an order is in progress.
+  bool knows_binlog_ = false;                     // Only a restart changes its filters.
+  tcp::endpoint endpoint_;                        // As it was looked up last.
+  std::shared_ptr<client_connection> connection_; // Null while there is none.
+  sql_script script_;                             // Empty unless an order is in progress.
   std::size_t next_statement_ = 0;
   time_point deadline_ = time_point::max();
   time_point connect_at_{};
@@ -370,16 +372,16 @@ private:
 
 // -- all servers
 
-sql_control::sql_control(sql_control_environment environment)
+control::control(control_environment environment)
     : environment_{std::move(environment)}, poller_{*environment_.context},
       timer_{*environment_.context} {}
 
-sql_control::~sql_control() {
+control::~control() {
   release();
   poller_.close();
 }
 
-void sql_control::control(const sql_record& group) {
+void control::attach(const record& group) {
   const auto had_none = links_.empty();
   if (had_none) {
     dialect_ = group.dialect;
@@ -399,17 +401,17 @@ void sql_control::control(const sql_record& group) {
     sweep();
 }
 
-void sql_control::release() {
+void control::release() {
   timer_.cancel();
   for (const auto& [_, x] : std::exchange(links_, {}))
     x->close();
 }
 
-void sql_control::order(const sql_order& x, const sql_record& group) {
+void control::order(const server_command& x, const record& group) {
   const auto found = links_.find(x.to);
   if (found == links_.end())
     return;
-  if (x.what == sql_order_kind::check)
+  if (x.what == order_kind::check)
     found->second->check();
   else
     found->second->run(script_of(
@@ -417,27 +419,27 @@ void sql_control::order(const sql_order& x, const sql_record& group) {
           environment_.tls != nullptr}));
 }
 
-void sql_control::beat(sql_server_id id) {
+void control::beat(sql_server_id id) {
   if (const auto found = links_.find(id); found != links_.end())
     found->second->beat();
 }
 
-std::shared_ptr<sql_connection> sql_control::make_connection(const std::string& host) {
-  auto result = std::make_shared<sql_connection>(
-    *environment_.context, poller_, 0, ++last_number_, [](const sql_connection&) {});
+std::shared_ptr<client_connection> control::make_connection(const std::string& host) {
+  auto result = std::make_shared<client_connection>(
+    *environment_.context, poller_, 0, ++last_number_, [](const client_connection&) {});
   if (environment_.tls)
     result->secure(environment_.tls, host, true);
   return result;
 }
 
-sql_credentials sql_control::credentials() const {
-  auto result
-    = sql_credentials{environment_.user, {}, sql_many_statements | many_results, charset};
+sql::credentials control::credentials() const {
+  auto result = sql::credentials{
+    environment_.user, {}, sql_many_statements | many_results, charset};
   result.set_password(environment_.password);
   return result;
 }
 
-void sql_control::sweep() {
+void control::sweep() {
   const auto at = now();
   for (const auto& [_, x] : std::map{links_})
     x->sweep(at);
@@ -452,4 +454,4 @@ void sql_control::sweep() {
     });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,7 +1,7 @@
 /// The connections of a supervisor to the servers of its group.
 ///
 /// Only one connection at a time controls a server: it has the server's lock
-/// `sql_control_lock`. To get it, a new connection ends that of the former supervisor and
+/// `control_lock`. To get it, a new connection ends that of the former supervisor and
 /// waits until its last statement has ended.
 ///
 /// Runs on the loop of the node.
@@ -30,60 +30,58 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The server is under control.
-struct sql_controlled {};
+struct controlled {};
 
 /// It is not, or no longer.
-struct sql_uncontrolled {
+struct uncontrolled {
   bool is_refused = false; ///< Nothing listens there.
   std::string why;
 };
 
 /// An order other than `check` has ended.
-struct sql_order_done {
-  error trouble;
+struct order_done {
+  error failure;
 };
 
 /// A heartbeat has ended.
-struct sql_beat_done {
-  error trouble;
+struct beat_done {
+  error failure;
 };
 
-struct sql_server_event {
+struct server_event {
   sql_server_id server = 0;
-  std::variant<
-    sql_controlled, sql_uncontrolled, sql_order_done, sql_member_facts, sql_beat_done>
-    what;
+  std::variant<controlled, uncontrolled, order_done, member_info, beat_done> what;
 };
 
-struct sql_control_environment {
+struct control_environment {
   boost::asio::io_context* context = nullptr;
   const actors::node_clock* clock = nullptr;
   std::string user;
   std::string password;
   duration silent_max{}; ///< For answers to checks, and for connecting.
   duration drain_max{};
-  std::function<void(sql_server_event)> tell;  ///< May be called by `order`.
-  std::shared_ptr<const sql_server_tls> tls{}; ///< Null: no TLS.
+  std::function<void(server_event)> tell;  ///< May be called by `order`.
+  std::shared_ptr<const server_tls> tls{}; ///< Null: no TLS.
 };
 
-class sql_control {
+class control {
 public:
-  explicit sql_control(sql_control_environment environment);
-  ~sql_control();
-  sql_control(const sql_control&) = delete;
-  sql_control& operator=(const sql_control&) = delete;
+  explicit control(control_environment environment);
+  ~control();
+  control(const control&) = delete;
+  control& operator=(const control&) = delete;
 
   /// Controls the members of `group` and no others. Connects again when a connection ends.
-  void control(const sql_record& group);
+  void attach(const record& group);
 
   /// Controls nothing more.
   void release();
 
   /// @pre the server is under control, and has no other order.
-  void order(const sql_order& x, const sql_record& group);
+  void order(const server_command& x, const record& group);
 
   /// Commits a write through a second connection.
   /// @pre the server is under control, and has no other heartbeat.
@@ -94,18 +92,19 @@ private:
   class link;
 
   void sweep();
-  [[nodiscard]] std::shared_ptr<sql_connection> make_connection(const std::string& host);
-  [[nodiscard]] sql_credentials credentials() const;
+  [[nodiscard]] std::shared_ptr<client_connection>
+  make_connection(const std::string& host);
+  [[nodiscard]] sql::credentials credentials() const;
   [[nodiscard]] time_point now() const { return environment_.clock->now(); }
 
-  sql_control_environment environment_;
+  control_environment environment_;
   sql_dialect dialect_ = sql_dialect::mariadb; // Of the group.
-  sql_queries queries_;
-  socket_poller poller_;
+  queries queries_;
+  actors::socket_poller poller_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(); // Handlers watch it expire.
   std::map<sql_server_id, std::shared_ptr<link>> links_;
   std::uint64_t last_number_ = 0;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

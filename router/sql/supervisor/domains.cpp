@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -47,7 +47,7 @@ std::string warn_of_domain(const std::string& group, const sql_records& all) {
   return {};
 }
 
-std::string warn_of_extra_domain(const sql_position& slave, const sql_position& master) {
+std::string warn_of_extra_domain(const position& slave, const position& master) {
   const auto domain = slave.domain_beyond(master);
   if (!domain)
     return {};
@@ -76,4 +76,4 @@ epoch_in(std::uint32_t server_id, std::uint32_t domain, sql_server_id member) {
   return epoch;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

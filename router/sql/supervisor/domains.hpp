@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Whether troupe may have chosen this `gtid_domain_id`.
 [[nodiscard]] bool is_own_domain(std::uint32_t x);
@@ -28,7 +28,7 @@ warn_of_domain(const std::string& group, const sql_records& all);
 
 /// The same if a slave has a domain that its master lacks. It replicates, but is no holder.
 [[nodiscard]] std::string
-warn_of_extra_domain(const sql_position& slave, const sql_position& master);
+warn_of_extra_domain(const position& slave, const position& master);
 
 /// The `server_id` of a member. It differs for each of 9,999 epochs in a row.
 /// @param epoch 0 for the value in its options.
@@ -39,4 +39,4 @@ server_id_of(std::uint32_t domain, sql_server_id member, std::uint64_t epoch);
 [[nodiscard]] std::optional<std::uint64_t>
 epoch_in(std::uint32_t server_id, std::uint32_t domain, sql_server_id member);
 
-} // namespace troupe::router
+} // namespace troupe::sql

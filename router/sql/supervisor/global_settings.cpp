@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -112,4 +112,4 @@ warn_of_globals(const sql_globals& slave, const sql_globals& master) {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Values by name.
 using sql_globals = std::map<std::string, std::string>;
@@ -31,4 +31,4 @@ differing_globals(const sql_globals& present, const sql_globals& wanted);
 [[nodiscard]] std::vector<std::string>
 warn_of_globals(const sql_globals& slave, const sql_globals& master);
 
-} // namespace troupe::router
+} // namespace troupe::sql

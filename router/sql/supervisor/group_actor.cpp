@@ -13,7 +13,7 @@
 #include <caf/send.hpp>
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -36,56 +36,56 @@ handlers(Handlers...) -> handlers<Handlers...>;
 
 } // namespace
 
-sql_group_state::~sql_group_state() {
+group_state::~group_state() {
   for (const auto& x : raised_)
     troubles_->end(x.condition, x.subject);
 }
 
-void sql_group_state::start(std::string group, const sql_group_environment* environment) {
+void group_state::start(std::string group, const sql_group_environment* environment) {
   environment_ = environment;
   group_ = std::move(group);
   troubles_ = environment->troubles;
   core_.emplace(group_, environment_->process + "/" + group_, environment_->rules);
-  control_ = std::make_unique<sql_control>(sql_control_environment{
+  control_ = std::make_unique<control>(control_environment{
     environment_->sockets, environment_->context->clock, environment_->owner.user,
     environment_->owner.password, environment_->rules.silent_max,
     environment_->rules.drain_max,
-    [this](sql_server_event x) {
-      caf::anon_send(
-        caf::actor_cast<sql_group_actor>(self_), sql_server_event{std::move(x)});
+    [this](server_event x) {
+      caf::anon_send(caf::actor_cast<group_actor>(self_), server_event{std::move(x)});
     },
     environment_->tls});
   self_->send(
-    environment_->router, subscribe_data{caf::actor_cast<data_listener>(self_)});
+    environment_->router,
+    router::subscribe_data{caf::actor_cast<router::data_listener>(self_)});
 }
 
-void sql_group_state::on(const data_changed& x) {
+void group_state::on(const router::data_changed& x) {
   if (x.now && x.now->map)
     perform(core_->leads(
       x.now->map->master_of(storage::catalog_shard) == std::optional{environment_->node},
       now()));
 }
 
-void sql_group_state::tick(std::uint64_t number) {
+void group_state::tick(std::uint64_t number) {
   if (alarm_.rings(number))
     perform(core_->tick(now()));
 }
 
-void sql_group_state::on(const sql_server_event& x) {
+void group_state::on(const server_event& x) {
   const auto id = x.server;
   const auto at = now();
   const auto take = handlers{
-    [&](const sql_controlled&) { return core_->connected(id, at); },
-    [&](const sql_uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
-    [&](const sql_order_done& y) { return core_->ordered(id, y.trouble, at); },
-    [&](const sql_beat_done& y) { return core_->beaten(id, y.trouble, at); },
-    [&](const sql_member_facts& y) { return core_->checked(id, y, at); }};
+    [&](const controlled&) { return core_->connected(id, at); },
+    [&](const uncontrolled& y) { return core_->lost(id, y.is_refused, y.why, at); },
+    [&](const order_done& y) { return core_->ordered(id, y.failure, at); },
+    [&](const beat_done& y) { return core_->beaten(id, y.failure, at); },
+    [&](const member_info& y) { return core_->checked(id, y, at); }};
   perform(std::visit(take, x.what));
 }
 
 // -- the core's output
 
-void sql_group_state::perform(output out) {
+void group_state::perform(output out) {
   control_servers();
   if (out.put)
     write(*out.put);
@@ -101,8 +101,8 @@ void sql_group_state::perform(output out) {
     measure(x);
   for (auto& x : out.answers)
     if (auto found = asked_.extract(x.ticket)) {
-      if (x.trouble)
-        found.mapped().deliver(std::move(x.trouble));
+      if (x.failure)
+        found.mapped().deliver(std::move(x.failure));
       else
         found.mapped().deliver(std::move(x.text));
     }
@@ -112,9 +112,9 @@ void sql_group_state::perform(output out) {
 }
 
 /// Has connections to all servers while this actor is in charge, and else to none.
-void sql_group_state::control_servers() {
+void group_state::control_servers() {
   if (core_->is_in_charge()) {
-    control_->control(*core_->record());
+    control_->attach(*core_->record());
     controlled_.clear();
     for (const auto& x : core_->record()->members)
       controlled_.push_back(x.id);
@@ -127,29 +127,29 @@ void sql_group_state::control_servers() {
   }
 }
 
-void sql_group_state::write(const sql_supervisor::write& x) {
-  ask_data(
+void group_state::write(const supervisor::write& x) {
+  router::ask_data(
     self_, environment_->data,
-    write_catalog(
+    router::write_catalog(
       "sql/",
       storage::catalog_put{
-        sql_roles_key(group_), encode(x.next), storage::has_version{x.expected}},
+        roles_key(group_), encode(x.next), storage::has_version{x.expected}},
       catalog_deadline),
-    [this](const expected<data_reply>& reply) {
+    [this](const expected<router::data_reply>& reply) {
       // The answer to a repeated write has no position.
-      if (catalog_reply_of(reply) && reply->at.seq.value() != 0)
+      if (router::catalog_reply_of(reply) && reply->at.seq.value() != 0)
         perform(core_->written(reply->at.seq.value(), now()));
       else
         perform(core_->not_written(now()));
     });
 }
 
-void sql_group_state::read() {
-  ask_data(
+void group_state::read() {
+  router::ask_data(
     self_, environment_->data,
-    read_catalog(storage::catalog_get{sql_roles_key(group_)}, catalog_deadline),
-    [this](const expected<data_reply>& answer) {
-      const auto reply = catalog_reply_of(answer);
+    router::read_catalog(storage::catalog_get{roles_key(group_)}, catalog_deadline),
+    [this](const expected<router::data_reply>& answer) {
+      const auto reply = router::catalog_reply_of(answer);
       if (!reply)
         return perform(core_->not_written(now()));
       if (reply->entries.empty())
@@ -158,7 +158,7 @@ void sql_group_state::read() {
       auto record = decode_sql_record(entry.value);
       if (record)
         return perform(
-          core_->seen(sql_stored_record{std::move(*record), entry.version}, now()));
+          core_->seen(stored_record{std::move(*record), entry.version}, now()));
       environment_->context->log.error(
         "the record of a group of database servers is damaged", "group", group_);
       perform(core_->seen(std::nullopt, now()));
@@ -167,7 +167,7 @@ void sql_group_state::read() {
 
 // -- work of other nodes
 
-void sql_group_state::begin(const sql_job& x) {
+void group_state::begin(const job& x) {
   const auto& record = *core_->record();
   auto work = sql_work{
     environment_->process + "/" + std::to_string(++last_ticket_),
@@ -181,8 +181,8 @@ void sql_group_state::begin(const sql_job& x) {
   on(work);
 }
 
-void sql_group_state::on(const sql_work& x) {
-  environment_->work(self_, x, [this, x](const expected<sql_work_state>& state) {
+void group_state::on(const sql_work& x) {
+  environment_->work(self_, x, [this, x](const expected<work_state>& state) {
     if (state && !state->is_done)
       return environment_->context->clock->after(self_, work_interval, x);
     perform(core_->finished(
@@ -190,7 +190,7 @@ void sql_group_state::on(const sql_work& x) {
   });
 }
 
-void sql_group_state::measure(sql_server_id id) {
+void group_state::measure(sql_server_id id) {
   const auto member = *core_->record()->find(id);
   environment_->measure(
     self_, member, [this, member](std::optional<std::uint64_t> free_bytes) {
@@ -204,16 +204,16 @@ void sql_group_state::measure(sql_server_id id) {
 
 // -- people
 
-caf::result<sql_group_view> sql_group_state::on(const sql_group_query&) const {
+caf::result<group_view> group_state::on(const group_query&) const {
   if (!core_->is_in_charge())
     return fail(ec::wrong_state, "nobody supervises the servers at the moment");
-  auto result = sql_group_view{group_, *core_->record(), {}, core_->commit_wait(now())};
+  auto result = group_view{group_, *core_->record(), {}, core_->commit_wait(now())};
   for (const auto& x : result.record.members)
     result.servers.emplace(x.id, core_->view(x.id, now()));
   return result;
 }
 
-caf::result<std::string> sql_group_state::on(const sql_group_request& x) {
+caf::result<std::string> group_state::on(const group_request& x) {
   auto promise = self_->make_response_promise<std::string>();
   auto request = x.what;
   request.ticket = ++last_ticket_;
@@ -222,14 +222,14 @@ caf::result<std::string> sql_group_state::on(const sql_group_request& x) {
   return promise;
 }
 
-void sql_group_state::tell(const std::string& text) const {
+void group_state::tell(const std::string& text) const {
   environment_->context->log.warn(
     "a group of database servers has changed", "group", group_, "news", text);
   environment_->tell(group_, text);
 }
 
-void sql_group_state::report_troubles() {
-  auto standing = std::vector<parts::trouble>{};
+void group_state::report_troubles() {
+  auto standing = std::vector<parts::alert>{};
   for (const auto& x : core_->outages(now()))
     standing.push_back({x.condition, x.subject, x.text, x.is_critical});
   if (const auto wait = core_->commit_wait(now())) {
@@ -244,7 +244,7 @@ void sql_group_state::report_troubles() {
   if (standing == raised_)
     return;
   for (const auto& x : raised_)
-    if (std::ranges::none_of(standing, [&x](const parts::trouble& y) {
+    if (std::ranges::none_of(standing, [&x](const parts::alert& y) {
           return x.condition == y.condition && x.subject == y.subject;
         }))
       troubles_->end(x.condition, x.subject);
@@ -253,7 +253,7 @@ void sql_group_state::report_troubles() {
   raised_ = std::move(standing);
 }
 
-void sql_group_state::tell_news() {
+void group_state::tell_news() {
   if (!core_->is_in_charge() || told_ == core_->record())
     return;
   const auto before = std::exchange(told_, core_->record());
@@ -267,11 +267,11 @@ void sql_group_state::tell_news() {
   if (before->is_outdated && !after.is_outdated)
     tell(
       "the roles have been taken from the servers, because the record may have been older");
-  if (after.what == sql_record::state::lost && before->what != after.what)
-    tell("no server may become the master: " + after.trouble);
+  if (after.what == sql::record::state::lost && before->what != after.what)
+    tell("no server may become the master: " + after.failure);
   if (after.master != before->master && after.master == 0)
     tell(address_of(after.former) + " is not the master any more");
-  if (after.what == sql_record::state::serving && before->what != after.what)
+  if (after.what == sql::record::state::serving && before->what != after.what)
     tell(
       address_of(after.master) + " is the master, epoch " + std::to_string(after.epoch));
   if (after.is_alone && !before->is_alone)
@@ -284,19 +284,19 @@ void sql_group_state::tell_news() {
         tell(to_string(x.address) + ": " + x.why);
 }
 
-sql_group_actor::behavior_type make_sql_group(
-  sql_group_pointer self, std::string group, const sql_group_environment* environment) {
+group_actor::behavior_type make_sql_group(
+  group_pointer self, std::string group, const sql_group_environment* environment) {
   actors::install_defaults(self, environment->context);
   auto* state = &self->state;
   state->start(std::move(group), environment);
   return {
-    [state](const data_changed& x) { state->on(x); },
-    [state](const sql_group_query& x) { return state->on(x); },
-    [state](const sql_group_request& x) { return state->on(x); },
-    [state](const sql_server_event& x) { state->on(x); },
+    [state](const router::data_changed& x) { state->on(x); },
+    [state](const group_query& x) { return state->on(x); },
+    [state](const group_request& x) { return state->on(x); },
+    [state](const server_event& x) { state->on(x); },
     [state](const sql_work& x) { state->on(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -9,7 +9,7 @@
 
 #include <caf/actor_cast.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -34,7 +34,7 @@ std::string group_in(const std::string& key) {
 
 } // namespace
 
-void sql_groups_state::start(sql_groups_environment environment) {
+void groups_state::start(groups_environment environment) {
   environment_ = std::move(environment);
   self_
     ->request(
@@ -45,7 +45,7 @@ void sql_groups_state::start(sql_groups_environment environment) {
     .then([](caf::ok_atom) {}, [this](error& why) { self_->quit(std::move(why)); });
 }
 
-std::uint64_t sql_groups_state::on(const registry::push& x) {
+std::uint64_t groups_state::on(const registry::push& x) {
   for (const auto& [entry, removed] : *x.changes) {
     const auto group = group_in(entry.key.name);
     if (group.empty() || !entry.owner.is_catalog())
@@ -66,11 +66,11 @@ std::uint64_t sql_groups_state::on(const registry::push& x) {
   return x.number;
 }
 
-void sql_groups_state::tell_script(const std::string& group, const sql_record& x) {
+void groups_state::tell_script(const std::string& group, const sql::record& x) {
   if (environment_.script.empty())
     return;
   for (const auto& member : x.members) {
-    const auto is_master = member.id == x.master && x.what == sql_record::state::serving;
+    const auto is_master = member.id == x.master && x.what == sql::record::state::serving;
     const auto [told, is_new]
       = is_master_.emplace(std::pair{group, member.id}, is_master);
     if (
@@ -78,38 +78,38 @@ void sql_groups_state::tell_script(const std::string& group, const sql_record& x
       || (!is_new && std::exchange(told->second, is_master) == is_master))
       continue;
     self_->send(
-      environment_.agent, sql_run_script{
+      environment_.agent, run_script{
                             {environment_.script, group, to_string(member.address),
                              is_master ? "master" : "slave", std::to_string(x.epoch)}});
   }
 }
 
-std::vector<sql_group_view> sql_groups_state::list() const {
-  auto result = std::vector<sql_group_view>{};
+std::vector<group_view> groups_state::list() const {
+  auto result = std::vector<group_view>{};
   for (const auto& [group, known] : groups_)
     result.push_back({group, known.record, {}});
   return result;
 }
 
-const sql_group_actor* sql_groups_state::find(const std::string& group) const {
+const group_actor* groups_state::find(const std::string& group) const {
   const auto found = groups_.find(group);
   return found == groups_.end() ? nullptr : &found->second.actor;
 }
 
-sql_groups_actor::behavior_type
-make_sql_groups(sql_groups_state::pointer self, sql_groups_environment environment) {
+groups_actor::behavior_type
+make_sql_groups(groups_state::pointer self, groups_environment environment) {
   actors::install_defaults(self, environment.context);
   auto* state = &self->state;
   state->start(std::move(environment));
   return {
     [state](const registry::push& x) { return state->on(x); },
     [state](const list_sql_groups&) { return state->list(); },
-    [self](const sql_group_query& x) -> caf::result<sql_group_view> {
+    [self](const group_query& x) -> caf::result<group_view> {
       if (const auto* group = self->state.find(x.group))
         return self->delegate(*group, x);
       return no_group(x.group);
     },
-    [self](const sql_group_request& x) -> caf::result<std::string> {
+    [self](const group_request& x) -> caf::result<std::string> {
       if (const auto* group = self->state.find(x.group))
         return self->delegate(*group, x);
       return no_group(x.group);
@@ -117,4 +117,4 @@ make_sql_groups(sql_groups_state::pointer self, sql_groups_environment environme
   };
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// Follows the groups of database servers in the catalog: starts a `sql_group_actor` for
+/// Follows the groups of database servers in the catalog: starts a `group_actor` for
 /// each, and tells the operator's script about new roles of servers on this machine.
 #pragma once
 
@@ -18,60 +18,60 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// All groups, as the catalog has them. Nothing is known about their servers.
 struct list_sql_groups {};
 
-using sql_groups_actor = caf::typed_actor<
+using groups_actor = caf::typed_actor<
   // From the registry.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  caf::replies_to<list_sql_groups>::with<std::vector<sql_group_view>>,
+  caf::replies_to<list_sql_groups>::with<std::vector<group_view>>,
   // For the group that it names. Fails with ec::not_found if there is none.
-  caf::replies_to<sql_group_query>::with<sql_group_view>,
-  caf::replies_to<sql_group_request>::with<std::string>>;
+  caf::replies_to<group_query>::with<group_view>,
+  caf::replies_to<group_request>::with<std::string>>;
 
-struct sql_groups_environment {
+struct groups_environment {
   const actors::actor_context* context = nullptr;
   const sql_group_environment* group = nullptr;
   registry::registry_actor registry;
-  sql_agent_actor agent;
+  agent_actor agent;
   std::string node;   ///< The name of this node.
   std::string script; ///< Empty: none.
 };
 
-class sql_groups_state {
+class groups_state {
 public:
   static inline constexpr const char* name = "sql-groups";
-  using pointer = sql_groups_actor::stateful_pointer<sql_groups_state>;
+  using pointer = groups_actor::stateful_pointer<groups_state>;
 
-  explicit sql_groups_state(pointer self) : self_{self} {}
-  void start(sql_groups_environment environment);
+  explicit groups_state(pointer self) : self_{self} {}
+  void start(groups_environment environment);
 
   std::uint64_t on(const registry::push& x);
-  [[nodiscard]] std::vector<sql_group_view> list() const;
-  [[nodiscard]] const sql_group_actor* find(const std::string& group) const;
+  [[nodiscard]] std::vector<group_view> list() const;
+  [[nodiscard]] const group_actor* find(const std::string& group) const;
 
 private:
   struct known_group {
-    sql_group_actor actor;
-    sql_record record;
+    group_actor actor;
+    sql::record record;
   };
 
-  void tell_script(const std::string& group, const sql_record& x);
+  void tell_script(const std::string& group, const sql::record& x);
 
   pointer self_;
-  sql_groups_environment environment_;
+  groups_environment environment_;
   std::map<std::string, known_group> groups_;
   std::map<std::pair<std::string, sql_server_id>, bool> is_master_; // As told.
 };
 
 /// Spawn function.
 /// @pre what `environment` points to outlives the actor.
-sql_groups_actor::behavior_type
-make_sql_groups(sql_groups_state::pointer self, sql_groups_environment environment);
+groups_actor::behavior_type
+make_sql_groups(groups_state::pointer self, groups_environment environment);
 
-} // namespace troupe::router
+} // namespace troupe::sql
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_sql_groups)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::router::sql_group_view>)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::sql::list_sql_groups)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(std::vector<troupe::sql::group_view>)

@@ -10,7 +10,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -35,7 +35,7 @@ constexpr auto format_of_rows = "SET GLOBAL binlog_format = 'ROW'";
 std::string persisted_options() {
   auto names
     = std::string{"'read_only', 'super_read_only', 'server_id', 'event_scheduler'"};
-  for (const auto& x : sql_preconditions(sql_dialect::mysql))
+  for (const auto& x : preconditions(sql_dialect::mysql))
     names += ", " + sql_text(x.name);
   return fmt::format(
     "FROM performance_schema.persisted_variables WHERE variable_name LIKE 'rpl_semi_sync%' "
@@ -69,7 +69,7 @@ WHERE e.status <> IF(d.db IS NULL, 'ENABLED', 'DISABLED')
   AND EXISTS (SELECT 1 FROM mysql.troupe_heartbeat))"};
 
 /// `CREATE TABLE IF NOT EXISTS` would get into the binlog each time.
-std::string create_if_missing(const sql_own_table& x) {
+std::string create_if_missing(const own_table& x) {
   return fmt::format(
     "SET @troupe = IF(EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema = "
     "'mysql' AND table_name = {}), 'DO 0', {}); PREPARE troupe FROM @troupe; EXECUTE troupe",
@@ -101,7 +101,7 @@ std::string_view replica_password(std::string_view x) {
 
 /// Not in the binlog: it is about connections to this server only.
 /// @pre `super_read_only` is off.
-void admit_replicas(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void admit_replicas(const server_command& x, const order_context& in, sql_script& out) {
   auto& all = out.statements;
   all.insert(all.end(), {limit_lock_waits(in), "SET SESSION sql_log_bin = 0"});
   const auto identified = mysql_identified_by(replica_password(in.password));
@@ -129,7 +129,7 @@ void admit_replicas(const sql_order& x, const sql_order_context& in, sql_script&
 
 /// Accounts and events change only without `super_read_only`. Then administrators can write,
 /// so the server has to wait for slaves before.
-void open_source(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void open_source(const server_command& x, const order_context& in, sql_script& out) {
   auto& all = out.statements;
   all = {stop_replica, reset_replica, format_of_rows, take_new_id(x, in)};
   correct_settings(x, out);
@@ -144,7 +144,7 @@ void open_source(const sql_order& x, const sql_order_context& in, sql_script& ou
 }
 
 /// `super_read_only` waits for the commits in progress, and stops administrators too.
-void close_source(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void close_source(const server_command& x, const order_context& in, sql_script& out) {
   auto& all = out.statements;
   all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
@@ -156,7 +156,7 @@ void close_source(const sql_order& x, const sql_order_context& in, sql_script& o
 
 /// A server that has only `read_only` may have commits of administrators that wait. They
 /// would get OK when it stops waiting, and until then they hold up `super_read_only`.
-void follow_source(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void follow_source(const server_command& x, const order_context& in, sql_script& out) {
   const auto& master = in.group->find(x.master)->address;
   auto& all = out.statements;
   all = {limit_lock_waits(in), stop_replica, "SET GLOBAL read_only = 1"};
@@ -178,7 +178,7 @@ void follow_source(const sql_order& x, const sql_order_context& in, sql_script& 
 // -- facts
 
 /// `gtid_owned` has `#THREAD` after each number.
-sql_position without_owners(std::string_view owned) {
+position without_owners(std::string_view owned) {
   auto text = std::string{};
   auto is_owner = false;
   for (const auto character : owned) {
@@ -186,31 +186,29 @@ sql_position without_owners(std::string_view owned) {
     if (!is_owner)
       text += character;
   }
-  return sql_position{text};
+  return position{text};
 }
 
 /// The errors of MySQL with these numbers stop replication for good.
-sql_obstacle obstacle_in(const sql_row& replica, const sql_member_facts& facts) {
+obstacle obstacle_in(const sql_row& replica, const member_info& info) {
   constexpr auto fatal_source_error = 13114;
   // A crash has interrupted the last event. The next `follow` deletes the relay log.
   constexpr auto unreadable_relay_log = 13121;
   const auto io_error = value_of(replica, "Last_IO_Error");
-  if (!facts.receives && number_of<int>(replica, "Last_IO_Errno") == fatal_source_error) {
+  if (!info.receives && number_of<int>(replica, "Last_IO_Errno") == fatal_source_error) {
     if (has_one_of(io_error, {"purged"}))
-      return sql_obstacle::purged;
-    return has_one_of(io_error, {"more GTIDs"}) ? sql_obstacle::diverged
-                                                : sql_obstacle::broken;
+      return obstacle::purged;
+    return has_one_of(io_error, {"more GTIDs"}) ? obstacle::diverged : obstacle::broken;
   }
   const auto number = number_of<int>(replica, "Last_SQL_Errno").value_or(0);
-  return !facts.applies && number != 0 && number != unreadable_relay_log
-           ? sql_obstacle::broken
-           : sql_obstacle::none;
+  return !info.applies && number != 0 && number != unreadable_relay_log ? obstacle::broken
+                                                                        : obstacle::none;
 }
 
 } // namespace
 
-sql_script mysql_script_of(const sql_order& x, const sql_order_context& in) {
-  using enum sql_order_kind;
+sql_script mysql_script_of(const server_command& x, const order_context& in) {
+  using enum order_kind;
   auto result = sql_script{};
   auto& all = result.statements;
   switch (x.what) {
@@ -265,8 +263,8 @@ sql_script mysql_script_of(const sql_order& x, const sql_order_context& in) {
   return result;
 }
 
-sql_queries mysql_queries() {
-  auto result = sql_queries{};
+queries mysql_queries() {
+  auto result = queries{};
   result.settings
     = "SET SESSION sql_mode = '', autocommit = 1, sql_safe_updates = 0, "
       "transaction_read_only = 0, transaction_isolation = 'READ-COMMITTED', "
@@ -283,15 +281,15 @@ sql_queries mysql_queries() {
   result.heartbeat = fmt::format(
     "{}; {}; {}; INSERT INTO mysql.troupe_heartbeat VALUES (1, 1) "
     "ON DUPLICATE KEY UPDATE beats = beats + 1",
-    create_if_missing(sql_own_tables[0]), create_if_missing(sql_own_tables[1]),
+    create_if_missing(own_tables[0]), create_if_missing(own_tables[1]),
     list_disabled_events);
   return result;
 }
 
-sql_member_facts read_mysql_facts(const sql_row& variables, const sql_row& replica) {
-  auto result = read_common_facts(variables);
-  result.applied = sql_position{value_of(variables, "executed")};
-  result.applied.add(sql_position{value_of(variables, "executed_again")});
+member_info read_mysql_info(const sql_row& variables, const sql_row& replica) {
+  auto result = read_common_info(variables);
+  result.applied = position{value_of(variables, "executed")};
+  result.applied.add(position{value_of(variables, "executed_again")});
   // Commits that wait for a slave are in the binlog, but do not count as executed.
   if (!result.is_read_only)
     result.applied.add(without_owners(value_of(variables, "owned")));
@@ -304,16 +302,16 @@ sql_member_facts read_mysql_facts(const sql_row& variables, const sql_row& repli
   const auto io = value_of(replica, "Replica_IO_Running");
   result.receives = io != "No";
   result.is_connected = io == "Yes";
-  result.applies = value_of(replica, "Replica_SQL_Running") == "Yes"
-                   && result.server_id != sql_replay_id;
+  result.applies
+    = value_of(replica, "Replica_SQL_Running") == "Yes" && result.server_id != replay_id;
   // It has only complete transactions, also after a crash.
-  result.received.add(sql_position{value_of(replica, "Retrieved_Gtid_Set")});
+  result.received.add(position{value_of(replica, "Retrieved_Gtid_Set")});
   result.read_up_to = {
     value_of(replica, "Source_Log_File"),
     number_of<std::uint64_t>(replica, "Read_Source_Log_Pos").value_or(0)};
   if (const auto lag = number_of<std::int64_t>(replica, "Seconds_Behind_Source"))
     result.lag = std::chrono::seconds{*lag};
-  result.trouble = replication_trouble(replica);
+  result.failure = replication_failure(replica);
   result.obstacle = obstacle_in(replica, result);
   return result;
 }
@@ -337,4 +335,4 @@ std::string mysql_identified_by(std::string_view password) {
     sql_text(password));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

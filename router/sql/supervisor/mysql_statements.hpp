@@ -8,12 +8,13 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-[[nodiscard]] sql_script mysql_script_of(const sql_order& x, const sql_order_context& in);
-[[nodiscard]] sql_queries mysql_queries();
-[[nodiscard]] sql_member_facts
-read_mysql_facts(const sql_row& variables, const sql_row& replica);
+[[nodiscard]] sql_script
+mysql_script_of(const server_command& x, const order_context& in);
+[[nodiscard]] queries mysql_queries();
+[[nodiscard]] member_info
+read_mysql_info(const sql_row& variables, const sql_row& replica);
 
 /// `SET PERSIST` overrides all files of options. The rows of this query are the statements
 /// that undo it for those options on which supervision depends.
@@ -31,4 +32,4 @@ inline constexpr auto mysql_uncopyable_query = std::string_view{
 /// Follows `ALTER USER account`. The server's rules must not refuse or expire the password.
 [[nodiscard]] std::string mysql_identified_by(std::string_view password);
 
-} // namespace troupe::router
+} // namespace troupe::sql

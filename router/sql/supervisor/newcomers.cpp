@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 /// Two nodes on one machine give one address, and `report_host` may change the address.
-bool is_same_server(const sql_member& x, const sql_member& y) {
+bool is_same_server(const member& x, const member& y) {
   return x.address == y.address
          || (!x.node.empty() && x.node == y.node && x.own_port == y.own_port);
 }
@@ -17,7 +17,7 @@ bool is_same_server(const sql_member& x, const sql_member& y) {
 } // namespace
 
 error check_not_member(
-  const sql_member& x, const std::string& group, const sql_record& record) {
+  const member& x, const std::string& group, const sql::record& record) {
   for (const auto& each : record.members)
     if (is_same_server(x, each))
       return fail(
@@ -28,7 +28,7 @@ error check_not_member(
   return {};
 }
 
-error check_dialect(const sql_member& x, sql_dialect of_group) {
+error check_dialect(const member& x, sql_dialect of_group) {
   if (x.process.dialect == of_group)
     return {};
   return fail(
@@ -78,4 +78,4 @@ error check_newcomers(std::span<const sql_newcomer> all, const sql_records& grou
   return {};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -10,30 +10,30 @@
 #include <span>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A server that `sql init` or `sql add` names.
 struct sql_newcomer {
   std::string name{};              ///< As the operator has written it.
-  sql_member member{};             ///< Without a server_id.
+  sql::member member{};            ///< Without a server_id.
   std::string databases_at_risk{}; ///< That a copy would replace without consent.
   bool runs_events = false;
   std::string uncopyable{};     ///< Tables whose rows a copy of it would lack.
-  sql_position position{};      ///< Empty if it has no databases.
+  sql::position position{};     ///< Empty if it has no databases.
   std::uint64_t supervisor = 0; ///< The connection that controls it. 0: none.
 };
 
-using sql_records = std::map<std::string, sql_record>; ///< By the name of the group.
+using sql_records = std::map<std::string, record>; ///< By the name of the group.
 
 /// Fails if `x` is a member of the group, under whatever name.
 [[nodiscard]] error
-check_not_member(const sql_member& x, const std::string& group, const sql_record& record);
+check_not_member(const member& x, const std::string& group, const sql::record& record);
 
 /// Fails unless `x` is a server of the group's dialect.
-[[nodiscard]] error check_dialect(const sql_member& x, sql_dialect of_group);
+[[nodiscard]] error check_dialect(const member& x, sql_dialect of_group);
 
 /// Advises `--overwrite` only if nothing else is wrong. The first server says the dialect.
 [[nodiscard]] error
 check_newcomers(std::span<const sql_newcomer> all, const sql_records& groups);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -52,7 +52,7 @@ std::string option_in(const std::vector<std::string>& command, std::string_view 
 }
 
 /// @param read the file or the folder that the server reads.
-expected<sql_options_place>
+expected<options_place>
 mysql_options_place(const std::string& read, const std::string& suffix) {
   if (read.empty())
     return fail(
@@ -60,15 +60,15 @@ mysql_options_place(const std::string& read, const std::string& suffix) {
                        "--defaults-file=FILE, so that troupe can configure it");
   const auto section = "mysqld" + suffix;
   if (!read.ends_with('/'))
-    return sql_options_place{read + suffix + ".troupe", read, section};
+    return options_place{read + suffix + ".troupe", read, section};
   // The names sort after mysqld.cnf, and that with a suffix after that without.
   const auto* const name = suffix.empty() ? "z0-troupe" : "z1-troupe";
-  return sql_options_place{read + name + suffix + ".cnf", {}, section};
+  return options_place{read + name + suffix + ".cnf", {}, section};
 }
 
 } // namespace
 
-expected<sql_options_place> options_place_of(const sql_process& x) {
+expected<options_place> options_place_of(const process& x) {
   const auto& command = x.command;
   if (std::ranges::find(command, "--no-defaults") != command.end())
     return fail(
@@ -76,7 +76,7 @@ expected<sql_options_place> options_place_of(const sql_process& x) {
                        "--defaults-file=FILE, so that troupe can configure it");
   const auto suffix = option_in(command, "--defaults-group-suffix");
   const auto file = option_in(command, "--defaults-file");
-  // A server changes to its data directory when it starts, so `sql_process::folder` does
+  // A server changes to its data directory when it starts, so `process::folder` does
   // not tell what the path was relative to.
   if (!file.empty() && !file.starts_with('/'))
     return fail(
@@ -86,22 +86,21 @@ expected<sql_options_place> options_place_of(const sql_process& x) {
     return mysql_options_place(file.empty() ? x.options : file, suffix);
   const auto section = "mariadbd" + suffix;
   if (!file.empty())
-    return sql_options_place{file + ".troupe", file, section};
+    return options_place{file + ".troupe", file, section};
   // A server with a suffix also reads [mariadbd] in the file of a server without one.
   // MariaDB reads the files in alphabetical order, and the last value applies.
   const auto* const name = suffix.empty() ? "90-troupe" : "91-troupe";
-  return sql_options_place{
-    std::string{debian_folder} + name + suffix + ".cnf", {}, section};
+  return options_place{std::string{debian_folder} + name + suffix + ".cnf", {}, section};
 }
 
 std::string
-options_text(sql_dialect dialect, const sql_options_place& place, const sql_options& x) {
+options_text(sql_dialect dialect, const options_place& place, const options& x) {
   const auto is_mysql = dialect == sql_dialect::mysql;
   auto result = fmt::format(
     common_server_options, place.section, server_id_of(x.domain, x.id, 0), x.binlog);
   result += is_mysql ? mysql_server_options : mariadb_server_options;
-  for (const auto& each : sql_preconditions(dialect))
-    if (each.remedy != sql_remedy::remove)
+  for (const auto& each : preconditions(dialect))
+    if (each.remedy != sql::remedy::remove)
       result += fmt::format(
         "{}{} = \"{}\"\n", is_mysql && each.name.starts_with("rpl_") ? "loose-" : "",
         each.name, each.value);
@@ -116,7 +115,7 @@ options_text(sql_dialect dialect, const sql_options_place& place, const sql_opti
   return result;
 }
 
-std::string with_include(std::string text, const sql_options_place& place) {
+std::string with_include(std::string text, const options_place& place) {
   const auto line = "!include " + place.file + "\n";
   if (text.starts_with(line) || text.find('\n' + line) != std::string::npos)
     return text;
@@ -125,4 +124,4 @@ std::string with_include(std::string text, const sql_options_place& place) {
   return text + line;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

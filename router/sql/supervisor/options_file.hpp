@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_options_place {
+struct options_place {
   std::string file; ///< For the options of troupe alone.
 
   /// The server's `--defaults-file`, which must include `file`. Empty if the server reads
@@ -20,14 +20,14 @@ struct sql_options_place {
   std::string including{};
   std::string
     section; ///< "mariadbd" or "mysqld", with the suffix of one of several servers.
-  bool operator==(const sql_options_place&) const = default;
+  bool operator==(const options_place&) const = default;
 };
 
 /// Finds the place for a server. Fails with ec::wrong_state
 /// if it reads no files, or if its `--defaults-file` is a relative path.
-[[nodiscard]] expected<sql_options_place> options_place_of(const sql_process& x);
+[[nodiscard]] expected<options_place> options_place_of(const process& x);
 
-struct sql_options {
+struct options {
   sql_server_id id = 0;
   std::uint32_t domain = 0; ///< Of the group.
   std::string binlog{};     ///< The option log-bin.
@@ -37,9 +37,9 @@ struct sql_options {
 
 /// MySQL needs no certificate, and cannot cut its binlog.
 [[nodiscard]] std::string
-options_text(sql_dialect dialect, const sql_options_place& place, const sql_options& x);
+options_text(sql_dialect dialect, const options_place& place, const options& x);
 
 /// `text` with the line that includes the options. Unchanged if it has that line.
-[[nodiscard]] std::string with_include(std::string text, const sql_options_place& place);
+[[nodiscard]] std::string with_include(std::string text, const options_place& place);
 
-} // namespace troupe::router
+} // namespace troupe::sql

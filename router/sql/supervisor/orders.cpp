@@ -1,38 +1,38 @@
 #include "router/sql/supervisor/orders.hpp"
 
-namespace troupe::router {
+namespace troupe::sql {
 
-std::string_view to_string(sql_order_kind x) {
+std::string_view to_string(order_kind x) {
   switch (x) {
-    case sql_order_kind::check:
+    case order_kind::check:
       return "check";
-    case sql_order_kind::seal:
+    case order_kind::seal:
       return "seal";
-    case sql_order_kind::open:
+    case order_kind::open:
       return "open";
-    case sql_order_kind::close:
+    case order_kind::close:
       return "close";
-    case sql_order_kind::admit:
+    case order_kind::admit:
       return "admit";
-    case sql_order_kind::follow:
+    case order_kind::follow:
       return "follow";
-    case sql_order_kind::confirm:
+    case order_kind::confirm:
       return "confirm";
-    case sql_order_kind::wait_for_slaves:
+    case order_kind::wait_for_slaves:
       return "wait for slaves";
-    case sql_order_kind::go_alone:
+    case order_kind::go_alone:
       return "go alone";
-    case sql_order_kind::dismiss:
+    case order_kind::dismiss:
       return "dismiss";
-    case sql_order_kind::acknowledge:
+    case order_kind::acknowledge:
       return "acknowledge";
-    case sql_order_kind::stop_events:
+    case order_kind::stop_events:
       return "stop events";
-    case sql_order_kind::adopt:
+    case order_kind::adopt:
       return "adopt";
-    case sql_order_kind::take_domain:
+    case order_kind::take_domain:
       return "take domain";
-    case sql_order_kind::conform:
+    case order_kind::conform:
       return "conform";
   }
   return "?";
@@ -58,4 +58,4 @@ std::string_view to_string(sql_job_kind x) {
   return "?";
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,10 +11,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// Why a slave does not replicate.
-enum class sql_obstacle : std::uint8_t {
+enum class obstacle : std::uint8_t {
   none,
   purged,   ///< Its master has deleted the binlogs that it needs.
   diverged, ///< It has writes that its master lacks.
@@ -22,14 +22,14 @@ enum class sql_obstacle : std::uint8_t {
 };
 
 /// A place in the binlog of a master.
-struct sql_binlog_place {
+struct binlog_place {
   std::string file{};
   std::uint64_t offset = 0;
-  bool operator==(const sql_binlog_place&) const = default;
+  bool operator==(const binlog_place&) const = default;
 };
 
 /// What a server says about itself.
-struct sql_member_facts {
+struct member_info {
   bool is_read_only = true;
   bool waits_for_slaves = false; ///< A commit waits until a slave has confirmed it.
   bool confirms = false;         ///< As a slave, it confirms what it has received.
@@ -37,13 +37,13 @@ struct sql_member_facts {
   bool receives = false;                   ///< From its master, or tries to.
   bool is_connected = false;               ///< To its master.
   bool applies = false;                    ///< What it has received.
-  sql_position applied{};                  ///< With the commits that wait for a slave.
-  sql_position received{};                 ///< Includes what it has applied.
+  position applied{};                      ///< With the commits that wait for a slave.
+  position received{};                     ///< Includes what it has applied.
   std::uint64_t transactions = 0;          ///< Of clients, in progress.
   std::optional<duration> lag{};
-  sql_obstacle obstacle = sql_obstacle::none;
-  std::string trouble{};             ///< The server's own words about the obstacle.
-  sql_binlog_place read_up_to{};     ///< The end of what it has received from its master.
+  sql::obstacle obstacle = sql::obstacle::none;
+  std::string failure{};             ///< The server's own words about the obstacle.
+  binlog_place read_up_to{};         ///< The end of what it has received from its master.
   std::uint64_t waiting_commits = 0; ///< For a slave's confirmation.
   std::uint64_t confirmed_commits = 0; ///< Increases when such a wait ends.
   bool runs_events = false;
@@ -57,7 +57,7 @@ struct sql_member_facts {
   bool has_given_up = false; ///< In spite of `waits_for_slaves`, as after a time-out.
 };
 
-enum class sql_order_kind : std::uint8_t {
+enum class order_kind : std::uint8_t {
   check, ///< Tell the facts.
   seal,  ///< Receive nothing more, but apply what has been received.
   open,  ///< Become the master: follow nobody, wait for slaves, accept writes.
@@ -77,22 +77,22 @@ enum class sql_order_kind : std::uint8_t {
   conform, ///< Undo changes of settings on which supervision and moves depend.
 };
 
-[[nodiscard]] std::string_view to_string(sql_order_kind x);
+[[nodiscard]] std::string_view to_string(order_kind x);
 
 /// Sent to a server through the connection that the supervisor has to it.
-struct sql_order {
+struct server_command {
   sql_server_id to = 0;
-  sql_order_kind what = sql_order_kind::check;
-  sql_server_ids slaves{};  ///< For `open` and `admit`.
+  order_kind what = order_kind::check;
+  server_ids slaves{};      ///< For `open` and `admit`.
   sql_server_id master = 0; ///< For `follow`.
   bool flag = false; ///< `follow`: confirm what is received. `open`: wait for slaves.
   /// For `close` and `follow`: it was the master, so end the connections of its clients.
   /// `read_only` does not stop administrators, and `follow` answers commits that wait.
   bool ends_clients = false;
-  sql_binlog_place up_to{};            ///< For `acknowledge`.
+  binlog_place up_to{};                ///< For `acknowledge`.
   sql_globals globals{};               ///< For `adopt`.
   sql_wrong_settings wrong_settings{}; ///< `open` and `conform` correct what they can.
-  bool operator==(const sql_order&) const = default;
+  bool operator==(const server_command&) const = default;
 };
 
 enum class sql_job_kind : std::uint8_t {
@@ -110,11 +110,11 @@ enum class sql_job_kind : std::uint8_t {
 [[nodiscard]] std::string_view to_string(sql_job_kind x);
 
 /// Done by the node on the server's machine.
-struct sql_job {
+struct job {
   sql_server_id to = 0;
   sql_job_kind what = sql_job_kind::start;
   sql_server_id from = 0; ///< For `copy`.
-  bool operator==(const sql_job&) const = default;
+  bool operator==(const job&) const = default;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -12,15 +12,14 @@ constexpr auto outage_margin = duration{std::chrono::seconds{5}};
 // So that people and their monitors see what has been corrected at once.
 constexpr auto risk_shown_for = duration{std::chrono::minutes{1}};
 
-std::string_view advice_for(sql_remedy x) {
-  if (x == sql_remedy::remove)
+std::string_view advice_for(remedy x) {
+  if (x == remedy::remove)
     return "remove the filter, and compare the data of the servers before you switch the "
            "master or copy a server";
-  return x == sql_remedy::set ? "troupe sets that back"
-                              : "restart it without that option";
+  return x == remedy::set ? "troupe sets that back" : "restart it without that option";
 }
 
-bool waits_for_operator(const sql_member& x) {
+bool waits_for_operator(const member& x) {
   return x.task == sql_task::ask_copy || x.task == sql_task::ask_restart;
 }
 
@@ -31,31 +30,31 @@ void note_outage(std::optional<time_point>& since, bool is_out, time_point now) 
 } // namespace
 
 /// The state alone does not tell: it stays `serving` if no server answers at all.
-bool sql_supervisor::lacks_master() const {
+bool supervisor::lacks_master() const {
   const auto* member = record_->find(record_->master);
   if (member != nullptr && member->task == sql_task::install)
     return is_out(*member);
-  return record_->what != sql_record::state::serving || member == nullptr
+  return record_->what != sql::record::state::serving || member == nullptr
          || !find(member->id)->is_connected;
 }
 
-bool sql_supervisor::is_out(const sql_member& x) const {
+bool supervisor::is_out(const member& x) const {
   const auto& server = *find(x.id);
   if (x.task == sql_task::none || x.task == sql_task::restart)
     return !server.is_connected;
   // These take as long as the data need, so only a failure counts.
   return (x.task == sql_task::install || x.task == sql_task::copy)
-         && !server.job_trouble.empty();
+         && !server.job_failure.empty();
 }
 
-void sql_supervisor::watch_outages(time_point now) {
+void supervisor::watch_outages(time_point now) {
   for (const auto& x : record_->members)
     note_outage(servers_[x.id].out_since, is_out(x), now);
   note_outage(masterless_since_, lacks_master(), now);
 }
 
-std::vector<sql_outage> sql_supervisor::risks_at(sql_server_id id, time_point now) const {
-  auto result = std::vector<sql_outage>{};
+std::vector<outage> supervisor::risks_at(sql_server_id id, time_point now) const {
+  auto result = std::vector<outage>{};
   const auto* x = find(id);
   if (x == nullptr)
     return result;
@@ -89,8 +88,8 @@ std::vector<sql_outage> sql_supervisor::risks_at(sql_server_id id, time_point no
   return result;
 }
 
-std::vector<sql_outage> sql_supervisor::outages(time_point now) const {
-  auto result = std::vector<sql_outage>{};
+std::vector<outage> supervisor::outages(time_point now) const {
+  auto result = std::vector<outage>{};
   if (!is_in_charge())
     return result;
   const auto lasts = [&](const std::optional<time_point>& since) {
@@ -101,8 +100,8 @@ std::vector<sql_outage> sql_supervisor::outages(time_point now) const {
       {"sql_group_down", group_,
        fmt::format(
          "the databases {} have no master, so statements fail: {}", group_,
-         record_->trouble.empty() ? "see 'sql status', and start any server that is down"
-                                  : record_->trouble),
+         record_->failure.empty() ? "see 'sql status', and start any server that is down"
+                                  : record_->failure),
        true});
   for (const auto& x : record_->members) {
     const auto address = to_string(x.address);
@@ -117,7 +116,7 @@ std::vector<sql_outage> sql_supervisor::outages(time_point now) const {
            "{} of the databases {} waits for you: {}", address, group_,
            x.why.empty() ? with_rejoin_advice("it was the master before") : x.why)});
     } else if (server != nullptr && lasts(server->out_since)) {
-      const auto why = view(x.id, now).trouble;
+      const auto why = view(x.id, now).failure;
       result.push_back(
         {"sql_server_down", address,
          fmt::format(
@@ -128,4 +127,4 @@ std::vector<sql_outage> sql_supervisor::outages(time_point now) const {
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

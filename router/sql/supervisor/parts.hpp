@@ -3,9 +3,9 @@
 
 #include "actors/parts/part.hpp"
 
-namespace troupe::apps {
+namespace troupe::sql {
 
 /// Groups of database servers that troupe supervises.
 [[nodiscard]] parts::part sql_group_part();
 
-} // namespace troupe::apps
+} // namespace troupe::sql

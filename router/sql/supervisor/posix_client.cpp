@@ -13,7 +13,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -34,7 +34,7 @@ std::string own_account() {
 }
 
 expected<std::string> run_client(
-  const sql_process& x, std::string_view statements, duration deadline, bool has_names) {
+  const process& x, std::string_view statements, duration deadline, bool has_names) {
   auto command = std::vector<std::string>{
     program_beside(x, x.dialect == sql_dialect::mysql ? "mysql" : "mariadb"),
     "--no-defaults",
@@ -44,14 +44,14 @@ expected<std::string> run_client(
     "--binary-mode",
     "--loose-skip-print-query-on-error"}; // The statement may have a password.
   if (x.dialect == sql_dialect::mariadb)
-    return run_program({.command = command}, statements, deadline);
+    return actors::run_program({.command = command}, statements, deadline);
   const auto user = own_user();
   command.insert(command.end(), {"--default-character-set=utf8mb4", "--user=" + user});
-  auto result = run_program({.command = command}, statements, deadline);
+  auto result = actors::run_program({.command = command}, statements, deadline);
   if (result || user == "root" || !is_refused_login(result.error()))
     return result;
   command.back() = "--user=root";
-  auto as_root = run_program({.command = command}, statements, deadline);
+  auto as_root = actors::run_program({.command = command}, statements, deadline);
   if (as_root || !is_refused_login(as_root.error()))
     return as_root;
   return result;
@@ -71,7 +71,7 @@ std::string without_line_breaks(std::string_view x) {
 
 } // namespace
 
-std::string program_beside(const sql_process& x, const std::string& name) {
+std::string program_beside(const process& x, const std::string& name) {
   const auto beside
     = std::filesystem::path{x.command.empty() ? "" : x.command.front()}.replace_filename(
       name);
@@ -79,11 +79,11 @@ std::string program_beside(const sql_process& x, const std::string& name) {
 }
 
 expected<std::string>
-ask_sql_server(const sql_process& x, std::string_view statements, duration deadline) {
+ask_sql_server(const process& x, std::string_view statements, duration deadline) {
   return run_client(x, statements, deadline, false);
 }
 
-expected<sql_row> ask_sql_row(const sql_process& x, std::string_view query) {
+expected<sql_row> ask_sql_row(const process& x, std::string_view query) {
   const auto answer = run_client(x, query, std::chrono::minutes{1}, true);
   if (!answer)
     return answer.error();
@@ -127,4 +127,4 @@ error explain_refusal(sql_dialect x, std::uint16_t port, const error& why) {
       own_account(), is_mysql ? "WITH auth_socket" : "VIA unix_socket"));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

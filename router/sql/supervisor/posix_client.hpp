@@ -12,19 +12,19 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// A server from an archive has its programs beside it, and not in PATH.
-[[nodiscard]] std::string program_beside(const sql_process& x, const std::string& name);
+[[nodiscard]] std::string program_beside(const process& x, const std::string& name);
 
 /// Executes statements as the account that has the name of the node's user. If MySQL refuses
 /// that, as `root` without a password. Returns the values with tabs and newlines.
 [[nodiscard]] expected<std::string> ask_sql_server(
-  const sql_process& x, std::string_view statements,
+  const process& x, std::string_view statements,
   duration deadline = std::chrono::minutes{1});
 
 /// The first row of a query. Empty if it has none. Values lose their line breaks.
-[[nodiscard]] expected<sql_row> ask_sql_row(const sql_process& x, std::string_view query);
+[[nodiscard]] expected<sql_row> ask_sql_row(const process& x, std::string_view query);
 
 /// Whether the server has refused the login.
 [[nodiscard]] bool is_refused_login(const error& x);
@@ -32,4 +32,4 @@ namespace troupe::router {
 /// The failure of `ask_sql_server` as ec::unauthorized, with its remedy.
 [[nodiscard]] error explain_refusal(sql_dialect x, std::uint16_t port, const error& why);
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -14,19 +14,19 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 constexpr auto mysql_work_deadline = std::chrono::hours{24};
 
-error tell_mysql(const sql_process& x, const std::string& statements) {
+error tell_mysql(const process& x, const std::string& statements) {
   const auto done = ask_sql_server(x, statements);
   return done ? error{} : done.error();
 }
 
 /// The next start uses the options of troupe.
-error configure_mysql(const sql_member& on, std::uint32_t domain) {
+error configure_mysql(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
   if (auto why = write_sql_options(x, {on.id, domain, x.binlog}))
     return why;
@@ -36,22 +36,22 @@ error configure_mysql(const sql_member& on, std::uint32_t domain) {
   return resets ? tell_mysql(x, *resets) : resets.error();
 }
 
-error restart_mysql(const sql_process& x) {
+error restart_mysql(const process& x) {
   auto why = end_sql_server(x, false);
   return why ? why : start_sql_server(x);
 }
 
 /// Waits while the server applies its relay log. MySQL 8.0 then stops with an error if a
 /// crash has interrupted the last event, which no master was told of.
-error await_relay_log(const sql_process& x) {
+error await_relay_log(const process& x) {
   const auto query = mysql_queries().slave;
   auto was_idle = false;
   for (auto left = std::chrono::seconds{mysql_work_deadline}.count(); left > 0; --left) {
     const auto row = ask_sql_row(x, query);
     if (!row)
       return row.error();
-    const auto received = sql_position{value_of(*row, "Retrieved_Gtid_Set")};
-    if (sql_position{value_of(*row, "Executed_Gtid_Set")}.covers(received))
+    const auto received = position{value_of(*row, "Retrieved_Gtid_Set")};
+    if (position{value_of(*row, "Executed_Gtid_Set")}.covers(received))
       return {};
     const auto is_idle
       = value_of(*row, "Replica_SQL_Running") != "Yes"
@@ -70,8 +70,8 @@ error await_relay_log(const sql_process& x) {
 }
 
 /// Returns when the server runs with the data of `from`.
-error fetch_clone(const sql_process& x, const sql_member& from, const sql_owner& owner) {
-  const auto process = sql_process_id(x);
+error fetch_clone(const sql::process& x, const member& from, const sql::owner& owner) {
+  const auto process = process_id(x);
   const auto done = ask_sql_server(
     x,
     fmt::format(
@@ -96,7 +96,7 @@ error fetch_clone(const sql_process& x, const sql_member& from, const sql_owner&
 
 // A supervisor of 0.3 opens the server as soon as it can log in. So the account is unlocked
 // last, and `super_read_only` is not turned on again.
-error install_mysql(const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
+error install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner) {
   if (auto why = configure_mysql(on, domain))
     return why;
   if (auto why = restart_mysql(on.process))
@@ -109,16 +109,16 @@ error install_mysql(const sql_member& on, std::uint32_t domain, const sql_owner&
       "SET sql_log_bin = 0, sql_mode = ''; SET GLOBAL super_read_only = 0; {0} "
       "CREATE USER IF NOT EXISTS {1}@'%' {2} ACCOUNT LOCK; "
       "GRANT ALL ON *.* TO {1}@'%' WITH GRANT OPTION; ALTER USER {1}@'%' {2} ACCOUNT UNLOCK;",
-      sql_create_tables(), sql_text(owner.user), mysql_identified_by(owner.password)));
+      create_tables(), sql_text(owner.user), mysql_identified_by(owner.password)));
 }
 
-error replay_mysql(const sql_member& on, std::uint32_t domain) {
+error replay_mysql(const member& on, std::uint32_t domain) {
   const auto stop_as = [&on](std::uint32_t id) {
     return tell_mysql(
       on.process,
       fmt::format("STOP REPLICA FOR CHANNEL ''; SET GLOBAL server_id = {};", id));
   };
-  auto why = stop_as(sql_replay_id);
+  auto why = stop_as(replay_id);
   if (!why)
     why = tell_mysql(on.process, "START REPLICA SQL_THREAD FOR CHANNEL ''");
   if (!why)
@@ -127,7 +127,7 @@ error replay_mysql(const sql_member& on, std::uint32_t domain) {
   return why ? why : unstopped;
 }
 
-error check_mysql_donor(const sql_process& x) {
+error check_mysql_donor(const process& x) {
   const auto found = ask_sql_server(x, mysql_uncopyable_query);
   if (!found)
     return found.error();
@@ -136,8 +136,7 @@ error check_mysql_donor(const sql_process& x) {
 }
 
 error clone_mysql(
-  const sql_member& on, const sql_member& from, std::uint32_t domain,
-  const sql_owner& owner) {
+  const member& on, const member& from, std::uint32_t domain, const sql::owner& owner) {
   const auto& x = on.process;
   if (auto why = configure_mysql(on, domain))
     return why;
@@ -147,12 +146,12 @@ error clone_mysql(
       return why;
   // It starts with a new server_uuid. With the former one, it would use the GTIDs of the
   // erased transactions again. A copy of a machine even has that of another server.
-  auto trouble = std::error_code{};
-  std::filesystem::remove(std::filesystem::path{x.data} / "auto.cnf", trouble);
-  if (trouble)
+  auto failure = std::error_code{};
+  std::filesystem::remove(std::filesystem::path{x.data} / "auto.cnf", failure);
+  if (failure)
     return fail(
       ec::system,
-      fmt::format("cannot delete auto.cnf in {}: {}", x.data, trouble.message()));
+      fmt::format("cannot delete auto.cnf in {}: {}", x.data, failure.message()));
   if (auto why = fetch_clone(x, from, owner))
     return why;
   if (auto why = check_sql_options(on, domain))
@@ -160,4 +159,4 @@ error clone_mysql(
   return tell_mysql(x, "RESET REPLICA ALL"); // The copy has the channels of `from`.
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -7,20 +7,19 @@
 
 #include <cstdint>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 [[nodiscard]] error
-install_mysql(const sql_member& on, std::uint32_t domain, const sql_owner& owner);
+install_mysql(const member& on, std::uint32_t domain, const sql::owner& owner);
 
 /// Applies the complete transactions in the relay log of a server that was restarted.
-[[nodiscard]] error replay_mysql(const sql_member& on, std::uint32_t domain);
+[[nodiscard]] error replay_mysql(const member& on, std::uint32_t domain);
 
 /// Fails if a copy of this server would lack rows.
-[[nodiscard]] error check_mysql_donor(const sql_process& x);
+[[nodiscard]] error check_mysql_donor(const process& x);
 
 /// Erases the data of the server, which then fetches those of `from` by itself.
 [[nodiscard]] error clone_mysql(
-  const sql_member& on, const sql_member& from, std::uint32_t domain,
-  const sql_owner& owner);
+  const member& on, const member& from, std::uint32_t domain, const sql::owner& owner);
 
-} // namespace troupe::router
+} // namespace troupe::sql

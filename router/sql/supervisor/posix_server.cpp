@@ -31,7 +31,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -104,9 +104,9 @@ int overwrite_file(const fs::path& path, std::string_view text) {
 
 /// Writes the file, or the target of a symlink.
 error write_file(const fs::path& path, const std::string& text) {
-  auto trouble = std::error_code{};
-  const auto target = fs::weakly_canonical(path, trouble);
-  auto reason = trouble ? trouble.value() : replace_file(target, text);
+  auto failure = std::error_code{};
+  const auto target = fs::weakly_canonical(path, failure);
+  auto reason = failure ? failure.value() : replace_file(target, text);
   // The file is mounted into a container, or the node does not own it or its folder.
   if (reason == EBUSY || reason == EACCES || reason == EPERM)
     reason = overwrite_file(path, text);
@@ -215,8 +215,8 @@ std::string default_mysql_options() {
   return {};
 }
 
-sql_process describe(const fs::path& process) {
-  auto result = sql_process{};
+sql::process describe(const fs::path& process) {
+  auto result = sql::process{};
   result.command = command_of(process);
   auto ignored = std::error_code{};
   result.folder = fs::read_symlink(process / "cwd", ignored).string();
@@ -250,7 +250,7 @@ bool is_sql_server(const std::vector<std::string>& command) {
 }
 
 /// The process id in the server's file. 0: it has none, or has ended.
-int process_of(const sql_process& x) {
+int process_of(const process& x) {
   auto number = 0;
   const auto text = read_file(x.pid_file);
   std::from_chars(text.data(), text.data() + text.size(), number);
@@ -271,7 +271,7 @@ constexpr auto questions = std::string_view{
   "'information_schema', 'performance_schema', 'test')), ''), @@event_scheduler"};
 
 /// MySQL has a second socket for its X Protocol, which only a login tells from the first.
-expected<std::string> ask_at_any_socket(const fs::path& process, sql_process& x) {
+expected<std::string> ask_at_any_socket(const fs::path& process, sql::process& x) {
   auto result = expected<std::string>{fail(ec::not_found, "it has none")};
   for (const auto& socket : unix_sockets_of(process)) {
     x.socket = socket;
@@ -283,7 +283,7 @@ expected<std::string> ask_at_any_socket(const fs::path& process, sql_process& x)
 }
 
 /// Finds what would keep a MySQL server from working in a group.
-error inspect_mysql(sql_instance& x) {
+error inspect_mysql(instance& x) {
   const auto plugins = ask_sql_server(
     x.process, "SELECT plugin_name FROM information_schema.plugins WHERE plugin_name IN "
                "('rpl_semi_sync_master', 'rpl_semi_sync_slave')");
@@ -300,17 +300,17 @@ error inspect_mysql(sql_instance& x) {
 }
 
 /// What its files of options have, as one argument in each line.
-expected<std::string> options_in_files(const sql_process& x) {
+expected<std::string> options_in_files(const process& x) {
   auto command = std::vector<std::string>{program_beside(x, "my_print_defaults")};
   for (const auto& each : x.command)
     if (each.starts_with("--defaults-"))
       command.push_back(each);
   command.emplace_back(x.dialect == sql_dialect::mysql ? "mysqld" : "--mysqld");
-  return run_program({.command = command}, {}, answer_deadline);
+  return actors::run_program({.command = command}, {}, answer_deadline);
 }
 
 /// Refuses the settings that the options of troupe cannot override.
-error inspect_settings(const sql_instance& server) {
+error inspect_settings(const instance& server) {
   const auto& x = server.process;
   const auto refuse = [](const sql_wrong_settings& wrong, std::string_view place) {
     return fail(
@@ -321,9 +321,8 @@ error inspect_settings(const sql_instance& server) {
   };
   if (const auto wrong = wrong_arguments_in(x.dialect, x.command); !wrong.empty())
     return refuse(wrong, "command line");
-  const auto filters
-    = ask_sql_row(x, "SELECT " + sql_precondition_columns(x.dialect, true));
-  const auto binlog = ask_sql_row(x, sql_binlog_query(x.dialect, server.version));
+  const auto filters = ask_sql_row(x, "SELECT " + precondition_columns(x.dialect, true));
+  const auto binlog = ask_sql_row(x, binlog_query(x.dialect, server.version));
   if (!filters || !binlog)
     return filters ? binlog.error() : filters.error();
   auto wrong = wrong_settings_in(x.dialect, {*filters, *binlog});
@@ -332,18 +331,18 @@ error inspect_settings(const sql_instance& server) {
   if (const auto options = options_in_files(x); options && wrong.empty())
     wrong = wrong_arguments_in(x.dialect, words_of(*options));
   std::erase_if(
-    wrong, [](const auto& y) { return y.wanted.remedy != sql_remedy::remove; });
+    wrong, [](const auto& y) { return y.wanted.remedy != sql::remedy::remove; });
   return wrong.empty() ? error{} : refuse(wrong, "options");
 }
 
-error inspect_role(sql_instance& server) {
+error inspect_role(instance& server) {
   auto row = ask_sql_row(
     server.process, fmt::format(
                       "SELECT {} AS gtids, IFNULL(IS_USED_LOCK('{}'), 0) AS supervisor",
                       server.process.dialect == sql_dialect::mysql
                         ? "REPLACE(@@global.gtid_executed, CHAR(10 USING ascii), '')"
                         : "@@global.gtid_current_pos",
-                      sql_control_lock));
+                      control_lock));
   if (!row)
     return row.error();
   server.position = (*row)["gtids"];
@@ -354,7 +353,7 @@ error inspect_role(sql_instance& server) {
 // -- TLS
 
 /// Also true if its options cannot be read, so that none of them is overridden.
-bool decides_about_tls(const sql_process& x) {
+bool decides_about_tls(const process& x) {
   const auto in_files = options_in_files(x);
   return !in_files
          || has_own_tls(fmt::format("{}\n{}", fmt::join(x.command, "\n"), *in_files));
@@ -362,8 +361,8 @@ bool decides_about_tls(const sql_process& x) {
 
 /// Returns the file, or nothing if it cannot be made: the server can work without TLS, but
 /// does not start with a missing or damaged file.
-std::string provide_certificate(const sql_process& x) {
-  const auto path = fs::path{x.data} / sql_certificate_file;
+std::string provide_certificate(const process& x) {
+  const auto path = fs::path{x.data} / certificate_file;
   auto ignored = std::error_code{};
   if (fs::exists(path, ignored))
     return path.string();
@@ -383,9 +382,9 @@ std::string provide_certificate(const sql_process& x) {
 
 } // namespace
 
-expected<sql_instance> find_sql_server(std::uint16_t port) {
+expected<instance> find_sql_server(std::uint16_t port) {
   const auto process = process_with(listening_sockets(port));
-  auto result = sql_instance{};
+  auto result = instance{};
   if (process)
     result.process = describe(*process);
   if (!is_sql_server(result.process.command))
@@ -420,8 +419,7 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
   if (x.dialect == sql_dialect::mysql)
     if (auto why = inspect_mysql(result))
       return why;
-  if (sql_version_trouble(x.dialect, result.version)
-        .empty()) // Else the caller refuses it.
+  if (version_failure(x.dialect, result.version).empty()) // Else the caller refuses it.
     if (auto why = first_error({inspect_settings(result), inspect_role(result)}))
       return why;
   return result;
@@ -429,26 +427,26 @@ expected<sql_instance> find_sql_server(std::uint16_t port) {
 
 // -- its life
 
-int sql_process_id(const sql_process& x) { return process_of(x); }
+int process_id(const process& x) { return process_of(x); }
 
-bool is_running(const sql_process& x) { return process_of(x) != 0; }
+bool is_running(const process& x) { return process_of(x) != 0; }
 
 // A server removes this file when it ends in order.
-bool has_crashed(const sql_process& x) {
+bool has_crashed(const process& x) {
   return process_of(x) == 0 && fs::exists(x.pid_file);
 }
 
-expected<std::uint64_t> free_disk_of(const sql_process& x) {
-  auto trouble = std::error_code{};
-  const auto data = fs::space(x.data, trouble);
-  if (trouble)
+expected<std::uint64_t> free_disk_of(const process& x) {
+  auto failure = std::error_code{};
+  const auto data = fs::space(x.data, failure);
+  if (failure)
     return fail(ec::system, "cannot measure the disk of " + x.data);
   // Its path is absolute, or relative to the data.
-  const auto binlogs = fs::space((fs::path{x.data} / x.binlog).parent_path(), trouble);
-  return trouble ? data.available : std::min(data.available, binlogs.available);
+  const auto binlogs = fs::space((fs::path{x.data} / x.binlog).parent_path(), failure);
+  return failure ? data.available : std::min(data.available, binlogs.available);
 }
 
-error end_sql_server(const sql_process& x, bool at_once) {
+error end_sql_server(const sql::process& x, bool at_once) {
   const auto process = process_of(x);
   if (process == 0)
     return {};
@@ -456,7 +454,7 @@ error end_sql_server(const sql_process& x, bool at_once) {
   return await_sql_end(x, process);
 }
 
-error await_sql_end(const sql_process& x, int process) {
+error await_sql_end(const sql::process& x, int process) {
   for (auto left = end_deadline; process != 0 && process_of(x) == process;
        left -= poll_time) {
     if (left <= duration{0})
@@ -466,7 +464,7 @@ error await_sql_end(const sql_process& x, int process) {
   return {};
 }
 
-error start_sql_server(const sql_process& x) {
+error start_sql_server(const process& x) {
   if (!is_sql_server(x.command))
     return fail(ec::invalid_argument, "it is not known how the server was started");
   if (!is_running(x)) {
@@ -474,11 +472,11 @@ error start_sql_server(const sql_process& x) {
     if (x.dialect == sql_dialect::mysql)
       ::unlink((fs::path{x.data} / (x.socket + ".lock")).c_str());
     if (!x.unit.empty()) {
-      if (const auto done = run_program(
+      if (const auto done = actors::run_program(
             {.command = {"systemctl", "restart", x.unit}}, {}, start_deadline);
           !done)
         return done.error();
-    } else if (const auto begun = launch(
+    } else if (const auto begun = actors::launch(
                  {.command = x.command,
                   .folder = x.folder,
                   .user = x.user,
@@ -491,7 +489,7 @@ error start_sql_server(const sql_process& x) {
   return await_sql_server(x);
 }
 
-error await_sql_server(const sql_process& x) {
+error await_sql_server(const process& x) {
   auto silent = duration{0};
   for (auto left = start_deadline; !ask_sql_server(x, "SELECT 1"); left -= poll_time) {
     silent = is_running(x) ? duration{0} : silent + poll_time;
@@ -504,7 +502,7 @@ error await_sql_server(const sql_process& x) {
   return {};
 }
 
-error write_sql_options(const sql_process& x, sql_options options) {
+error write_sql_options(const process& x, sql::options options) {
   const auto place = options_place_of(x);
   if (!place)
     return place.error();
@@ -526,17 +524,17 @@ error write_sql_options(const sql_process& x, sql_options options) {
 }
 
 // Other wrong settings raise an alert. They must not fail the copies of an existing group.
-error check_sql_options(const sql_member& on, std::uint32_t domain) {
+error check_sql_options(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
   const auto found = ask_sql_row(
     x, fmt::format(
          "SELECT @@read_only AND @@log_bin AND @@server_id = {} AS is_member, {}",
-         server_id_of(domain, on.id, 0), sql_precondition_columns(x.dialect)));
+         server_id_of(domain, on.id, 0), precondition_columns(x.dialect)));
   if (!found)
     return found.error();
   auto wrong = wrong_settings_in(x.dialect, {*found});
   std::erase_if(
-    wrong, [](const auto& y) { return y.wanted.remedy != sql_remedy::essential; });
+    wrong, [](const auto& y) { return y.wanted.remedy != sql::remedy::essential; });
   if (wrong.empty() && value_of(*found, "is_member") == "1")
     return {};
   return fail(
@@ -547,4 +545,4 @@ error check_sql_options(const sql_member& on, std::uint32_t domain) {
       wrong.empty() ? "read_only, log_bin and server_id" : to_string(wrong)));
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -11,11 +11,11 @@
 #include <cstdint>
 #include <string>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// What `sql init` has to know of a server.
-struct sql_instance {
-  sql_process process{};
+struct instance {
+  sql::process process{};
   sql_server_id id = 0;
   std::string version{};
   std::string report_host{}; ///< Its option, for servers behind another address.
@@ -29,33 +29,33 @@ struct sql_instance {
 
 /// Fails with ec::not_found if none listens on this port, and with ec::unauthorized if it
 /// refuses the node's login. Fails with ec::wrong_state if troupe cannot override a setting.
-[[nodiscard]] expected<sql_instance> find_sql_server(std::uint16_t port);
+[[nodiscard]] expected<instance> find_sql_server(std::uint16_t port);
 
 /// 0 unless it is running.
-[[nodiscard]] int sql_process_id(const sql_process& x);
+[[nodiscard]] int process_id(const process& x);
 
-[[nodiscard]] bool is_running(const sql_process& x);
+[[nodiscard]] bool is_running(const process& x);
 
 /// Whether it has ended without being told to.
-[[nodiscard]] bool has_crashed(const sql_process& x);
+[[nodiscard]] bool has_crashed(const process& x);
 
 /// The room for its data and its binlogs, whichever has less.
-[[nodiscard]] expected<std::uint64_t> free_disk_of(const sql_process& x);
+[[nodiscard]] expected<std::uint64_t> free_disk_of(const process& x);
 
 /// Ends it with SIGKILL if `at_once`, else in its own order. Returns when it has ended.
-[[nodiscard]] error end_sql_server(const sql_process& x, bool at_once);
+[[nodiscard]] error end_sql_server(const process& x, bool at_once);
 
 /// Returns when it answers. Does nothing if it is running.
-[[nodiscard]] error start_sql_server(const sql_process& x);
+[[nodiscard]] error start_sql_server(const process& x);
 
 /// For an end and a start that somebody else has caused.
-[[nodiscard]] error await_sql_end(const sql_process& x, int process);
-[[nodiscard]] error await_sql_server(const sql_process& x);
+[[nodiscard]] error await_sql_end(const sql::process& x, int process);
+[[nodiscard]] error await_sql_server(const sql::process& x);
 
 /// Also makes a certificate, unless the operator has decided about TLS.
-[[nodiscard]] error write_sql_options(const sql_process& x, sql_options options);
+[[nodiscard]] error write_sql_options(const process& x, sql::options options);
 
 /// After a start with these options. Its command line or a later file can contradict them.
-[[nodiscard]] error check_sql_options(const sql_member& on, std::uint32_t domain);
+[[nodiscard]] error check_sql_options(const member& on, std::uint32_t domain);
 
-} // namespace troupe::router
+} // namespace troupe::sql

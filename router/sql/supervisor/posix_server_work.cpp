@@ -27,7 +27,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -52,18 +52,16 @@ pipe_ends make_pipe() {
   return {ends[0], ends[1]};
 }
 
-fs::path folder_of(const sql_process& x) {
+fs::path folder_of(const process& x) {
   const auto path = fs::path{x.data};
   return path.has_filename() ? path : path.parent_path();
 }
 
-fs::path copy_folder(const sql_process& x) {
-  return folder_of(x).string() + ".troupe-copy";
-}
+fs::path copy_folder(const process& x) { return folder_of(x).string() + ".troupe-copy"; }
 
 /// A call of mariadb-backup that knows the server's settings.
 std::vector<std::string>
-backup_command(const sql_process& x, const std::vector<std::string>& arguments) {
+backup_command(const process& x, const std::vector<std::string>& arguments) {
   auto result = std::vector<std::string>{"mariadb-backup"};
   for (const auto& each : x.command)
     if (each.starts_with("--defaults-"))
@@ -73,8 +71,7 @@ backup_command(const sql_process& x, const std::vector<std::string>& arguments) 
   return result;
 }
 
-error restart_with(
-  const sql_member& on, std::uint32_t domain, bool cuts_log, bool at_once) {
+error restart_with(const member& on, std::uint32_t domain, bool cuts_log, bool at_once) {
   const auto& x = on.process;
   if (auto why = write_sql_options(x, {on.id, domain, x.binlog, cuts_log}))
     return why;
@@ -83,7 +80,7 @@ error restart_with(
   return start_sql_server(x);
 }
 
-error install(const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
+error install(const member& on, std::uint32_t domain, const sql::owner& owner) {
   if (auto why = restart_with(on, domain, false, false))
     return why;
   if (auto why = check_sql_options(on, domain))
@@ -93,7 +90,7 @@ error install(const sql_member& on, std::uint32_t domain, const sql_owner& owner
     on.process, "SET sql_log_bin = 0, sql_mode = ''; CREATE USER IF NOT EXISTS " + account
                   + "; ALTER USER " + account + " IDENTIFIED BY "
                   + sql_text(owner.password) + "; GRANT ALL ON *.* TO " + account
-                  + " WITH GRANT OPTION;" + sql_create_tables());
+                  + " WITH GRANT OPTION;" + create_tables());
   return done ? error{} : done.error();
 }
 
@@ -128,13 +125,13 @@ private:
 };
 
 /// What a slave has received and not applied.
-expected<std::optional<sql_relay_part>> unapplied_by(const sql_process& x) {
+expected<std::optional<sql_relay_part>> unapplied_by(const process& x) {
   const auto logged = ask_sql_server(x, "SELECT @@global.gtid_binlog_pos");
   const auto replicated = ask_sql_server(x, "SELECT @@global.gtid_slave_pos");
   if (!logged || !replicated)
     return logged ? replicated.error() : logged.error();
-  auto applied = sql_position{*logged};
-  applied.add(sql_position{*replicated});
+  auto applied = position{*logged};
+  applied.add(position{*replicated});
   auto names = std::set<std::string>{};
   auto ignored = std::error_code{}; // Then there are no files.
   for (const auto& entry : fs::directory_iterator{folder_of(x), ignored})
@@ -142,7 +139,7 @@ expected<std::optional<sql_relay_part>> unapplied_by(const sql_process& x) {
         name.starts_with("troupe-relay.0"))
       names.insert(name);
   auto contents = std::deque<mapped_file>{};
-  auto files = std::vector<sql_relay_file>{};
+  auto files = std::vector<relay_file>{};
   for (const auto& name : names)
     files.push_back({name, contents.emplace_back(folder_of(x) / name).bytes()});
   return find_unapplied(files, applied);
@@ -150,7 +147,7 @@ expected<std::optional<sql_relay_part>> unapplied_by(const sql_process& x) {
 
 /// Applies what a slave had received before its restart, which is in its relay log only.
 /// With GTIDs, the start of its threads would delete that log.
-error replay(const sql_member& on, std::uint32_t domain) {
+error replay(const member& on, std::uint32_t domain) {
   const auto& x = on.process;
   const auto part = unapplied_by(x);
   if (!part)
@@ -158,12 +155,12 @@ error replay(const sql_member& on, std::uint32_t domain) {
   if (!*part)
     return {};
   const auto& [begin, end, last] = **part;
-  const auto place = [](const sql_relay_place& at) {
+  const auto place = [](const relay_place& at) {
     return "RELAY_LOG_FILE = " + sql_text(at.file)
            + ", RELAY_LOG_POS = " + std::to_string(at.offset);
   };
   const auto begun = ask_sql_server(
-    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(sql_replay_id)
+    x, "STOP SLAVE; SET GLOBAL server_id = " + std::to_string(replay_id)
          + "; CHANGE MASTER TO MASTER_USE_GTID = no, " + place(begin)
          + "; START SLAVE SQL_THREAD UNTIL " + place(end) + ";");
   if (!begun)
@@ -202,10 +199,10 @@ std::string position_in(const fs::path& folder) {
   return {};
 }
 
-error give_to(const fs::path& folder, const sql_process& x) {
-  auto trouble = std::error_code{};
+error give_to(const fs::path& folder, const process& x) {
+  auto failure = std::error_code{};
   auto paths = std::vector<fs::path>{folder};
-  for (const auto& entry : fs::recursive_directory_iterator{folder, trouble})
+  for (const auto& entry : fs::recursive_directory_iterator{folder, failure})
     paths.push_back(entry.path());
   for (const auto& path : paths)
     if (::lchown(path.c_str(), x.user, x.group) != 0)
@@ -217,13 +214,13 @@ error give_to(const fs::path& folder, const sql_process& x) {
 } // namespace
 
 error do_sql_job(
-  sql_job_kind what, const sql_member& on, std::uint32_t domain, const sql_owner& owner) {
+  sql_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner) {
   using enum sql_job_kind;
   const auto is_mysql = on.process.dialect == sql_dialect::mysql;
   switch (what) {
     case sql_job_kind::install:
       return is_mysql ? install_mysql(on, domain, owner)
-                      : router::install(on, domain, owner);
+                      : sql::install(on, domain, owner);
     case start:
       if (is_running(on.process) || has_crashed(on.process))
         return start_sql_server(on.process);
@@ -238,7 +235,7 @@ error do_sql_job(
       return restart_with(on, domain, true, true) ? restart_with(on, domain, false, true)
                                                   : error{};
     case sql_job_kind::replay:
-      return is_mysql ? replay_mysql(on, domain) : router::replay(on, domain);
+      return is_mysql ? replay_mysql(on, domain) : sql::replay(on, domain);
     case cut_log:
     case keep_log:
       return write_sql_options(
@@ -251,11 +248,10 @@ error do_sql_job(
 
 // -- the source of a copy
 
-expected<std::unique_ptr<sql_copy_source>>
-sql_copy_source::open(const sql_process& from) {
-  auto errors = std::make_unique<memory_descriptor>();
+expected<std::unique_ptr<copy_source>> copy_source::open(const sql::process& from) {
+  auto errors = std::make_unique<actors::memory_descriptor>();
   const auto ends = make_pipe();
-  const auto process = launch(
+  const auto process = actors::launch(
     {.command = backup_command(
        from, {"--backup", "--stream=mbstream", "--socket=" + from.socket,
               "--target-dir=" + copy_folder(from).string()}),
@@ -263,65 +259,67 @@ sql_copy_source::open(const sql_process& from) {
      .errors = errors->get()});
   ::close(ends.write);
   if (process)
-    return std::make_unique<sql_copy_source>(*process, ends.read, std::move(errors));
+    return std::make_unique<copy_source>(*process, ends.read, std::move(errors));
   ::close(ends.read);
   return process.error();
 }
 
-sql_copy_source::~sql_copy_source() {
+copy_source::~copy_source() {
   ::close(stream_);
   if (process_ == 0)
     return;
   ::kill(process_, SIGKILL);
   // It was not needed any more.
-  [[maybe_unused]] const auto killed = await_program(process_, errors_->get(), 10s);
+  [[maybe_unused]] const auto killed
+    = actors::await_program(process_, errors_->get(), 10s);
 }
 
-expected<std::string> sql_copy_source::read() {
-  auto result = read_from_program(stream_, part_bytes, copy_silence_max);
+expected<std::string> copy_source::read() {
+  auto result = actors::read_from_program(stream_, part_bytes, copy_silence_max);
   if (result && result->empty())
-    if (auto why = await_program(std::exchange(process_, 0), errors_->get(), 1min))
+    if (
+      auto why = actors::await_program(std::exchange(process_, 0), errors_->get(), 1min))
       return fail(ec::system, "mariadb-backup: " + sentence_of(why));
   return result;
 }
 
 // -- the target
 
-expected<std::unique_ptr<sql_copy_target>> sql_copy_target::open(const sql_member& to) {
+expected<std::unique_ptr<copy_target>> copy_target::open(const member& to) {
   const auto folder = copy_folder(to.process);
-  auto trouble = std::error_code{};
-  fs::remove_all(folder, trouble);
-  fs::create_directories(folder, trouble);
-  if (trouble)
+  auto failure = std::error_code{};
+  fs::remove_all(folder, failure);
+  fs::create_directories(folder, failure);
+  if (failure)
     return fail(
-      ec::system, "cannot create " + folder.string() + ": " + trouble.message());
-  auto errors = std::make_unique<memory_descriptor>();
+      ec::system, "cannot create " + folder.string() + ": " + failure.message());
+  auto errors = std::make_unique<actors::memory_descriptor>();
   const auto ends = make_pipe();
-  const auto process = launch(
+  const auto process = actors::launch(
     {.command = {"mbstream", "--extract", "--directory=" + folder.string()},
      .input = ends.read,
      .errors = errors->get()});
   ::close(ends.read);
   if (process)
-    return std::make_unique<sql_copy_target>(to, *process, ends.write, std::move(errors));
+    return std::make_unique<copy_target>(to, *process, ends.write, std::move(errors));
   ::close(ends.write);
   return process.error();
 }
 
-sql_copy_target::~sql_copy_target() {
+copy_target::~copy_target() {
   // A copy that has not been finished is deleted by the next one.
   [[maybe_unused]] const auto ended = close();
 }
 
-error sql_copy_target::close() {
+error copy_target::close() {
   if (process_ == 0)
     return {};
   ::close(stream_);
-  return await_program(std::exchange(process_, 0), errors_->get(), 1min);
+  return actors::await_program(std::exchange(process_, 0), errors_->get(), 1min);
 }
 
-error sql_copy_target::write(std::string_view bytes) {
-  const auto unwritten = write_to_program(stream_, bytes, copy_silence_max);
+error copy_target::write(std::string_view bytes) {
+  const auto unwritten = actors::write_to_program(stream_, bytes, copy_silence_max);
   if (!unwritten)
     return {};
   // mbstream also ends with the code 0 after a failure, and then only its last line tells.
@@ -338,13 +336,13 @@ error sql_copy_target::write(std::string_view bytes) {
       why.empty() ? sentence_of(unwritten) : why));
 }
 
-error sql_copy_target::finish(std::uint32_t domain) {
+error copy_target::finish(std::uint32_t domain) {
   if (auto why = close())
     return why;
   const auto& x = to_.process;
   const auto folder = copy_folder(x);
   const auto run = [&](const std::string& step) {
-    const auto done = run_program(
+    const auto done = actors::run_program(
       {.command = backup_command(x, {step, "--target-dir=" + folder.string()})}, {},
       copy_deadline);
     return done ? error{} : done.error();
@@ -377,4 +375,4 @@ error sql_copy_target::finish(std::uint32_t domain) {
   return done ? error{} : done.error();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -1,4 +1,4 @@
-/// What a node does for the database servers of its machine: `sql_job`. All functions
+/// What a node does for the database servers of its machine: `job`. All functions
 /// block.
 #pragma once
 
@@ -13,10 +13,10 @@
 #include <string>
 #include <string_view>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The account of the supervisor.
-struct sql_owner {
+struct owner {
   std::string user;
   std::string password;
 };
@@ -24,20 +24,20 @@ struct sql_owner {
 /// Every job except `copy`.
 /// @param domain of the group.
 [[nodiscard]] error do_sql_job(
-  sql_job_kind what, const sql_member& on, std::uint32_t domain, const sql_owner& owner);
+  sql_job_kind what, const member& on, std::uint32_t domain, const sql::owner& owner);
 
 /// The data of a running MariaDB server, as a stream.
-class sql_copy_source {
+class copy_source {
 public:
-  [[nodiscard]] static expected<std::unique_ptr<sql_copy_source>>
-  open(const sql_process& from);
+  [[nodiscard]] static expected<std::unique_ptr<copy_source>>
+  open(const sql::process& from);
 
-  explicit sql_copy_source(
-    int process, int stream, std::unique_ptr<memory_descriptor> errors)
+  explicit copy_source(
+    int process, int stream, std::unique_ptr<actors::memory_descriptor> errors)
       : process_{process}, stream_{stream}, errors_{std::move(errors)} {}
-  ~sql_copy_source();
-  sql_copy_source(const sql_copy_source&) = delete;
-  sql_copy_source& operator=(const sql_copy_source&) = delete;
+  ~copy_source();
+  copy_source(const copy_source&) = delete;
+  copy_source& operator=(const copy_source&) = delete;
 
   /// Returns nothing after the last part. Fails if the copy is incomplete.
   [[nodiscard]] expected<std::string> read();
@@ -45,22 +45,21 @@ public:
 private:
   int process_; // 0 after its end.
   int stream_;
-  std::unique_ptr<memory_descriptor> errors_;
+  std::unique_ptr<actors::memory_descriptor> errors_;
 };
 
 /// Replaces the data of a MariaDB server.
-class sql_copy_target {
+class copy_target {
 public:
-  [[nodiscard]] static expected<std::unique_ptr<sql_copy_target>>
-  open(const sql_member& to);
+  [[nodiscard]] static expected<std::unique_ptr<copy_target>> open(const member& to);
 
-  sql_copy_target(
-    sql_member to, int process, int stream, std::unique_ptr<memory_descriptor> errors)
+  copy_target(
+    member to, int process, int stream, std::unique_ptr<actors::memory_descriptor> errors)
       : to_{std::move(to)}, process_{process}, stream_{stream}, errors_{
                                                                   std::move(errors)} {}
-  ~sql_copy_target();
-  sql_copy_target(const sql_copy_target&) = delete;
-  sql_copy_target& operator=(const sql_copy_target&) = delete;
+  ~copy_target();
+  copy_target(const copy_target&) = delete;
+  copy_target& operator=(const copy_target&) = delete;
 
   [[nodiscard]] error write(std::string_view bytes);
 
@@ -70,10 +69,10 @@ public:
 private:
   [[nodiscard]] error close();
 
-  sql_member to_;
+  member to_;
   int process_;
   int stream_;
-  std::unique_ptr<memory_descriptor> errors_;
+  std::unique_ptr<actors::memory_descriptor> errors_;
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

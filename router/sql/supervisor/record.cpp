@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 std::string_view to_string(sql_task x) {
   switch (x) {
@@ -29,14 +29,14 @@ std::string with_rejoin_advice(std::string_view why) {
            "master lacks, so save those first";
 }
 
-const sql_member* sql_record::find(sql_server_id id) const {
-  const auto found = std::ranges::find(members, id, &sql_member::id);
+const member* record::find(sql_server_id id) const {
+  const auto found = std::ranges::find(members, id, &member::id);
   return found == members.end() ? nullptr : &*found;
 }
 
-sql_member* sql_record::find(sql_server_id id) {
-  const auto found = std::ranges::find(members, id, &sql_member::id);
+member* record::find(sql_server_id id) {
+  const auto found = std::ranges::find(members, id, &member::id);
   return found == members.end() ? nullptr : &*found;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -14,11 +14,11 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The number of a server in its group. 0: no server.
 using sql_server_id = std::uint32_t;
-using sql_server_ids = std::set<sql_server_id>;
+using server_ids = std::set<sql_server_id>;
 
 /// What has to be done before a server can be used. The numbers are stored.
 enum class sql_task : std::uint8_t {
@@ -37,7 +37,7 @@ enum class sql_task : std::uint8_t {
 [[nodiscard]] std::string with_rejoin_advice(std::string_view why);
 
 /// How a server was started, so that it can be started again.
-struct sql_process {
+struct process {
   std::vector<std::string> command{};
   std::string folder{}; ///< Its working directory.
   std::uint32_t user = 0;
@@ -50,42 +50,42 @@ struct sql_process {
   sql_dialect dialect = sql_dialect::mariadb;
   /// What MySQL reads without `--defaults-file`: a file, or a folder with a slash at its end.
   std::string options{};
-  bool operator==(const sql_process&) const = default;
+  bool operator==(const process&) const = default;
 };
 
-struct sql_member {
+struct member {
   sql_server_id id = 0;
   actors::address address{};  ///< Where others reach it.
   std::string node{};         ///< The node on the same machine, which looks after it.
   std::uint16_t own_port = 0; ///< Where it listens on that machine.
   sql_task task = sql_task::none;
   std::string why{}; ///< Of the task, for people.
-  sql_process process{};
+  sql::process process{};
   /// Of a MySQL group. Writes that only it has were never acknowledged, so a copy may
   /// replace them without an operator. Cleared when it is known to have none.
   bool was_master = false;
-  bool operator==(const sql_member&) const = default;
+  bool operator==(const member&) const = default;
 };
 
-struct sql_record {
-  using state = sql_published_roles::state;
+struct record {
+  using state = published_roles::state;
 
   std::uint64_t epoch = 0; ///< Increases with each switch of the master.
   state what = state::serving;
   sql_server_id master = 0; ///< 0: none has been chosen yet.
-  std::vector<sql_member> members{};
-  std::string trouble{}; ///< For people, if `lost`.
+  std::vector<member> members{};
+  std::string failure{}; ///< For people, if `lost`.
 
   /// Together, these servers have all acknowledged writes. So a new master is chosen only
   /// when each of them has told what it has.
-  sql_server_ids holders{};
+  server_ids holders{};
 
   std::string supervisor{};  ///< Who makes the decisions.
   std::uint64_t term = 0;    ///< Increases with each new supervisor.
   sql_server_id wanted = 0;  ///< The next master, if an operator has chosen it.
   sql_server_id former = 0;  ///< The master before the switch.
   bool is_alone = false;     ///< The master does not wait for slaves.
-  sql_position newest{};     ///< Of the acknowledged transactions that were seen.
+  position newest{};         ///< Of the acknowledged transactions that were seen.
   bool checks_hosts = false; ///< The default of `sql.check_hosts`.
   bool runs_events = false;  ///< The master has `event_scheduler=ON`.
   std::uint32_t domain = 0;  ///< See `domains.hpp`. 0: it has none of its own.
@@ -93,10 +93,10 @@ struct sql_record {
   std::string cluster{};                      ///< Of the supervisor. Empty: not known.
   bool is_outdated = false; ///< It may be older than the servers: see `outdated.cpp`.
 
-  bool operator==(const sql_record&) const = default;
+  bool operator==(const record&) const = default;
 
-  [[nodiscard]] const sql_member* find(sql_server_id id) const;
-  [[nodiscard]] sql_member* find(sql_server_id id);
+  [[nodiscard]] const member* find(sql_server_id id) const;
+  [[nodiscard]] member* find(sql_server_id id);
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

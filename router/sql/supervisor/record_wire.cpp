@@ -5,12 +5,12 @@
 
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 using sql::v1::GroupMember;
 using sql::v1::GroupRecord;
 
-void to_wire(const sql_process& x, sql::v1::ServerProcess& out) {
+void to_wire(const process& x, sql::v1::ServerProcess& out) {
   out.mutable_command()->Assign(x.command.begin(), x.command.end());
   out.set_folder(x.folder);
   out.set_user(x.user);
@@ -24,7 +24,7 @@ void to_wire(const sql_process& x, sql::v1::ServerProcess& out) {
   out.set_options(x.options);
 }
 
-sql_process from_wire(const sql::v1::ServerProcess& x) {
+process from_wire(const sql::v1::ServerProcess& x) {
   return {
     {x.command().begin(), x.command().end()},
     x.folder(),
@@ -39,7 +39,7 @@ sql_process from_wire(const sql::v1::ServerProcess& x) {
     x.options()};
 }
 
-void to_wire(const sql_member& x, GroupMember& out) {
+void to_wire(const member& x, GroupMember& out) {
   out.set_id(x.id);
   out.set_host(x.address.host);
   out.set_port(x.address.port);
@@ -51,7 +51,7 @@ void to_wire(const sql_member& x, GroupMember& out) {
   to_wire(x.process, *out.mutable_process());
 }
 
-sql_member from_wire(const GroupMember& x) {
+member from_wire(const GroupMember& x) {
   return {
     x.id(),
     {x.host(), static_cast<std::uint16_t>(x.port())},
@@ -63,7 +63,7 @@ sql_member from_wire(const GroupMember& x) {
     x.was_master()};
 }
 
-std::string encode(const sql_record& x) {
+std::string encode(const record& x) {
   auto out = GroupRecord{};
   out.set_epoch(x.epoch);
   out.set_state(static_cast<GroupRecord::State>(x.what));
@@ -72,7 +72,7 @@ std::string encode(const sql_record& x) {
     out.set_state(GroupRecord::MYSQL);
   }
   out.set_master(x.master);
-  out.set_trouble(x.trouble);
+  out.set_trouble(x.failure);
   out.mutable_holders()->Assign(x.holders.begin(), x.holders.end());
   out.set_supervisor(x.supervisor);
   out.set_term(x.term);
@@ -90,19 +90,19 @@ std::string encode(const sql_record& x) {
   return out.SerializeAsString();
 }
 
-expected<sql_record> decode_sql_record(std::string_view bytes) {
+expected<record> decode_sql_record(std::string_view bytes) {
   const auto roles = read_sql_roles(bytes);
   if (!roles)
     return roles.error();
   auto in = GroupRecord{};
   in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-  auto result = sql_record{};
+  auto result = record{};
   result.epoch = in.epoch();
   result.what = roles->what;
   if (in.state() == GroupRecord::MYSQL)
     result.dialect = sql_dialect::mysql;
   result.master = in.master();
-  result.trouble = in.trouble();
+  result.failure = in.trouble();
   result.holders = {in.holders().begin(), in.holders().end()};
   result.supervisor = in.supervisor();
   result.term = in.term();
@@ -114,10 +114,10 @@ expected<sql_record> decode_sql_record(std::string_view bytes) {
   result.domain = in.domain();
   result.cluster = in.cluster();
   result.is_outdated = in.outdated();
-  result.newest = sql_position{in.newest()};
+  result.newest = position{in.newest()};
   for (const auto& each : in.members())
     result.members.push_back(from_wire(each));
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

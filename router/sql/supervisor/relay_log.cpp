@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -68,9 +68,9 @@ bool ends_transaction(std::string_view body) {
 
 class relay_scan {
 public:
-  explicit relay_scan(const sql_position& applied) : applied_{applied} {}
+  explicit relay_scan(const position& applied) : applied_{applied} {}
 
-  error read(const sql_relay_file& x) {
+  error read(const relay_file& x) {
     for (auto at = magic_bytes; at + header_bytes <= x.bytes.size();) {
       const auto size = number_at(x.bytes, at + 9, 4);
       if (size < header_bytes || at + size > x.bytes.size())
@@ -94,17 +94,17 @@ private:
     return static_cast<relay_event>(event[4]);
   }
 
-  void begin(sql_relay_place at, std::string_view event) {
+  void begin(relay_place at, std::string_view event) {
     constexpr auto alone = 1U;
     const auto body = event.substr(header_bytes);
     begun_at_ = std::move(at);
-    gtid_ = sql_position{
+    gtid_ = position{
       std::to_string(number_at(body, 8, 4)) + '-' + std::to_string(number_at(event, 5, 4))
       + '-' + std::to_string(number_at(body, 0, 8))};
     is_alone_ = (number_at(body, 12, 1) & alone) != 0;
   }
 
-  void end(sql_relay_place at) {
+  void end(relay_place at) {
     const auto from = std::exchange(begun_at_, std::nullopt);
     if (applied_.covers(gtid_))
       return;
@@ -122,17 +122,17 @@ private:
            || (type == relay_event::statement && ends_transaction(event.substr(header_bytes)));
   }
 
-  const sql_position& applied_;
+  const position& applied_;
   std::optional<sql_relay_part> found_;
-  std::optional<sql_relay_place> begun_at_; // None between transactions.
-  sql_position gtid_;
+  std::optional<relay_place> begun_at_; // None between transactions.
+  position gtid_;
   bool is_alone_ = false; // One statement without a COMMIT.
 };
 
 } // namespace
 
 expected<std::optional<sql_relay_part>>
-find_unapplied(const std::vector<sql_relay_file>& files, const sql_position& applied) {
+find_unapplied(const std::vector<relay_file>& files, const position& applied) {
   auto scan = relay_scan{applied};
   for (const auto& x : files)
     if (auto why = scan.read(x))
@@ -140,4 +140,4 @@ find_unapplied(const std::vector<sql_relay_file>& files, const sql_position& app
   return scan.found();
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

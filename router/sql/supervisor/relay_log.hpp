@@ -13,24 +13,24 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_relay_file {
+struct relay_file {
   std::string name;
   std::string_view bytes; ///< All of it.
 };
 
-struct sql_relay_place {
+struct relay_place {
   std::string file;
   std::size_t offset = 0;
-  bool operator==(const sql_relay_place&) const = default;
+  bool operator==(const relay_place&) const = default;
 };
 
 /// Complete transactions that follow each other.
 struct sql_relay_part {
-  sql_relay_place begin;
-  sql_relay_place end;
-  sql_position last; ///< The position of a server that has applied them.
+  relay_place begin;
+  relay_place end;
+  position last; ///< The position of a server that has applied them.
   bool operator==(const sql_relay_part&) const = default;
 };
 
@@ -43,6 +43,6 @@ struct sql_relay_part {
 /// @param files in the order in which they were written.
 /// @param applied by the server.
 [[nodiscard]] expected<std::optional<sql_relay_part>>
-find_unapplied(const std::vector<sql_relay_file>& files, const sql_position& applied);
+find_unapplied(const std::vector<relay_file>& files, const position& applied);
 
-} // namespace troupe::router
+} // namespace troupe::sql

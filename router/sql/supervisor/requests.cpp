@@ -6,19 +6,19 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
 constexpr auto requests_max = std::size_t{100};
 
-using state = sql_record::state;
+using state = record::state;
 
 error refuse(std::string why) { return fail(ec::wrong_state, std::move(why)); }
 
 } // namespace
 
-sql_supervisor::output sql_supervisor::ask(sql_group_change x, time_point now) {
+supervisor::output supervisor::ask(group_change x, time_point now) {
   auto out = output{};
   if (!leads_)
     out.answers.push_back({x.ticket, refuse("another node supervises the servers"), {}});
@@ -30,8 +30,8 @@ sql_supervisor::output sql_supervisor::ask(sql_group_change x, time_point now) {
   return out;
 }
 
-error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
-  using enum sql_group_change::kind;
+error supervisor::apply(const group_change& x, sql::record& next) const {
+  using enum group_change::kind;
   if (next.is_outdated && x.what != add && !x.accepts_loss)
     return refuse("the master of the group is not known yet; see 'sql status'");
   if (x.what == switchover)
@@ -73,9 +73,9 @@ error sql_supervisor::apply(const sql_group_change& x, sql_record& next) const {
   return {};
 }
 
-error sql_supervisor::switch_to(const sql_group_change& x, sql_record& next) const {
+error supervisor::switch_to(const group_change& x, sql::record& next) const {
   if (next.what == state::lost)
-    return refuse(next.trouble);
+    return refuse(next.failure);
   if (next.former != 0)
     return refuse("the group is choosing a master already");
   if (x.server != 0 && next.find(x.server) == nullptr)
@@ -100,15 +100,15 @@ error sql_supervisor::switch_to(const sql_group_change& x, sql_record& next) con
 
 /// A session keeps the domain with which it has begun. So the master takes the steps of a
 /// planned switch, which ends all sessions, and is chosen again.
-error sql_supervisor::change_domain(const sql_group_change& x, sql_record& next) const {
+error supervisor::change_domain(const group_change& x, sql::record& next) const {
   if (is_mysql())
     return refuse("MySQL has no domains: the GTIDs of its servers differ anyway");
   if (next.what == state::lost)
-    return refuse(next.trouble);
+    return refuse(next.failure);
   const auto* master = find(next.master);
-  if (next.former != 0 || master == nullptr || !master->facts)
+  if (next.former != 0 || master == nullptr || !master->info)
     return refuse("the group has no master at the moment; try again later");
-  if (next.domain == x.domain && master->facts->domain == x.domain)
+  if (next.domain == x.domain && master->info->domain == x.domain)
     return refuse(
       fmt::format("{} has a domain of its own already: {}", group_, x.domain));
   next.domain = x.domain;
@@ -117,13 +117,13 @@ error sql_supervisor::change_domain(const sql_group_change& x, sql_record& next)
 }
 
 /// Goes on with the servers that are there.
-error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) const {
+error supervisor::accept_loss(const group_change& x, sql::record& next) const {
   if (next.what != state::lost)
     return refuse("nothing is missing; leave out --accept-loss");
-  const auto* facts = facts_of(x.server);
+  const auto* info = info_of(x.server);
   if (x.server == 0 || next.find(x.server) == nullptr)
     return fail(ec::not_found, "name the server that becomes the master");
-  if (facts == nullptr)
+  if (info == nullptr)
     return refuse(name_of(next, x.server) + " does not answer");
   if (next.is_outdated) {
     take_master(next, x.server, true);
@@ -132,12 +132,12 @@ error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) c
   if (const auto task = next.find(x.server)->task;
       is_mysql() && (task == sql_task::copy || task == sql_task::leave))
     return refuse(name_of(next, x.server) + " may have only a part of its copy");
-  auto present = sql_server_ids{x.server};
+  auto present = server_ids{x.server};
   for (const auto id : next.holders) {
-    const auto* other = facts_of(id);
+    const auto* other = info_of(id);
     if (
       other != nullptr && !find(id)->cannot_replay
-      && (other->received.covers(facts->received) || facts->received.covers(other->received)))
+      && (other->received.covers(info->received) || info->received.covers(other->received)))
       present.insert(id);
   }
   if (next.former == 0)
@@ -152,14 +152,13 @@ error sql_supervisor::accept_loss(const sql_group_change& x, sql_record& next) c
   next.holders = present;
   next.wanted = x.server;
   next.what = state::switching;
-  next.trouble.clear();
+  next.failure.clear();
   return {};
 }
 
-sql_supervisor::answer
-sql_supervisor::answer_for_domain(const sql_group_change& x) const {
+supervisor::answer supervisor::answer_for_domain(const group_change& x) const {
   const auto* master = find(record_->master);
-  if (master != nullptr && master->facts && master->facts->domain == x.domain)
+  if (master != nullptr && master->info && master->info->domain == x.domain)
     return {x.ticket, {}, fmt::format("{} has the domain {}", group_, x.domain)};
   return {
     x.ticket,
@@ -169,14 +168,14 @@ sql_supervisor::answer_for_domain(const sql_group_change& x) const {
 }
 
 /// Tells operators how their switches have ended.
-void sql_supervisor::answer_switches(output& out) {
+void supervisor::answer_switches(output& out) {
   if ((record_->former != 0 || record_->wanted != 0) && record_->what != state::lost)
     return;
   for (const auto& x : std::exchange(switches_, {})) {
     const auto name = name_of(*record_, record_->master);
     if (record_->what == state::lost)
-      out.answers.push_back({x.ticket, refuse(record_->trouble), {}});
-    else if (x.what == sql_group_change::kind::domain)
+      out.answers.push_back({x.ticket, refuse(record_->failure), {}});
+    else if (x.what == group_change::kind::domain)
       out.answers.push_back(answer_for_domain(x));
     else if (record_->master != x.former && x.server != 0 && x.server != record_->master)
       out.answers.push_back(
@@ -198,4 +197,4 @@ void sql_supervisor::answer_switches(output& out) {
   }
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -19,7 +19,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace troupe::apps {
+namespace troupe::sql {
 
 namespace {
 
@@ -54,7 +54,7 @@ std::string text_for_no_group(const std::string& group) {
     "there is no group '{0}' yet; make it with 'sql init {0} NODE:PORT...'", group);
 }
 
-std::string text_for_no_servers(const router::sql_config& x) {
+std::string text_for_no_servers(const config& x) {
   return x.group.empty()
            ? "this node has no SQL port; set sql.listen, and sql.servers or sql.group"
            : text_for_no_group(x.group);
@@ -132,8 +132,8 @@ void add_group(const GroupView& group, std::vector<ServerRow>& rows) {
 
 /// Adds a row for each job that has stopped.
 void show_with_jobs(
-  const parts::asked& in, std::vector<ServerRow> rows, const receiver& to) {
-  router::ask_stopped_sql_jobs(
+  const parts::rpc_context& in, std::vector<ServerRow> rows, const receiver& to) {
+  ask_stopped_sql_jobs(
     in, [to, rows = std::move(rows)](const std::vector<std::string>& texts) mutable {
       for (const auto& text : texts) {
         rows.emplace_back().set_state("job stopped");
@@ -143,7 +143,8 @@ void show_with_jobs(
     });
 }
 
-void show_status(const parts::asked& in, const std::string& wanted, const receiver& to) {
+void show_status(
+  const parts::rpc_context& in, const std::string& wanted, const receiver& to) {
   in.ask(StatusQuery{}, [=](const expected<StatusQuery::Reply>& port) {
     if (!port)
       return to(port.error());
@@ -156,7 +157,7 @@ void show_status(const parts::asked& in, const std::string& wanted, const receiv
           add_group(group, rows);
       if (!wanted.empty())
         std::erase_if(rows, [&](const ServerRow& x) { return x.group() != wanted; });
-      const auto& config = in.node->config_of<router::sql_config>();
+      const auto& config = in.node->config_of<sql::config>();
       if (!wanted.empty() && rows.empty())
         return to(fail(
           ec::not_found, wanted == config.group ? text_for_no_group(wanted)
@@ -171,7 +172,7 @@ void show_status(const parts::asked& in, const std::string& wanted, const receiv
 // -- changes
 
 error found_group(
-  const parts::asked& in, const parts::invocation& x, const receiver& to) {
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
   if (x.arguments.size() < 3)
     return fail(ec::invalid_argument, "use 'sql init GROUP NODE:PORT...'");
   auto question = FoundGroup{};
@@ -180,9 +181,8 @@ error found_group(
   question.set_overwrite(x.has_flag(overwrite_flag));
   in.ask(question, [to](const expected<FoundGroup::Reply>& reply) {
     if (reply)
-      to(router::sql_shown_text(
-        "the servers are being configured; 'sql status' shows when they are "
-        "ready"));
+      to(shown_text("the servers are being configured; 'sql status' shows when they are "
+                    "ready"));
     else
       to(reply.error());
   });
@@ -190,7 +190,7 @@ error found_group(
 }
 
 error change_group(
-  const parts::asked& in, const parts::invocation& x, ChangeGroup::Action action,
+  const parts::rpc_context& in, const parts::invocation& x, ChangeGroup::Action action,
   const receiver& to) {
   const auto may_choose = action == ChangeGroup::SWITCHOVER;
   const auto count = x.arguments.size();
@@ -209,7 +209,7 @@ error change_group(
   question.set_overwrite(x.has_flag(overwrite_flag));
   in.ask(question, [to](const expected<ChangeGroup::Reply>& reply) {
     if (reply)
-      to(router::sql_shown_text(reply->text()));
+      to(shown_text(reply->text()));
     else
       to(reply.error());
   });
@@ -217,22 +217,23 @@ error change_group(
 }
 
 parts::command_run changing(ChangeGroup::Action action) {
-  return
-    [action](const parts::asked& in, const parts::invocation& x, const receiver& to) {
-      return change_group(in, x, action, to);
-    };
+  return [action](
+           const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
+    return change_group(in, x, action, to);
+  };
 }
 
-error run_status(const parts::asked& in, const parts::invocation& x, const receiver& to) {
+error run_status(
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
   show_status(in, x.arguments.size() > 1 ? x.arguments[1] : std::string{}, to);
   return {};
 }
 
 // -- the command
 
-using sql_actions = std::vector<router::sql_action>;
+using actions = std::vector<action>;
 
-sql_actions group_actions() {
+actions group_actions() {
   return {
     {"status", "[GROUP]",
      "lists the servers: their roles, how far they are behind, and what is wrong",
@@ -257,14 +258,14 @@ sql_actions group_actions() {
      changing(ChangeGroup::OWN_DOMAIN)}};
 }
 
-const sql_actions& all_actions() {
+const actions& all_actions() {
   static const auto all = [] {
     auto result = group_actions();
-    for (auto&& each : std::vector<sql_actions>{
+    for (auto&& each : std::vector<actions>{
            // One line for each folder.
-           router::sql_keeper_actions(),
-           router::sql_advice_actions(),
-           router::sql_move_actions(),
+           keeper_actions(),
+           advice_actions(),
+           move_actions(),
          })
       std::ranges::move(each, std::back_inserter(result));
     return result;
@@ -272,9 +273,10 @@ const sql_actions& all_actions() {
   return all;
 }
 
-error run_sql(const parts::asked& in, const parts::invocation& x, const receiver& to) {
+error run_sql(
+  const parts::rpc_context& in, const parts::invocation& x, const receiver& to) {
   const auto name = x.arguments.empty() ? std::string{"status"} : x.first_argument();
-  const router::sql_action* fallback = nullptr;
+  const action* fallback = nullptr;
   auto names = std::vector<std::string_view>{};
   for (const auto& each : all_actions()) {
     if (each.name == name && each.takes == nullptr)
@@ -327,4 +329,4 @@ parts::command sql_command() {
     .run = run_sql};
 }
 
-} // namespace troupe::apps
+} // namespace troupe::sql

@@ -3,8 +3,8 @@
 
 #include "actors/parts/command.hpp"
 
-namespace troupe::apps {
+namespace troupe::sql {
 
 [[nodiscard]] parts::command sql_command();
 
-} // namespace troupe::apps
+} // namespace troupe::sql

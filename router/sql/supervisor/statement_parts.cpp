@@ -9,13 +9,13 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-std::string replication_user(const sql_order_context& in, sql_server_id id) {
+std::string replication_user(const order_context& in, sql_server_id id) {
   return sql_text(fmt::format("{}_{}", in.user, id));
 }
 
-std::string count_refused(const sql_order& x, const sql_order_context& in) {
+std::string count_refused(const server_command& x, const order_context& in) {
   auto refused = std::vector<std::string>{};
   for (const auto& member : in.group->members)
     if (member.id != x.to && !x.slaves.contains(member.id))
@@ -31,23 +31,23 @@ std::string sync_received(bool at_once) {
   return fmt::format("SET GLOBAL sync_relay_log = {}", at_once ? 1 : 10'000);
 }
 
-std::string take_new_id(const sql_order& x, const sql_order_context& in) {
+std::string take_new_id(const server_command& x, const order_context& in) {
   return fmt::format(
     "SET GLOBAL server_id = {}", server_id_of(in.group->domain, x.to, in.group->epoch));
 }
 
-std::string limit_lock_waits(const sql_order_context& in) {
+std::string limit_lock_waits(const order_context& in) {
   using std::chrono::seconds;
-  const auto patience
-    = std::clamp(std::chrono::ceil<seconds>(in.patience), seconds{1}, seconds{3});
+  const auto timeout
+    = std::clamp(std::chrono::ceil<seconds>(in.timeout), seconds{1}, seconds{3});
   return fmt::format(
     "SET SESSION lock_wait_timeout = {0}, innodb_lock_wait_timeout = {0}",
-    patience.count());
+    timeout.count());
 }
 
 // Source: COM_BINLOG_DUMP, which is `[0x12][u32 offset][u16 flags][u32 server_id][file]`,
 // little-endian. The flag 1 ends it at the binlog's end.
-std::string binlog_request(const sql_binlog_place& place) {
+std::string binlog_request(const binlog_place& place) {
   const auto offset = std::min<std::uint64_t>(place.offset, 0xffff'ffffU);
   auto result = std::string{"\x12"};
   for (const auto shift : {0U, 8U, 16U, 24U})
@@ -55,10 +55,10 @@ std::string binlog_request(const sql_binlog_place& place) {
   return result + std::string{1, 0, 0, 0, 0, 0} + place.file;
 }
 
-void correct_settings(const sql_order& x, sql_script& out) {
+void correct_settings(const server_command& x, sql_script& out) {
   auto values = sql_globals{};
   for (const auto& each : x.wrong_settings)
-    if (each.wanted.remedy == sql_remedy::set)
+    if (each.wanted.remedy == sql::remedy::set)
       values.emplace(each.wanted.name, each.wanted.value);
   for (auto& each : set_globals(values))
     out.statements.push_back(std::move(each));
@@ -80,10 +80,10 @@ std::string common_columns(sql_dialect x) {
     "WHERE variable_name LIKE 'Rpl_semi_sync_{0}%') AS counts",
     is_mysql ? "source" : "master", is_mysql ? "replica" : "slave",
     "MAX(IF(variable_name LIKE '%", ", variable_value, NULL))", global_columns(x),
-    sql_precondition_columns(x), is_mysql ? "performance" : "information");
+    precondition_columns(x), is_mysql ? "performance" : "information");
 }
 
-sql_member_facts read_common_facts(const sql_row& variables) {
+member_info read_common_info(const sql_row& variables) {
   const auto is_true = [&variables](std::string_view column) {
     const auto text = value_of(variables, column);
     return text == "1" || text == "ON";
@@ -91,7 +91,7 @@ sql_member_facts read_common_facts(const sql_row& variables) {
   const auto count = [&variables](std::string_view column) {
     return number_of<std::uint64_t>(variables, column).value_or(0);
   };
-  auto result = sql_member_facts{};
+  auto result = member_info{};
   result.is_read_only = is_true("read_only");
   result.waits_for_slaves = is_true("waits");
   result.confirms = is_true("confirms");
@@ -109,7 +109,7 @@ sql_member_facts read_common_facts(const sql_row& variables) {
   return result;
 }
 
-std::string replication_trouble(const sql_row& slave) {
+std::string replication_failure(const sql_row& slave) {
   constexpr auto bytes_max = std::size_t{300};
   const auto text = value_of(slave, "Last_SQL_Error");
   return (text.empty() ? value_of(slave, "Last_IO_Error") : text).substr(0, bytes_max);
@@ -120,4 +120,4 @@ bool has_one_of(std::string_view text, std::initializer_list<std::string_view> w
     words, [text](std::string_view x) { return text.find(x) != std::string_view::npos; });
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

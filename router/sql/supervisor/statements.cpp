@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -17,7 +17,7 @@ constexpr auto stop_scheduler
   = "IF @@global.event_scheduler = 'ON' THEN SET GLOBAL event_scheduler = OFF; END IF";
 
 /// Not in the binlog: it is about connections to this server only.
-void admit_slaves(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void admit_slaves(const server_command& x, const order_context& in, sql_script& out) {
   out.statements.emplace_back("SET SESSION sql_log_bin = 0");
   for (const auto& member : in.group->members) {
     if (member.id == x.to)
@@ -44,7 +44,7 @@ constexpr auto take_position
     "CONCAT(@@global.gtid_slave_pos, ',', @@global.gtid_binlog_pos), "
     R"('(?<![^,])([0-9]+)-[0-9]+-[0-9]+,(?=(.*,)?\\1-)', '')))";
 
-void follow_master(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void follow_master(const server_command& x, const order_context& in, sql_script& out) {
   const auto& master = in.group->find(x.master)->address;
   out.statements = {
     "STOP SLAVE",
@@ -64,7 +64,7 @@ void follow_master(const sql_order& x, const sql_order_context& in, sql_script& 
     out.statements.insert(out.statements.begin() + 2, sql_end_clients());
 }
 
-void open_server(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void open_server(const server_command& x, const order_context& in, sql_script& out) {
   auto& all = out.statements;
   // mariadb-backup writes this position into a copy until the master has a transaction of
   // its own. After a replay or a restart, it can be too old.
@@ -73,7 +73,7 @@ void open_server(const sql_order& x, const sql_order_context& in, sql_script& ou
   admit_slaves(x, in, out);
   all.insert(
     all.end(),
-    {"SET SESSION sql_log_bin = 0", sql_take_events(), "SET SESSION sql_log_bin = 1"});
+    {"SET SESSION sql_log_bin = 0", take_events(), "SET SESSION sql_log_bin = 1"});
   // Before it accepts writes, so that it acknowledges none that only it has.
   all.push_back(
     std::string{"SET GLOBAL rpl_semi_sync_master_enabled = "} + (x.flag ? "1" : "0"));
@@ -83,11 +83,11 @@ void open_server(const sql_order& x, const sql_order_context& in, sql_script& ou
 }
 
 /// The events stop after `read_only`, because that can fail and the server stay the master.
-void close_server(const sql_order& x, const sql_order_context& in, sql_script& out) {
+void close_server(const server_command& x, const order_context& in, sql_script& out) {
   auto& all = out.statements;
   all.push_back(limit_lock_waits(in));
   if (x.ends_clients)
-    all.push_back(sql_list_events());
+    all.push_back(list_events());
   all.emplace_back("SET GLOBAL read_only = 1");
   all.emplace_back(stop_scheduler);
   if (x.ends_clients)
@@ -95,24 +95,24 @@ void close_server(const sql_order& x, const sql_order_context& in, sql_script& o
 }
 
 /// The errors of MariaDB with these numbers stop replication for good.
-void read_obstacle(const sql_row& slave, sql_member_facts& out) {
+void read_obstacle(const sql_row& slave, member_info& out) {
   constexpr auto fatal_master_error = 1236;
   constexpr auto out_of_order = 1950;
   const auto io_error = value_of(slave, "Last_IO_Error");
-  out.trouble = replication_trouble(slave);
+  out.failure = replication_failure(slave);
   const auto sql_number = number_of<int>(slave, "Last_SQL_Errno").value_or(0);
   if (!out.receives && number_of<int>(slave, "Last_IO_Errno") == fatal_master_error)
     out.obstacle = has_one_of(io_error, {"purged", "Could not find GTID state"})
-                     ? sql_obstacle::purged
-                     : sql_obstacle::diverged;
+                     ? sql::obstacle::purged
+                     : sql::obstacle::diverged;
   else if (!out.applies && sql_number == out_of_order)
-    out.obstacle = sql_obstacle::diverged;
+    out.obstacle = sql::obstacle::diverged;
   else if (!out.applies && sql_number != 0)
-    out.obstacle = sql_obstacle::broken;
+    out.obstacle = sql::obstacle::broken;
 }
 
-sql_script mariadb_script_of(const sql_order& x, const sql_order_context& in) {
-  using enum sql_order_kind;
+sql_script mariadb_script_of(const server_command& x, const order_context& in) {
+  using enum order_kind;
   auto result = sql_script{};
   auto& all = result.statements;
   switch (x.what) {
@@ -180,11 +180,11 @@ std::string mariadb_variables_query() {
          + common_columns(sql_dialect::mariadb);
 }
 
-sql_member_facts read_mariadb_facts(const sql_row& variables, const sql_row& slave) {
-  auto result = read_common_facts(variables);
+member_info read_mariadb_info(const sql_row& variables, const sql_row& slave) {
+  auto result = read_common_info(variables);
   result.domain = number_of<std::uint32_t>(variables, "domain").value_or(0);
-  result.applied = sql_position{value_of(variables, "binlog_position")};
-  result.applied.add(sql_position{value_of(variables, "slave_position")});
+  result.applied = position{value_of(variables, "binlog_position")};
+  result.applied.add(position{value_of(variables, "slave_position")});
   result.received = result.applied;
   const auto host = value_of(slave, "Master_Host");
   if (host.empty())
@@ -197,7 +197,7 @@ sql_member_facts read_mariadb_facts(const sql_row& variables, const sql_row& sla
   // Without GTIDs, its node replays what it had received before a restart.
   result.applies = value_of(slave, "Slave_SQL_Running") == "Yes"
                    && value_of(slave, "Using_Gtid") != "No";
-  result.received.add(sql_position{value_of(slave, "Gtid_IO_Pos")});
+  result.received.add(position{value_of(slave, "Gtid_IO_Pos")});
   result.read_up_to = {
     value_of(slave, "Master_Log_File"),
     number_of<std::uint64_t>(slave, "Read_Master_Log_Pos").value_or(0)};
@@ -219,27 +219,27 @@ std::string sql_text(std::string_view x) {
   return result + "'";
 }
 
-sql_script script_of(const sql_order& x, const sql_order_context& in) {
+sql_script script_of(const server_command& x, const order_context& in) {
   return in.group->dialect == sql_dialect::mysql ? mysql_script_of(x, in)
                                                  : mariadb_script_of(x, in);
 }
 
-sql_queries queries_of(sql_dialect x) {
+queries queries_of(sql_dialect x) {
   if (x == sql_dialect::mysql)
     return mysql_queries();
   return {
-    std::string{sql_session_settings}, mariadb_variables_query(), "SHOW SLAVE STATUS",
+    std::string{session_settings}, mariadb_variables_query(), "SHOW SLAVE STATUS",
     sql_heartbeat()};
 }
 
-sql_member_facts read_facts(
+member_info read_info(
   sql_dialect x, const sql_row& variables, const sql_row& slave, const sql_row& binlog) {
-  auto result = x == sql_dialect::mysql ? read_mysql_facts(variables, slave)
-                                        : read_mariadb_facts(variables, slave);
+  auto result = x == sql_dialect::mysql ? read_mysql_info(variables, slave)
+                                        : read_mariadb_info(variables, slave);
   result.wrong_settings = wrong_settings_in(x, {variables, slave, binlog});
   for (const auto& each : result.wrong_settings)
-    result.conforms = result.conforms && each.wanted.remedy != sql_remedy::set;
+    result.conforms = result.conforms && each.wanted.remedy != sql::remedy::set;
   return result;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

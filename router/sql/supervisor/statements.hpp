@@ -9,18 +9,18 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 /// The lock that a supervisor's connection has on a server. Only its owner sends orders.
 /// A server releases it when the connection has ended, and with it its last statement.
-inline constexpr auto sql_control_lock = std::string_view{"troupe.control"};
+inline constexpr auto control_lock = std::string_view{"troupe.control"};
 
 /// What the statements need besides the order.
-struct sql_order_context {
-  const sql_record* group = nullptr;
+struct order_context {
+  const record* group = nullptr;
   std::string user;      ///< Accounts for replication are called `<user>_<server_id>`.
   std::string password;  ///< Of all these accounts.
-  duration patience{};   ///< For locks of the server.
+  duration timeout{};    ///< For locks of the server.
   bool uses_tls = false; ///< For replication.
 };
 
@@ -40,25 +40,25 @@ struct sql_script {
 };
 
 /// @pre `x` is no `check`.
-[[nodiscard]] sql_script script_of(const sql_order& x, const sql_order_context& in);
+[[nodiscard]] sql_script script_of(const server_command& x, const order_context& in);
 
 /// What a supervisor sends besides orders.
-struct sql_queries {
+struct queries {
   std::string settings;  ///< Makes a session independent of the global settings.
-  std::string variables; ///< Of a check. Its first row goes to `read_facts`.
+  std::string variables; ///< Of a check. Its first row goes to `read_info`.
   std::string slave;     ///< The same.
   std::string heartbeat; ///< Commits a write that is replicated.
 };
 
-[[nodiscard]] sql_queries queries_of(sql_dialect x);
+[[nodiscard]] queries queries_of(sql_dialect x);
 
 /// @param slave empty if the server follows nobody.
-/// @param binlog the answer to `sql_binlog_query`, if it is known.
-[[nodiscard]] sql_member_facts read_facts(
+/// @param binlog the answer to `binlog_query`, if it is known.
+[[nodiscard]] member_info read_info(
   sql_dialect x, const sql_row& variables, const sql_row& slave,
   const sql_row& binlog = {});
 
 /// Quotes a text.
 [[nodiscard]] std::string sql_text(std::string_view x);
 
-} // namespace troupe::router
+} // namespace troupe::sql

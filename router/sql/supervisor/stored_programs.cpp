@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -19,14 +19,13 @@ constexpr auto update_event_list = std::string_view{R"(
 
 } // namespace
 
-std::string creation_of(const sql_own_table& x) {
+std::string creation_of(const own_table& x) {
   return fmt::format(
     "CREATE TABLE IF NOT EXISTS mysql.{} ({}) ENGINE = InnoDB", x.name, x.columns);
 }
 
-std::string sql_create_tables() {
-  return fmt::format(
-    "{}; {};", creation_of(sql_own_tables[0]), creation_of(sql_own_tables[1]));
+std::string create_tables() {
+  return fmt::format("{}; {};", creation_of(own_tables[0]), creation_of(own_tables[1]));
 }
 
 // The account of troupe may write on a read-only server, so the statement has to look.
@@ -40,10 +39,10 @@ IF @@global.read_only = 0 THEN
   INSERT INTO mysql.troupe_heartbeat VALUES (1, 1) ON DUPLICATE KEY UPDATE beats = beats + 1;
 END IF;
 END)",
-    sql_create_tables(), update_event_list);
+    create_tables(), update_event_list);
 }
 
-std::string sql_list_events() {
+std::string list_events() {
   return fmt::format(
     R"(BEGIN NOT ATOMIC
 DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
@@ -56,7 +55,7 @@ END)",
 // Without a heartbeat, no master has made the list. ALTER EVENT replaces the definer and the
 // character set by those of the session, so it names the one and the other is put back. No
 // error may keep a master from opening.
-std::string sql_take_events() {
+std::string take_events() {
   return R"(BEGIN NOT ATOMIC
 DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN END;
 FOR x IN (
@@ -97,4 +96,4 @@ DO SET rounds = rounds + 1 + SLEEP(0.005); END WHILE;
 END)";
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

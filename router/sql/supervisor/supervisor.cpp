@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 namespace {
 
@@ -26,7 +26,7 @@ constexpr auto hurried_interval = duration{20ms};
 
 } // namespace
 
-sql_supervisor::output sql_supervisor::leads(bool yes, time_point now) {
+supervisor::output supervisor::leads(bool yes, time_point now) {
   auto out = output{};
   if (yes == leads_)
     return out;
@@ -41,7 +41,7 @@ sql_supervisor::output sql_supervisor::leads(bool yes, time_point now) {
   return out;
 }
 
-void sql_supervisor::forget_servers(time_point now) {
+void supervisor::forget_servers(time_point now) {
   admitted_.reset();
   masterless_since_.reset();
   had_slave_at_ = phase_since_ = leads_since_ = now;
@@ -62,8 +62,7 @@ void sql_supervisor::forget_servers(time_point now) {
 
 // -- the catalog
 
-sql_supervisor::output
-sql_supervisor::seen(std::optional<sql_stored_record> x, time_point now) {
+supervisor::output supervisor::seen(std::optional<stored_record> x, time_point now) {
   auto out = output{};
   is_catalog_busy_ = false;
   if (!x) {
@@ -92,7 +91,7 @@ sql_supervisor::seen(std::optional<sql_stored_record> x, time_point now) {
   return out;
 }
 
-sql_supervisor::output sql_supervisor::written(std::uint64_t version, time_point now) {
+supervisor::output supervisor::written(std::uint64_t version, time_point now) {
   auto out = output{};
   is_catalog_busy_ = false;
   if (
@@ -129,8 +128,8 @@ sql_supervisor::output sql_supervisor::written(std::uint64_t version, time_point
   }
   if (auto done = std::exchange(applying_, std::nullopt)) {
     if (
-      done->what == sql_group_change::kind::switchover
-      || done->what == sql_group_change::kind::domain) {
+      done->what == group_change::kind::switchover
+      || done->what == group_change::kind::domain) {
       done->former = before->master;
       switches_.push_back(*done);
     } else {
@@ -142,7 +141,7 @@ sql_supervisor::output sql_supervisor::written(std::uint64_t version, time_point
   return out;
 }
 
-sql_supervisor::output sql_supervisor::not_written(time_point now) {
+supervisor::output supervisor::not_written(time_point now) {
   auto out = output{};
   is_catalog_busy_ = false;
   next_.reset();
@@ -156,7 +155,7 @@ sql_supervisor::output sql_supervisor::not_written(time_point now) {
 
 // -- the servers
 
-sql_supervisor::output sql_supervisor::connected(sql_server_id id, time_point now) {
+supervisor::output supervisor::connected(sql_server_id id, time_point now) {
   auto out = output{};
   auto& x = servers_[id];
   x.is_connected = true;
@@ -165,104 +164,104 @@ sql_supervisor::output sql_supervisor::connected(sql_server_id id, time_point no
   x.forget_writes();
   x.connected_in = operations_;
   x.answered_at = x.check_at = now;
-  x.facts.reset();
+  x.info.reset();
   x.busy.reset();
-  x.trouble.clear();
+  x.failure.clear();
   decide(out, now);
   return out;
 }
 
-sql_supervisor::output
-sql_supervisor::lost(sql_server_id id, bool is_refused, std::string why, time_point now) {
+supervisor::output
+supervisor::lost(sql_server_id id, bool is_refused, std::string why, time_point now) {
   auto out = output{};
   auto& x = servers_[id];
   if (x.answered_at == time_point{})
     x.answered_at = now;
   x.is_connected = x.is_controlled = x.is_fresh = x.is_beating = false;
   x.is_refused = is_refused;
-  x.trouble = std::move(why);
-  x.facts.reset();
+  x.failure = std::move(why);
+  x.info.reset();
   x.busy.reset();
   decide(out, now);
   return out;
 }
 
-sql_supervisor::output
-sql_supervisor::checked(sql_server_id id, sql_member_facts facts, time_point now) {
+supervisor::output
+supervisor::checked(sql_server_id id, member_info info, time_point now) {
   auto out = output{};
   auto& x = servers_[id];
   x.busy.reset();
   x.answered_at = now;
   const auto hurries = record_ && record_->former != 0;
   x.check_at = now + (hurries ? hurried_interval : rules_.check_interval);
-  if (hurries && id == record_->former && !facts.is_read_only)
+  if (hurries && id == record_->former && !info.is_read_only)
     x.check_at = now + count_interval;
-  watch_commits(id, facts, now);
-  pass_on_globals(id, facts);
+  watch_commits(id, info, now);
+  pass_on_globals(id, info);
   if (record_ && id == record_->master)
-    compare_positions(facts);
+    compare_positions(info);
   x.checked_at = x.asked_at;
-  x.facts = std::move(facts);
+  x.info = std::move(info);
   x.is_fresh = true;
   if (x.is_controlled && record_ && is_confirming(*record_, id)) {
     x.confirmed_at = had_slave_at_ = now;
-    newest_.add(x.facts->received);
+    newest_.add(x.info->received);
   }
   watch_confirmations(id, now);
-  if (!x.facts->wrong_settings.empty()) {
-    x.wrong_settings = x.facts->wrong_settings;
+  if (!x.info->wrong_settings.empty()) {
+    x.wrong_settings = x.info->wrong_settings;
     x.wrong_at = now;
   }
-  if (!x.start && x.facts->receives)
-    x.start = x.facts->received;
+  if (!x.start && x.info->receives)
+    x.start = x.info->received;
   decide(out, now);
   return out;
 }
 
 /// Only changes are passed on. If slaves got all values of the master, no change of the
 /// options could be made by restarting one server after the other.
-void sql_supervisor::pass_on_globals(sql_server_id id, const sql_member_facts& facts) {
-  const auto& before = servers_[id].facts;
+void supervisor::pass_on_globals(sql_server_id id, const member_info& info) {
+  const auto& before = servers_[id].info;
   if (!is_in_charge() || id != record_->master || !before)
     return;
-  for (const auto& [name, value] : differing_globals(before->globals, facts.globals))
+  for (const auto& [name, value] : differing_globals(before->globals, info.globals))
     for (const auto& x : record_->members)
       if (x.id != id)
         servers_[x.id].to_adopt[name] = value;
 }
 
-sql_supervisor::output
-sql_supervisor::ordered(sql_server_id id, const error& trouble, time_point now) {
+supervisor::output
+supervisor::ordered(sql_server_id id, const error& failure, time_point now) {
   auto out = output{};
   auto& x = servers_[id];
   const auto what = std::exchange(x.busy, std::nullopt);
   x.is_fresh = false;
   x.answered_at = x.check_at = now;
-  x.trouble = trouble ? sentence_of(trouble) : std::string{};
-  x.order_at = trouble ? now + order_pause : now;
-  if (what == sql_order_kind::follow)
+  x.failure = failure ? sentence_of(failure) : std::string{};
+  x.order_at = failure ? now + order_pause : now;
+  if (what == order_kind::follow)
     x.start.reset();
-  if (what == sql_order_kind::close)
-    (trouble ? x.has_refused_close : x.has_ended_clients) = true;
-  if (what == sql_order_kind::admit || what == sql_order_kind::open)
-    admitted_ = trouble ? std::nullopt : std::exchange(admitting_, std::nullopt);
+  if (what == order_kind::close)
+    (failure ? x.has_refused_close : x.has_ended_clients) = true;
+  if (what == order_kind::admit || what == order_kind::open)
+    admitted_ = failure ? std::nullopt : std::exchange(admitting_, std::nullopt);
   decide(out, now);
   return out;
 }
 
-sql_supervisor::output
-sql_supervisor::finished(const sql_job& job, const error& trouble, time_point now) {
+supervisor::output
+supervisor::finished(const sql::job& job, const error& failure, time_point now) {
   auto out = output{};
   auto& x = servers_[job.to];
   x.job.reset();
   if (job.what == sql_job_kind::copy)
     x.forget_writes();
-  x.job_trouble = trouble ? sentence_of(trouble) : std::string{};
-  x.job_at = trouble ? now + job_pause : now;
+  x.job_failure = failure ? sentence_of(failure) : std::string{};
+  x.job_at = failure ? now + job_pause : now;
   using enum sql_job_kind;
   if (job.what == replay)
-    x.cannot_replay = !!trouble;
-  if (!trouble) {
+    x.cannot_replay = !!failure;
+  if (!failure) {
     if (job.what == install)
       x.finished = sql_task::install;
     if (job.what == restart)
@@ -288,7 +287,7 @@ sql_supervisor::finished(const sql_job& job, const error& trouble, time_point no
   return out;
 }
 
-sql_supervisor::output sql_supervisor::measured(
+supervisor::output supervisor::measured(
   sql_server_id id, std::optional<std::uint64_t> free_bytes, time_point now) {
   servers_[id].disk_free_bytes = free_bytes;
   return tick(now);
@@ -296,13 +295,13 @@ sql_supervisor::output sql_supervisor::measured(
 
 // -- decisions
 
-sql_supervisor::output sql_supervisor::tick(time_point now) {
+supervisor::output supervisor::tick(time_point now) {
   auto out = output{};
   decide(out, now);
   return out;
 }
 
-void sql_supervisor::decide(output& out, time_point now) {
+void supervisor::decide(output& out, time_point now) {
   if (leads_) {
     decide_record(out, now);
     if (is_in_charge())
@@ -324,7 +323,7 @@ void sql_supervisor::decide(output& out, time_point now) {
   plan_wake(now);
 }
 
-void sql_supervisor::decide_record(output& out, time_point now) {
+void supervisor::decide_record(output& out, time_point now) {
   if (is_catalog_busy_ || now < catalog_at_)
     return;
   const auto needs_proof = std::ranges::any_of(servers_, [](const auto& x) {
@@ -342,14 +341,14 @@ void sql_supervisor::decide_record(output& out, time_point now) {
     next.is_outdated |= !next.cluster.empty() && next.cluster != rules_.cluster;
     next.cluster = rules_.cluster;
     if (next.is_outdated)
-      next.what = sql_record::state::switching;
+      next.what = sql::record::state::switching;
     leads_since_ = now;
     return put(out, std::move(next));
   }
   if (!record_->is_outdated && is_contradicted()) {
     auto next = *record_;
     next.is_outdated = true;
-    next.what = sql_record::state::switching;
+    next.what = sql::record::state::switching;
     return put(out, std::move(next));
   }
   if (awaits_first_checks(now))
@@ -369,7 +368,7 @@ void sql_supervisor::decide_record(output& out, time_point now) {
     put(out, std::move(next));
 }
 
-void sql_supervisor::put(output& out, sql_record next) {
+void supervisor::put(output& out, sql::record next) {
   next.newest.add(newest_);
   out.put = write{next, version_};
   next_ = std::move(next);
@@ -377,7 +376,7 @@ void sql_supervisor::put(output& out, sql_record next) {
   ++operations_;
 }
 
-sql_record sql_supervisor::plan(time_point now) const {
+sql::record supervisor::plan(time_point now) const {
   auto next = *record_;
   finish_tasks(next);
   if (next.is_outdated)
@@ -391,7 +390,7 @@ sql_record sql_supervisor::plan(time_point now) const {
   return next;
 }
 
-void sql_supervisor::finish_tasks(sql_record& next) const {
+void supervisor::finish_tasks(sql::record& next) const {
   for (auto& x : next.members)
     if (const auto* server = find(x.id); server && server->finished == x.task) {
       x.task = sql_task::none;
@@ -399,7 +398,7 @@ void sql_supervisor::finish_tasks(sql_record& next) const {
     }
 }
 
-void sql_supervisor::plan_wake(time_point now) {
+void supervisor::plan_wake(time_point now) {
   wakes_at_ = leads_ ? now + rules_.check_interval : time_point::max();
   if (!leads_)
     return;
@@ -412,34 +411,34 @@ void sql_supervisor::plan_wake(time_point now) {
 
 // -- what is known
 
-const sql_supervisor::server_state* sql_supervisor::find(sql_server_id id) const {
+const supervisor::server_state* supervisor::find(sql_server_id id) const {
   const auto found = servers_.find(id);
   return found == servers_.end() ? nullptr : &found->second;
 }
 
 /// Null unless they are up to date.
-const sql_member_facts* sql_supervisor::facts_of(sql_server_id id) const {
+const member_info* supervisor::info_of(sql_server_id id) const {
   const auto* x = find(id);
-  return x != nullptr && x->is_controlled && x->is_fresh ? &*x->facts : nullptr;
+  return x != nullptr && x->is_controlled && x->is_fresh ? &*x->info : nullptr;
 }
 
-bool sql_supervisor::is_down(sql_server_id id, time_point now) const {
+bool supervisor::is_down(sql_server_id id, time_point now) const {
   const auto* x = find(id);
   return x != nullptr && !x->is_connected
          && (x->is_refused || now - x->answered_at >= rules_.silent_max);
 }
 
-bool sql_supervisor::is_short_of_disk(sql_server_id id) const {
+bool supervisor::is_short_of_disk(sql_server_id id) const {
   const auto* x = find(id);
   return x != nullptr && x->disk_free_bytes && *x->disk_free_bytes < rules_.disk_free_min;
 }
 
-std::string sql_supervisor::name_of(const sql_record& x, sql_server_id id) const {
+std::string supervisor::name_of(const sql::record& x, sql_server_id id) const {
   const auto* member = x.find(id);
   return member != nullptr ? to_string(member->address) : std::to_string(id);
 }
 
-sql_supervisor::server_view sql_supervisor::view(sql_server_id id, time_point now) const {
+supervisor::server_view supervisor::view(sql_server_id id, time_point now) const {
   const auto* x = find(id);
   if (x == nullptr)
     return {};
@@ -450,12 +449,12 @@ sql_supervisor::server_view sql_supervisor::view(sql_server_id id, time_point no
       || (member != nullptr && (member->task == sql_task::install || member->task == sql_task::copy));
   return {
     x->is_connected,
-    x->facts,
-    x->job_trouble.empty() && !is_in_work ? x->trouble : x->job_trouble,
+    x->info,
+    x->job_failure.empty() && !is_in_work ? x->failure : x->job_failure,
     x->disk_free_bytes,
     is_short_of_disk(id),
     x->receives_nothing,
-    member != nullptr ? risks_at(id, now) : std::vector<sql_outage>{}};
+    member != nullptr ? risks_at(id, now) : std::vector<outage>{}};
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

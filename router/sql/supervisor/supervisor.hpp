@@ -2,7 +2,7 @@
 /// server to where it belongs.
 ///
 /// Semi-synchronous replication acknowledges a write when one slave has received it.
-/// `sql_record::holders` are servers that together have all acknowledged writes. Before a
+/// `record::holders` are servers that together have all acknowledged writes. Before a
 /// new master is chosen, each of them stops receiving and tells what it has. From then on
 /// nobody confirms anything to the old master, so it acknowledges nothing, whether it is
 /// dead, paused or isolated. The new master has all that any of them has received. If one
@@ -37,9 +37,9 @@
 #include <string>
 #include <vector>
 
-namespace troupe::router {
+namespace troupe::sql {
 
-struct sql_supervisor_rules {
+struct supervisor_rules {
   duration silent_max = std::chrono::seconds{2}; ///< Then a server counts as down.
   duration check_interval = std::chrono::milliseconds{500};
   duration drain_max = std::chrono::seconds{3};
@@ -51,47 +51,47 @@ struct sql_supervisor_rules {
 };
 
 /// What an operator wants.
-struct sql_group_change {
+struct group_change {
   enum class kind : std::uint8_t { switchover, rejoin, add, remove, domain };
 
   std::uint64_t ticket = 0; ///< Returned with the answer.
   kind what = kind::switchover;
   sql_server_id server = 0; ///< 0: the best one, for `switchover`.
   bool accepts_loss = false;
-  sql_member member{};      ///< For `add`.
+  sql::member member{};     ///< For `add`.
   sql_server_id former = 0; ///< The master before a `switchover`. The supervisor sets it.
   std::uint32_t domain = 0; ///< For `domain`.
 };
 
-struct sql_stored_record {
-  sql_record record;
+struct stored_record {
+  sql::record record;
   std::uint64_t version = 0;
 };
 
 /// The master does not commit.
-struct sql_commit_wait {
+struct commit_wait {
   duration time{};   ///< So far.
   std::string why{}; ///< And what to do.
 };
 
 /// A group or a server is out of service, and an operator should know.
-struct sql_outage {
+struct outage {
   std::string condition{}; ///< Of the alert.
   std::string subject{};   ///< The group, or the address of the server.
   std::string text{};      ///< What is wrong, and what to do.
   bool is_critical = false;
 };
 
-class sql_supervisor {
+class supervisor {
 public:
   struct write {
-    sql_record next;
+    sql::record next;
     std::uint64_t expected = 0; ///< The version that it replaces.
   };
 
   struct answer {
     std::uint64_t ticket = 0;
-    error trouble{}; ///< None: it is done.
+    error failure{}; ///< None: it is done.
     std::string text{};
   };
 
@@ -100,11 +100,11 @@ public:
   struct output {
     std::optional<write> put;
     bool read = false; ///< The record, from the catalog's master.
-    std::vector<sql_order> orders;
+    std::vector<server_command> orders;
     /// Commit a write there, beside the orders, because it may wait. `beaten` or `lost`
     /// follows. 0: nowhere.
     sql_server_id heartbeat = 0;
-    std::vector<sql_job> jobs;
+    std::vector<sql::job> jobs;
     std::vector<sql_server_id> disks; ///< Measure how much room they have.
     std::vector<answer> answers;
   };
@@ -112,16 +112,16 @@ public:
   /// For `status`.
   struct server_view {
     bool is_connected = false;
-    std::optional<sql_member_facts> facts;
-    std::string trouble;
+    std::optional<member_info> info;
+    std::string failure;
     std::optional<std::uint64_t> disk_free_bytes;
     bool is_short_of_disk = false;
-    bool receives_nothing = false;   ///< Although it is connected and behind.
-    std::vector<sql_outage> risks{}; ///< Why a failover could lose writes.
+    bool receives_nothing = false; ///< Although it is connected and behind.
+    std::vector<outage> risks{};   ///< Why a failover could lose writes.
   };
 
   /// @param self differs for each process and group.
-  sql_supervisor(std::string group, std::string self, sql_supervisor_rules rules)
+  supervisor(std::string group, std::string self, supervisor_rules rules)
       : group_{std::move(group)}, self_{std::move(self)}, rules_{std::move(rules)} {}
 
   /// Whether this node has to supervise.
@@ -130,7 +130,7 @@ public:
   // -- from the catalog
 
   /// None: there is no such group any more.
-  [[nodiscard]] output seen(std::optional<sql_stored_record> x, time_point now);
+  [[nodiscard]] output seen(std::optional<stored_record> x, time_point now);
   [[nodiscard]] output written(std::uint64_t version, time_point now);
 
   /// Somebody else has changed the record, or it cannot be read or written, or perhaps it
@@ -145,17 +145,17 @@ public:
   /// @param is_refused nothing listens there.
   [[nodiscard]] output
   lost(sql_server_id id, bool is_refused, std::string why, time_point now);
-  [[nodiscard]] output checked(sql_server_id id, sql_member_facts facts, time_point now);
+  [[nodiscard]] output checked(sql_server_id id, member_info info, time_point now);
 
   /// Any other order has ended.
-  [[nodiscard]] output ordered(sql_server_id id, const error& trouble, time_point now);
+  [[nodiscard]] output ordered(sql_server_id id, const error& failure, time_point now);
 
   /// A heartbeat has been committed, or has failed.
-  [[nodiscard]] output beaten(sql_server_id id, const error& trouble, time_point now);
+  [[nodiscard]] output beaten(sql_server_id id, const error& failure, time_point now);
 
   // -- from the nodes
 
-  [[nodiscard]] output finished(const sql_job& x, const error& trouble, time_point now);
+  [[nodiscard]] output finished(const sql::job& x, const error& failure, time_point now);
 
   /// None: it is not known.
   [[nodiscard]] output
@@ -163,13 +163,13 @@ public:
 
   // -- others
 
-  [[nodiscard]] output ask(sql_group_change x, time_point now);
+  [[nodiscard]] output ask(group_change x, time_point now);
   [[nodiscard]] output tick(time_point now);
 
   /// Call `tick` then.
   [[nodiscard]] time_point wakes_at() const { return wakes_at_; }
 
-  [[nodiscard]] const std::optional<sql_record>& record() const { return record_; }
+  [[nodiscard]] const std::optional<sql::record>& record() const { return record_; }
   [[nodiscard]] bool is_leading() const { return leads_; }
 
   /// It leads, and the catalog says so.
@@ -179,10 +179,10 @@ public:
   [[nodiscard]] server_view view(sql_server_id id, time_point now) const;
 
   /// None unless commits have waited for `silent_max`.
-  [[nodiscard]] std::optional<sql_commit_wait> commit_wait(time_point now) const;
+  [[nodiscard]] std::optional<sql::commit_wait> commit_wait(time_point now) const;
 
   /// Leaves out what may be part of an ordinary failover or switchover.
-  [[nodiscard]] std::vector<sql_outage> outages(time_point now) const;
+  [[nodiscard]] std::vector<outage> outages(time_point now) const;
 
 private:
   /// InnoDB counts its transactions anew only if nobody has asked for 100 ms.
@@ -193,17 +193,17 @@ private:
     bool is_controlled = false;     // Nobody else is in charge since it was connected.
     std::uint64_t connected_in = 0; // The number of the catalog's last operation then.
     bool is_refused = false;
-    std::string trouble;
+    std::string failure;
     time_point answered_at{};
-    std::optional<sql_member_facts> facts;
+    std::optional<member_info> info;
     bool is_fresh = false; // No order has changed the facts.
-    std::optional<sql_order_kind> busy;
+    std::optional<order_kind> busy;
     time_point check_at{};
-    time_point order_at{};     // Not before.
-    time_point asked_at{};     // When the last order was sent.
-    time_point checked_at{};   // When the check that has found the facts was sent.
-    time_point confirmed_at{}; // When it replicated and confirmed last.
-    std::optional<sql_position> start; // What it had when it began to follow.
+    time_point order_at{};         // Not before.
+    time_point asked_at{};         // When the last order was sent.
+    time_point checked_at{};       // When the check that has found the facts was sent.
+    time_point confirmed_at{};     // When it replicated and confirmed last.
+    std::optional<position> start; // What it had when it began to follow.
     bool has_refused_close = false;
     bool has_ended_clients = false; // In this switch.
     sql_globals to_adopt;           // What has changed at the master.
@@ -213,7 +213,7 @@ private:
 
     bool is_beating = false;
     time_point beat_at{}; // Not before.
-    std::string beat_trouble;
+    std::string beat_failure;
     std::optional<time_point> unproven_since; // The first heartbeat without success.
     std::optional<time_point> stalled_since;  // Commits wait, and none is confirmed.
     time_point acknowledge_at{};              // Not before.
@@ -224,16 +224,16 @@ private:
     sql_wrong_settings wrong_settings; // The last ones that a check has found.
     std::optional<time_point> wrong_at;
     std::optional<std::uint64_t> unconfirmed_commits; // At the last check.
-    std::optional<sql_position> unconfirmed; // Acknowledged, and perhaps at no holder.
+    std::optional<position> unconfirmed; // Acknowledged, and perhaps at no holder.
     std::optional<time_point> unconfirmed_at;
     std::optional<time_point> stranger_since; // A slave confirms that is no member.
 
-    std::optional<sql_position> had; // When the master's present check was sent.
-    bool has_own_writes = false;     // That check has not found them.
+    std::optional<position> had; // When the master's present check was sent.
+    bool has_own_writes = false; // That check has not found them.
 
     std::optional<sql_job_kind> job;
     time_point job_at{}; // Not before.
-    std::string job_trouble;
+    std::string job_failure;
     std::uint32_t job_domain = 0; // That the job writes into the options.
     sql_server_id job_source = 0; // Of a copy.
     std::optional<sql_task> finished;
@@ -251,74 +251,74 @@ private:
 
   void decide(output& out, time_point now);
   void decide_record(output& out, time_point now);
-  void put(output& out, sql_record next);
+  void put(output& out, sql::record next);
   void forget_servers(time_point now);
-  void pass_on_globals(sql_server_id id, const sql_member_facts& facts);
+  void pass_on_globals(sql_server_id id, const member_info& info);
   void plan_wake(time_point now);
-  [[nodiscard]] sql_record plan(time_point now) const;
-  void finish_tasks(sql_record& next) const;
+  [[nodiscard]] sql::record plan(time_point now) const;
+  void finish_tasks(sql::record& next) const;
 
   // choice.cpp
-  void begin_switch(sql_record& next, sql_task of_former) const;
-  void replace_master(sql_record& next, time_point now) const;
-  void choose(sql_record& next, time_point now) const;
-  void give_back(sql_record& next) const;
-  void finish_switch(sql_record& next, time_point now) const;
-  [[nodiscard]] sql_task task_of_lost_master(const sql_record& x) const;
+  void begin_switch(sql::record& next, sql_task of_former) const;
+  void replace_master(sql::record& next, time_point now) const;
+  void choose(sql::record& next, time_point now) const;
+  void give_back(sql::record& next) const;
+  void finish_switch(sql::record& next, time_point now) const;
+  [[nodiscard]] sql_task task_of_lost_master(const sql::record& x) const;
   [[nodiscard]] bool is_sealed(sql_server_id id) const;
   [[nodiscard]] bool is_missing(sql_server_id id, time_point now) const;
   [[nodiscard]] sql_server_id
-  best_candidate(const sql_record& next, const sql_position& all) const;
-  void report_missing(sql_record& next, const sql_server_ids& missing) const;
+  best_candidate(const sql::record& next, const position& all) const;
+  void report_missing(sql::record& next, const server_ids& missing) const;
 
   // holders.cpp
-  void serve(sql_record& next, time_point now) const;
-  void judge_slaves(sql_record& next) const;
-  void reopen_master(sql_record& next) const;
-  void leave_full_disk(sql_record& next, time_point now) const;
-  [[nodiscard]] bool add_holders(sql_record& next) const;
-  void drop_holders(sql_record& next, time_point now) const;
-  [[nodiscard]] sql_server_ids kept_holders(const sql_record& x, time_point now) const;
-  [[nodiscard]] bool may_keep_only(const sql_record& x, const sql_server_ids& kept) const;
-  [[nodiscard]] bool has_confirming_slave(const sql_record& x) const;
-  [[nodiscard]] bool needs_master_as_holder(const sql_record& x) const;
+  void serve(sql::record& next, time_point now) const;
+  void judge_slaves(sql::record& next) const;
+  void reopen_master(sql::record& next) const;
+  void leave_full_disk(sql::record& next, time_point now) const;
+  [[nodiscard]] bool add_holders(sql::record& next) const;
+  void drop_holders(sql::record& next, time_point now) const;
+  [[nodiscard]] server_ids kept_holders(const sql::record& x, time_point now) const;
+  [[nodiscard]] bool may_keep_only(const sql::record& x, const server_ids& kept) const;
+  [[nodiscard]] bool has_confirming_slave(const sql::record& x) const;
+  [[nodiscard]] bool needs_master_as_holder(const sql::record& x) const;
   [[nodiscard]] bool is_long_gone(sql_server_id id, time_point now) const;
-  [[nodiscard]] bool wants_alone(const sql_record& x, time_point now) const;
-  [[nodiscard]] bool is_attached(const sql_record& x, sql_server_id id) const;
-  [[nodiscard]] bool is_confirming(const sql_record& x, sql_server_id id) const;
+  [[nodiscard]] bool wants_alone(const sql::record& x, time_point now) const;
+  [[nodiscard]] bool is_attached(const sql::record& x, sql_server_id id) const;
+  [[nodiscard]] bool is_confirming(const sql::record& x, sql_server_id id) const;
   [[nodiscard]] bool is_silent_slave(sql_server_id id) const;
   [[nodiscard]] bool is_locked_out(sql_server_id id) const;
-  [[nodiscard]] sql_server_ids admissible(const sql_record& x, time_point now) const;
+  [[nodiscard]] server_ids admissible(const sql::record& x, time_point now) const;
 
   // own_writes.cpp
   void note_positions();
-  void compare_positions(const sql_member_facts& master);
-  void judge_own_writes(sql_member& x) const;
+  void compare_positions(const member_info& master);
+  void judge_own_writes(member& x) const;
   [[nodiscard]] bool may_follow(sql_server_id id) const;
-  [[nodiscard]] bool report_conflict(sql_record& next, const sql_position& all) const;
+  [[nodiscard]] bool report_conflict(sql::record& next, const position& all) const;
   [[nodiscard]] bool is_mysql() const { return record_->dialect == sql_dialect::mysql; }
 
   // outdated.cpp
-  void find_master(sql_record& next, time_point now) const;
-  void take_master(sql_record& next, sql_server_id id, bool accepts_loss) const;
+  void find_master(sql::record& next, time_point now) const;
+  void take_master(sql::record& next, sql_server_id id, bool accepts_loss) const;
   [[nodiscard]] bool trusts_record(time_point now) const;
   [[nodiscard]] bool awaits_first_checks(time_point now) const;
   [[nodiscard]] bool is_contradicted() const;
-  [[nodiscard]] bool can_commit(const sql_member& x) const;
+  [[nodiscard]] bool can_commit(const member& x) const;
   [[nodiscard]] std::optional<std::uint64_t> epoch_at(sql_server_id id) const;
 
   // next_orders.cpp
-  void order_next(const sql_member& x, output& out, time_point now);
-  void job_next(const sql_member& x, output& out, time_point now);
-  [[nodiscard]] std::optional<sql_order>
-  order_for(const sql_member& x, time_point now) const;
-  [[nodiscard]] std::optional<sql_order>
-  order_for_switch(const sql_member& x, time_point now) const;
-  [[nodiscard]] std::optional<sql_order>
-  order_for_master(const sql_member& x, time_point now) const;
-  [[nodiscard]] std::optional<sql_order> order_for_slave(const sql_member& x) const;
-  [[nodiscard]] std::optional<sql_job> job_for(const sql_member& x, time_point now) const;
-  [[nodiscard]] bool must_take_domain(const sql_member& x) const;
+  void order_next(const member& x, output& out, time_point now);
+  void job_next(const member& x, output& out, time_point now);
+  [[nodiscard]] std::optional<server_command>
+  order_for(const member& x, time_point now) const;
+  [[nodiscard]] std::optional<server_command>
+  order_for_switch(const member& x, time_point now) const;
+  [[nodiscard]] std::optional<server_command>
+  order_for_master(const member& x, time_point now) const;
+  [[nodiscard]] std::optional<server_command> order_for_slave(const member& x) const;
+  [[nodiscard]] std::optional<sql::job> job_for(const member& x, time_point now) const;
+  [[nodiscard]] bool must_take_domain(const member& x) const;
   [[nodiscard]] bool must_close_former() const;
   [[nodiscard]] bool may_restart_former(sql_server_id id, time_point now) const;
   [[nodiscard]] sql_server_id donor_for(sql_server_id id) const;
@@ -326,54 +326,54 @@ private:
   // commits.cpp
   void beat_next(output& out, time_point now);
   void watch_confirmations(sql_server_id id, time_point now);
-  void watch_commits(sql_server_id id, const sql_member_facts& facts, time_point now);
-  [[nodiscard]] std::optional<sql_order>
-  order_for_stalled(const sql_record& x, time_point now) const;
+  void watch_commits(sql_server_id id, const member_info& info, time_point now);
+  [[nodiscard]] std::optional<server_command>
+  order_for_stalled(const sql::record& x, time_point now) const;
 
   // outages.cpp
   void watch_outages(time_point now);
-  [[nodiscard]] std::vector<sql_outage> risks_at(sql_server_id id, time_point now) const;
+  [[nodiscard]] std::vector<outage> risks_at(sql_server_id id, time_point now) const;
   [[nodiscard]] bool lacks_master() const;
-  [[nodiscard]] bool is_out(const sql_member& x) const;
+  [[nodiscard]] bool is_out(const member& x) const;
 
   // requests.cpp
-  [[nodiscard]] error apply(const sql_group_change& x, sql_record& next) const;
-  [[nodiscard]] error switch_to(const sql_group_change& x, sql_record& next) const;
-  [[nodiscard]] error accept_loss(const sql_group_change& x, sql_record& next) const;
-  [[nodiscard]] error change_domain(const sql_group_change& x, sql_record& next) const;
-  [[nodiscard]] answer answer_for_domain(const sql_group_change& x) const;
+  [[nodiscard]] error apply(const group_change& x, sql::record& next) const;
+  [[nodiscard]] error switch_to(const group_change& x, sql::record& next) const;
+  [[nodiscard]] error accept_loss(const group_change& x, sql::record& next) const;
+  [[nodiscard]] error change_domain(const group_change& x, sql::record& next) const;
+  [[nodiscard]] answer answer_for_domain(const group_change& x) const;
   void answer_switches(output& out);
 
   [[nodiscard]] const server_state* find(sql_server_id id) const;
-  [[nodiscard]] const sql_member_facts* facts_of(sql_server_id id) const;
+  [[nodiscard]] const member_info* info_of(sql_server_id id) const;
   [[nodiscard]] bool is_down(sql_server_id id, time_point now) const;
   [[nodiscard]] bool is_short_of_disk(sql_server_id id) const;
-  [[nodiscard]] std::string name_of(const sql_record& x, sql_server_id id) const;
+  [[nodiscard]] std::string name_of(const sql::record& x, sql_server_id id) const;
 
   std::string group_;
   std::string self_;
-  sql_supervisor_rules rules_;
+  supervisor_rules rules_;
   bool leads_ = false;
 
-  std::optional<sql_record> record_; // As the catalog has it.
+  std::optional<sql::record> record_; // As the catalog has it.
   std::uint64_t version_ = 0;
-  std::optional<sql_record> next_; // Being written.
-  std::optional<sql_group_change> applying_;
+  std::optional<sql::record> next_; // Being written.
+  std::optional<group_change> applying_;
   std::uint64_t operations_ = 0; // Of the catalog, begun so far.
   bool is_catalog_busy_ = false;
   time_point catalog_at_{}; // Not before.
 
   std::map<sql_server_id, server_state> servers_;
-  std::optional<sql_server_ids> admitted_;  // By the master. None: not known.
-  std::optional<sql_server_ids> admitting_; // By an order in progress.
-  sql_position newest_;
+  std::optional<server_ids> admitted_;  // By the master. None: not known.
+  std::optional<server_ids> admitting_; // By an order in progress.
+  position newest_;
   time_point leads_since_{};  // When the record got its name.
   time_point phase_since_{};  // Of the record's state.
   time_point had_slave_at_{}; // When a slave confirmed writes last.
   std::optional<time_point> masterless_since_;
-  std::vector<sql_group_change> requests_;
-  std::vector<sql_group_change> switches_; // Under way.
+  std::vector<group_change> requests_;
+  std::vector<group_change> switches_; // Under way.
   time_point wakes_at_ = time_point::max();
 };
 
-} // namespace troupe::router
+} // namespace troupe::sql

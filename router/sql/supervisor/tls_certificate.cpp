@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <sstream>
 
-namespace troupe::router {
+namespace troupe::sql {
 
 bool has_own_tls(std::string_view options) {
   auto lines = std::istringstream{std::string{options}};
   for (auto line = std::string{}; std::getline(lines, line);) {
-    if (line.ends_with(sql_certificate_file))
+    if (line.ends_with(certificate_file))
       continue;
     std::ranges::replace(line, '_', '-');
     if (line.starts_with("--loose-"))
@@ -22,4 +22,4 @@ bool has_own_tls(std::string_view options) {
   return false;
 }
 
-} // namespace troupe::router
+} // namespace troupe::sql

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
@@ -18,12 +18,12 @@ constexpr std::size_t common_tables_max = 256;
 constexpr std::size_t joined_max = 64;
 
 /// A recursive descent. Use it once. After a failure it stands at the end, so that all loops end.
-class sql_query_reader {
+class query_reader {
 public:
-  sql_query_reader(const sql_table_names& in, sql_range words)
+  query_reader(const table_names& in, range words)
       : tables_{in}, words_{in.words}, at_{words.first}, end_{words.end} {}
 
-  std::optional<sql_query> read_statement() {
+  std::optional<query> read_statement() {
     if (sees("with"))
       read_common_tables();
     if (sees({"insert", "replace"}) && result_.blocks.empty())
@@ -37,8 +37,8 @@ public:
     return finish();
   }
 
-  std::optional<sql_query> read_expressions() {
-    result_.what = sql_query::kind::other;
+  std::optional<query> read_expressions() {
+    result_.what = query::kind::other;
     while (at_ < end_)
       if (read_expression({}); at_ < end_)
         ++at_;
@@ -46,30 +46,30 @@ public:
   }
 
 private:
-  [[nodiscard]] bool sees(sql_keyword x) const { return at_ < end_ && words_.is(at_, x); }
-  [[nodiscard]] bool sees(std::initializer_list<sql_keyword> any) const {
+  [[nodiscard]] bool sees(keyword x) const { return at_ < end_ && words_.is(at_, x); }
+  [[nodiscard]] bool sees(std::initializer_list<keyword> any) const {
     return at_ < end_ && words_.is(at_, any);
   }
 
-  bool take(sql_keyword x) {
+  bool take(keyword x) {
     const auto result = sees(x);
     at_ += result ? 1 : 0;
     return result;
   }
 
-  bool take(std::initializer_list<sql_keyword> any) {
+  bool take(std::initializer_list<keyword> any) {
     const auto result = sees(any);
     at_ += result ? 1 : 0;
     return result;
   }
 
-  void expect(sql_keyword x) {
+  void expect(keyword x) {
     if (!take(x))
       fail();
   }
 
   /// Passes a list of columns, indexes or partitions, and returns it with its brackets.
-  sql_range take_names() {
+  range take_names() {
     const auto first = at_;
     expect("(");
     while (at_ < end_ && !sees({"select", "table"})
@@ -84,7 +84,7 @@ private:
     at_ = end_ = words_.size();
   }
 
-  std::optional<sql_query> finish() {
+  std::optional<query> finish() {
     if (has_failed_ || at_ != end_ || !words_.is_sound())
       return std::nullopt;
     return std::move(result_);
@@ -92,7 +92,7 @@ private:
 
   // -- queries
 
-  void read_query(const sql_scope& outer) {
+  void read_query(const planning::scope& outer) {
     if (++depth_ > nesting_max)
       return fail();
     const auto visible = common_tables_.size();
@@ -107,7 +107,7 @@ private:
     --depth_;
   }
 
-  void read_bracketed_query(const sql_scope& outer) {
+  void read_bracketed_query(const planning::scope& outer) {
     expect("(");
     if (!has_failed_)
       read_query(outer);
@@ -136,13 +136,13 @@ private:
     is_in_expression_ = was_in_expression;
   }
 
-  std::size_t begin_block(const sql_scope& outer) {
+  std::size_t begin_block(const planning::scope& outer) {
     result_.blocks.push_back(
       {.words = {at_, at_}, .outer = outer, .is_in_expression = is_in_expression_});
     return result_.blocks.size() - 1;
   }
 
-  void read_term(const sql_scope& outer) {
+  void read_term(const planning::scope& outer) {
     if (sees("(")) {
       read_bracketed_query(outer);
       if (sees({"order", "limit", "offset", "fetch", "into", "for", "lock"}))
@@ -189,13 +189,11 @@ private:
   }
 
   void read_clauses(std::size_t block) {
-    const auto scope = sql_scope{.block = block, .has_aliases = true};
+    const auto scope = planning::scope{.block = block, .has_aliases = true};
     for (;;) {
       const auto first = at_;
       // LIMIT and OFFSET are one clause, and so are two locks.
-      const auto extend = [&](sql_range& x) {
-        x = {x.end == first ? x.first : first, at_};
-      };
+      const auto extend = [&](range& x) { x = {x.end == first ? x.first : first, at_}; };
       if (sees({"group", "order"})) {
         const auto is_group = sees("group");
         ++at_;
@@ -256,7 +254,7 @@ private:
       ++at_;
   }
 
-  sql_range read_list(const sql_scope& scope) {
+  range read_list(const planning::scope& scope) {
     const auto first = at_;
     do
       if (read_expression(scope).empty())
@@ -265,7 +263,7 @@ private:
     return {first, at_};
   }
 
-  sql_range read_expression(const sql_scope& scope) {
+  range read_expression(const planning::scope& scope) {
     const auto first = at_;
     for (auto depth = std::size_t{0}; at_ < end_;) {
       const auto& x = words_[at_];
@@ -277,7 +275,7 @@ private:
       }
       if (depth == 0 && x.id != 0 && ends_expression())
         break;
-      if (x.what == sql_word::kind::sign)
+      if (x.what == lexeme::kind::sign)
         depth = sees({"(", "{"}) ? depth + 1 : sees({")", "}"}) ? depth - 1 : depth;
       else if (words_.is_word(at_))
         look_at_name(scope.block);
@@ -344,8 +342,8 @@ private:
   }
 
   void look_at_call(std::size_t block) {
-    const auto what = sql_function_of(words_[at_].id);
-    if (what != sql_function::pure || sees({"database", "schema", "against"}))
+    const auto what = function_of(words_[at_].id);
+    if (what != function::pure || sees({"database", "schema", "against"}))
       result_.calls.push_back({at_, block});
     if (sees({"nextval", "lastval", "setval"}))
       take_sequence(at_ + 2);
@@ -496,7 +494,7 @@ private:
   // -- writes
 
   void read_insert() {
-    result_.what = sql_query::kind::insert;
+    result_.what = query::kind::insert;
     auto& x = result_.insertion;
     const auto block = begin_block({});
     x.replaces = sees("replace");
@@ -556,7 +554,7 @@ private:
   }
 
   void read_update() {
-    result_.what = sql_query::kind::update;
+    result_.what = query::kind::update;
     const auto block = begin_block({});
     ++at_;
     take("low_priority");
@@ -570,7 +568,7 @@ private:
   }
 
   void read_delete() {
-    result_.what = sql_query::kind::remove;
+    result_.what = query::kind::remove;
     const auto block = begin_block({});
     ++at_;
     while (take({"low_priority", "quick", "ignore"})) {
@@ -608,21 +606,21 @@ private:
     result_.main = block;
   }
 
-  const sql_table_names& tables_;
-  const sql_tokens& words_;
+  const table_names& tables_;
+  const token_list& words_;
   std::size_t at_;
   std::size_t end_;
   std::size_t depth_ = 0;
   std::vector<std::string_view> common_tables_; // The names of WITH that are visible.
-  sql_query result_;
+  query result_;
   bool is_in_expression_ = false;
   bool has_failed_ = false;
 };
 
 } // namespace
 
-const sql_table_layout* find_sql_table_in_lower_case(
-  const sql_map& map, std::string_view database, std::string_view table) {
+const table_layout* find_sql_table_in_lower_case(
+  const sharding_map& map, std::string_view database, std::string_view table) {
   const auto has_capital = [](std::string_view name) {
     return std::ranges::any_of(name, [](char x) { return x >= 'A' && x <= 'Z'; });
   };
@@ -631,12 +629,12 @@ const sql_table_layout* find_sql_table_in_lower_case(
   return map.find(lower_case(database), lower_case(table));
 }
 
-std::optional<sql_named_table> sql_table_names::at(std::size_t i) const {
+std::optional<named_table> table_names::at(std::size_t i) const {
   const auto has_database = words.is(i + 1, ".");
   const auto last = has_database ? i + 2 : i;
   if (!words.is_name(i) || !words.is_word(last))
     return std::nullopt;
-  auto result = sql_named_table{
+  auto result = named_table{
     .words = {i, last + 1},
     .database = has_database ? words.name(i) : database,
     .name = words.name(last)};
@@ -646,21 +644,20 @@ std::optional<sql_named_table> sql_table_names::at(std::size_t i) const {
   return result;
 }
 
-std::size_t sql_query::block_of(sql_range words) const {
+std::size_t query::block_of(range words) const {
   const auto found = std::ranges::lower_bound(
-    blocks, words.first, {}, [](const sql_block& x) { return x.words.first; });
+    blocks, words.first, {}, [](const block& x) { return x.words.first; });
   return found != blocks.end() && found->words == words
            ? static_cast<std::size_t>(found - blocks.begin())
            : sql_nowhere;
 }
 
-std::optional<sql_query> read_sql_query(const sql_table_names& in, sql_range words) {
-  return sql_query_reader{in, words}.read_statement();
+std::optional<query> read_sql_query(const table_names& in, range words) {
+  return query_reader{in, words}.read_statement();
 }
 
-std::optional<sql_query>
-read_sql_expressions(const sql_table_names& in, sql_range words) {
-  return sql_query_reader{in, words}.read_expressions();
+std::optional<query> read_sql_expressions(const table_names& in, range words) {
+  return query_reader{in, words}.read_expressions();
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -4,18 +4,18 @@
 
 #include <utility>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 namespace {
 
 constexpr auto no_bracket = ~std::uint32_t{0};
 constexpr auto blank_characters = std::string_view{" \t\n\v\f\r"};
 
-bool has_only_semicolons(sql_words words) {
+bool has_only_semicolons(lexer words) {
   auto x = words.next();
   while (x.is(";"))
     x = words.next();
-  return x.what == sql_word::kind::end && !words.is_cut();
+  return x.what == lexeme::kind::end && !words.is_cut();
 }
 
 char escaped_character(char x) {
@@ -27,12 +27,12 @@ char escaped_character(char x) {
 
 } // namespace
 
-sql_tokens::sql_tokens(std::string_view text, const sql_syntax& syntax, bool splits)
+token_list::token_list(std::string_view text, const sql::syntax& syntax, bool splits)
     : text_{text}, syntax_{syntax}, length_{text.size()} {
   all_.reserve(std::min<std::size_t>(text.size() / 2 + 2, 40));
-  auto words = sql_words{text, syntax};
-  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next()) {
-    if (x.id == sql_keyword{";"}.id) {
+  auto words = lexer{text, syntax};
+  for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next()) {
+    if (x.id == keyword{";"}.id) {
       // After the first `;` that does not end the statement, none does.
       if (is_sound_ && !words.is_in_code()) {
         const auto at = static_cast<std::size_t>(x.raw.data() - text.data());
@@ -57,7 +57,7 @@ sql_tokens::sql_tokens(std::string_view text, const sql_syntax& syntax, bool spl
   all_.push_back({.begin = end, .end = end, .partner = count});
 }
 
-void sql_tokens::add(const sql_word& x, bool is_in_code) {
+void token_list::add(const lexeme& x, bool is_in_code) {
   const auto i = all_.size();
   if (i == count_max) {
     is_shortened_ = true;
@@ -73,20 +73,20 @@ void sql_tokens::add(const sql_word& x, bool is_in_code) {
      .what = x.what,
      .is_in_code = is_in_code});
   has_code_ = has_code_ || is_in_code;
-  if (x.what == sql_word::kind::name && i > 0 && all_[i - 1].id == sql_keyword{"."}.id) {
+  if (x.what == lexeme::kind::name && i > 0 && all_[i - 1].id == keyword{"."}.id) {
     all_[i].id = 0;
     const auto is_joined = i > 1 && all_[i - 2].end + 1 == begin;
-    if (is_joined && all_[i - 2].what == sql_word::kind::name)
+    if (is_joined && all_[i - 2].what == lexeme::kind::name)
       all_[i - 2].id = 0;
-  } else if (x.id == sql_keyword{"("}.id || x.id == sql_keyword{"{"}.id) {
+  } else if (x.id == keyword{"("}.id || x.id == keyword{"{"}.id) {
     // Until it is closed, its partner is the bracket around it.
     all_[i].partner = static_cast<std::uint32_t>(std::exchange(open_, i));
-  } else if (x.id == sql_keyword{")"}.id || x.id == sql_keyword{"}"}.id) {
+  } else if (x.id == keyword{")"}.id || x.id == keyword{"}"}.id) {
     close_bracket();
   }
 }
 
-void sql_tokens::close_bracket() {
+void token_list::close_bracket() {
   if (open_ == sql_nowhere) {
     is_sound_ = false;
     return;
@@ -101,9 +101,9 @@ void sql_tokens::close_bracket() {
 }
 
 /// Whether the words so far begin a statement that has others in it.
-bool sql_tokens::is_compound() const {
+bool token_list::is_compound() const {
   const auto at = [this](std::size_t i) { return i < all_.size() ? all_[i].id : 0; };
-  const auto has = [this](std::initializer_list<sql_keyword> any) {
+  const auto has = [this](std::initializer_list<keyword> any) {
     for (std::size_t i = 0; i < all_.size(); ++i)
       if (is(i, any))
         return true;
@@ -137,13 +137,13 @@ bool sql_tokens::is_compound() const {
   }
 }
 
-bool sql_tokens::is_reserved(std::size_t i) const {
+bool token_list::is_reserved(std::size_t i) const {
   const auto& x = (*this)[i];
-  return x.what == sql_word::kind::name && is_reserved_sql_word(x.id, syntax_.is_mysql);
+  return x.what == lexeme::kind::name && is_reserved_sql_lexeme(x.id, syntax_.is_mysql);
 }
 
-bool sql_tokens::ends_operand(std::size_t i) const {
-  if ((*this)[i].what == sql_word::kind::sign)
+bool token_list::ends_operand(std::size_t i) const {
+  if ((*this)[i].what == lexeme::kind::sign)
     return is(i, {")", "}", "?"});
   if (!is_reserved(i))
     return !is(i, "escape");
@@ -154,17 +154,17 @@ bool sql_tokens::ends_operand(std::size_t i) const {
                "utc_date", "utc_time", "utc_timestamp"});
 }
 
-std::string_view sql_tokens::raw(sql_range x) const {
+std::string_view token_list::raw(range x) const {
   const auto begin = (*this)[x.first].begin;
   return text_.substr(begin, x.empty() ? 0 : (*this)[x.end - 1].end - begin);
 }
 
-std::string_view sql_tokens::name(std::size_t i) const {
+std::string_view token_list::name(std::size_t i) const {
   const auto all = raw(i);
   const auto what = (*this)[i].what;
-  if (what == sql_word::kind::variable || what == sql_word::kind::system)
-    return sql_words{all, syntax_}.next().inner;
-  if ((what != sql_word::kind::quoted && what != sql_word::kind::text) || all.size() < 2)
+  if (what == lexeme::kind::variable || what == lexeme::kind::system)
+    return lexer{all, syntax_}.next().inner;
+  if ((what != lexeme::kind::quoted && what != lexeme::kind::text) || all.size() < 2)
     return all;
   const auto inner = all.substr(1, all.size() - 2);
   if (inner.find(all.front()) == inner.npos)
@@ -177,7 +177,7 @@ std::string_view sql_tokens::name(std::size_t i) const {
   return found->second;
 }
 
-std::string sql_tokens::unescaped(std::size_t i) const {
+std::string token_list::unescaped(std::size_t i) const {
   const auto all = raw(i);
   const auto has_escapes = syntax_.has_escapes && is_text(i);
   auto result = std::string{};
@@ -196,7 +196,7 @@ std::string sql_tokens::unescaped(std::size_t i) const {
   return result;
 }
 
-std::size_t sql_tokens::after_operand(std::size_t i, std::size_t end) const {
+std::size_t token_list::after_operand(std::size_t i, std::size_t end) const {
   const auto opens = [this](std::size_t at) {
     if (!is(at, "interval"))
       return is(at, "case");
@@ -214,27 +214,27 @@ std::size_t sql_tokens::after_operand(std::size_t i, std::size_t end) const {
   return std::min(i, end);
 }
 
-std::size_t sql_tokens::find(sql_range x, std::initializer_list<sql_keyword> any) const {
+std::size_t token_list::find(range x, std::initializer_list<keyword> any) const {
   for (auto i = x.first; i < x.end; i = after(i))
     if (is(i, any))
       return i;
   return x.end;
 }
 
-std::vector<sql_range> sql_tokens::split(sql_range x) const {
-  auto result = std::vector<sql_range>{};
+std::vector<range> token_list::split(range x) const {
+  auto result = std::vector<range>{};
   for (auto i = x.first; !x.empty() && i <= x.end; i = result.back().end + 1)
     result.push_back({i, find({i, x.end}, {","})});
   return result;
 }
 
-sql_range sql_tokens::without_brackets(sql_range x) const {
+range token_list::without_brackets(range x) const {
   while (is(x.first, "(") && after(x.first) == x.end && !(*this)[x.first].opens_query)
     x = inside(x.first);
   return x;
 }
 
-std::size_t sql_tokens::alias_of(sql_range item) const {
+std::size_t token_list::alias_of(range item) const {
   if (item.size() < 2 || is(item.first, "as"))
     return sql_nowhere;
   const auto last = item.end - 1;
@@ -251,14 +251,14 @@ std::size_t sql_tokens::alias_of(sql_range item) const {
   return continues ? sql_nowhere : last;
 }
 
-sql_range sql_tokens::without_alias(sql_range item) const {
+range token_list::without_alias(range item) const {
   const auto alias = alias_of(item);
   if (alias == sql_nowhere)
     return item;
   return {item.first, is(alias - 1, "as") ? alias - 1 : alias};
 }
 
-bool sql_tokens::is_column(sql_range x) const {
+bool token_list::is_column(range x) const {
   if (x.size() != 1 && x.size() != 3 && x.size() != 5)
     return false;
   for (auto i = x.first; i < x.end; i += 2)
@@ -268,7 +268,7 @@ bool sql_tokens::is_column(sql_range x) const {
 }
 
 // A server drops the marks in the same way from the names of columns.
-std::string sql_tokens::text_without_marks() const {
+std::string token_list::text_without_marks() const {
   auto result = std::string{};
   auto before = sql_token{};
   for (const auto& x : all_) {
@@ -290,4 +290,4 @@ std::string sql_tokens::text_without_marks() const {
   return result;
 }
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

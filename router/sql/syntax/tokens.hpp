@@ -1,7 +1,7 @@
 /// The words of one statement, with their brackets matched.
 #pragma once
 
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -12,63 +12,61 @@
 #include <string_view>
 #include <vector>
 
-namespace troupe::router::planning {
+namespace troupe::sql::planning {
 
 inline constexpr auto sql_nowhere = ~std::size_t{0};
 
 /// Indexes from `first` to before `end`.
-struct sql_range {
+struct range {
   std::size_t first = 0;
   std::size_t end = 0;
 
   [[nodiscard]] bool empty() const { return end <= first; }
   [[nodiscard]] std::size_t size() const { return empty() ? 0 : end - first; }
   [[nodiscard]] bool contains(std::size_t i) const { return i >= first && i < end; }
-  bool operator==(const sql_range&) const = default;
+  bool operator==(const range&) const = default;
 };
 
-struct sql_keyword {
-  consteval sql_keyword(const char* word) : id{sql_id(word)} {}
+struct keyword {
+  consteval keyword(const char* word) : id{sql_id(word)} {}
   std::uint64_t id;
 };
 
 struct sql_token {
-  std::uint64_t id = 0; ///< As in `sql_word`, but 0 for the parts of a name with dots.
+  std::uint64_t id = 0; ///< As in `lexeme`, but 0 for the parts of a name with dots.
   std::uint32_t begin = 0;
   std::uint32_t end = 0;
   std::uint32_t partner = 0; ///< Of an opening bracket. Otherwise its own index.
-  sql_word::kind what = sql_word::kind::end;
+  lexeme::kind what = lexeme::kind::end;
   bool opens_query = false; ///< A bracket around a query.
   bool is_in_code = false;  ///< Within `/*! ... */`.
 };
 
 /// An index beyond the words, also `0 - 1`, stands for the end.
-class sql_tokens {
+class token_list {
 public:
   /// More words than these are not kept.
   static constexpr std::size_t count_max = std::size_t{1} << 22;
 
   /// @param splits whether a `;` may end the statement before the text ends.
   /// @pre `text` outlives it.
-  sql_tokens(std::string_view text, const sql_syntax& syntax, bool splits);
+  token_list(std::string_view text, const sql::syntax& syntax, bool splits);
 
   [[nodiscard]] std::size_t size() const { return all_.size() - 1; }
   [[nodiscard]] const sql_token& operator[](std::size_t i) const {
     return all_[std::min(i, size())];
   }
 
-  [[nodiscard]] bool is(std::size_t i, sql_keyword x) const {
-    return (*this)[i].id == x.id;
-  }
-  [[nodiscard]] bool is(std::size_t i, std::initializer_list<sql_keyword> any) const {
-    return std::ranges::any_of(any, [this, i](sql_keyword x) { return is(i, x); });
+  [[nodiscard]] bool is(std::size_t i, keyword x) const { return (*this)[i].id == x.id; }
+  [[nodiscard]] bool is(std::size_t i, std::initializer_list<keyword> any) const {
+    return std::ranges::any_of(any, [this, i](keyword x) { return is(i, x); });
   }
   [[nodiscard]] bool is_text(std::size_t i) const {
-    return (*this)[i].what == sql_word::kind::text;
+    return (*this)[i].what == lexeme::kind::text;
   }
   [[nodiscard]] bool is_word(std::size_t i) const {
-    return (*this)[i].what == sql_word::kind::name
-           || (*this)[i].what == sql_word::kind::quoted;
+    return (*this)[i].what == lexeme::kind::name
+           || (*this)[i].what == lexeme::kind::quoted;
   }
   [[nodiscard]] bool is_reserved(std::size_t i) const;
   [[nodiscard]] bool is_name(std::size_t i) const {
@@ -84,7 +82,7 @@ public:
   [[nodiscard]] bool ends_operand(std::size_t i) const;
 
   [[nodiscard]] std::string_view raw(std::size_t i) const { return raw({i, i + 1}); }
-  [[nodiscard]] std::string_view raw(sql_range x) const;
+  [[nodiscard]] std::string_view raw(range x) const;
 
   /// Without quotes. For a variable, also without `@` and scope.
   [[nodiscard]] std::string_view name(std::size_t i) const;
@@ -101,23 +99,22 @@ public:
   [[nodiscard]] std::size_t after_operand(std::size_t i, std::size_t end) const;
 
   /// The first such word outside of brackets, or `x.end`.
-  [[nodiscard]] std::size_t
-  find(sql_range x, std::initializer_list<sql_keyword> any) const;
+  [[nodiscard]] std::size_t find(range x, std::initializer_list<keyword> any) const;
 
   /// The parts between commas.
-  [[nodiscard]] std::vector<sql_range> split(sql_range x) const;
+  [[nodiscard]] std::vector<range> split(range x) const;
 
-  [[nodiscard]] sql_range inside(std::size_t open) const {
+  [[nodiscard]] range inside(std::size_t open) const {
     return {open + 1, (*this)[open].partner};
   }
-  [[nodiscard]] sql_range without_brackets(sql_range x) const;
+  [[nodiscard]] range without_brackets(range x) const;
 
   /// The alias at the end of an item of a select list, or `sql_nowhere`.
-  [[nodiscard]] std::size_t alias_of(sql_range item) const;
-  [[nodiscard]] sql_range without_alias(sql_range item) const;
+  [[nodiscard]] std::size_t alias_of(range item) const;
+  [[nodiscard]] range without_alias(range item) const;
 
   /// Whether it is `a`, `a.b` or `a.b.c`.
-  [[nodiscard]] bool is_column(sql_range x) const;
+  [[nodiscard]] bool is_column(range x) const;
 
   /// The statement without its `;`.
   [[nodiscard]] std::string_view text() const { return text_; }
@@ -125,8 +122,8 @@ public:
   /// The same without the marks of `/*! ... */`, and without the code that is skipped.
   [[nodiscard]] std::string text_without_marks() const;
 
-  [[nodiscard]] const sql_syntax& syntax() const { return syntax_; }
-  [[nodiscard]] std::size_t length() const { return length_; } ///< As in `sql_plan`.
+  [[nodiscard]] const sql::syntax& syntax() const { return syntax_; }
+  [[nodiscard]] std::size_t length() const { return length_; } ///< As in `plan`.
   [[nodiscard]] bool has_code() const { return has_code_; }
 
   /// Quotes, comments and brackets are closed, and there is no `;` within it.
@@ -139,12 +136,12 @@ public:
   [[nodiscard]] bool hides_query() const { return hides_query_; }
 
 private:
-  void add(const sql_word& x, bool is_in_code);
+  void add(const lexeme& x, bool is_in_code);
   void close_bracket();
   [[nodiscard]] bool is_compound() const;
 
   std::string_view text_;
-  sql_syntax syntax_;
+  sql::syntax syntax_;
   std::vector<sql_token> all_;                       // The last one is the end.
   mutable std::map<std::size_t, std::string> names_; // Those with a quote in them.
   std::size_t open_ = sql_nowhere;                   // The innermost open bracket.
@@ -155,4 +152,4 @@ private:
   bool hides_query_ = false;
 };
 
-} // namespace troupe::router::planning
+} // namespace troupe::sql::planning

@@ -1,6 +1,6 @@
 /// How other parts use the ZooKeeper tree, on any node, with or without the port.
 ///
-/// The handle `tree_client` is on the board once the part "zookeeper" has started. A node
+/// The handle `tree_client` is in the locator once the part "zookeeper" has started. A node
 /// keeps a copy of the tree while it has the port, a listener or held znodes, and for a
 /// minute after a read.
 #pragma once

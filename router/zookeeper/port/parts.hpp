@@ -11,7 +11,7 @@ namespace troupe::zookeeper {
 [[nodiscard]] parts::part zookeeper_part();
 
 /// What that part offers to the shell.
-[[nodiscard]] std::vector<parts::question> tree_questions();
+[[nodiscard]] std::vector<parts::rpc> tree_rpcs();
 [[nodiscard]] parts::command tree_command();
 
 } // namespace troupe::zookeeper

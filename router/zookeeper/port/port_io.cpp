@@ -16,7 +16,7 @@ namespace {
 
 using boost::asio::ip::tcp;
 using certificate_source
-  = std::function<std::shared_ptr<const router::tls_certificates>()>;
+  = std::function<std::shared_ptr<const actors::tls_certificates>()>;
 
 // Output is passed on in such pieces, so that a slow client gets no copy of a long list.
 constexpr auto piece_bytes = std::size_t{64} << 10;
@@ -26,14 +26,14 @@ constexpr auto event_bytes_max = std::size_t{16} << 20;
 
 class client_sockets;
 
-class client_socket final : public client_outlet, public router::socket_stream_owner {
+class client_socket final : public client_outlet, public actors::socket_stream_owner {
 public:
-  client_socket(client_sockets& all, router::socket_poller& poller)
+  client_socket(client_sockets& all, actors::socket_poller& poller)
       : stream{poller, *this}, all_{all} {}
 
   void flush();
 
-  router::socket_stream stream;
+  actors::socket_stream stream;
   std::int64_t id = 0;
   bool is_due = false; // `flush` will be called.
   bool is_closed = false;
@@ -69,7 +69,7 @@ public:
       : loop_{in.loops->of_node()}, clock_{*in.context.clock}, cores_{cores},
         certificates_{std::move(certificates)}, poller_{loop_.sockets()} {
     poller_.charge_to(actors::open_account(
-      in.board->get<actors::port_budget*>(), actors::port_kind::zookeeper));
+      in.locator->get<actors::port_budget*>(), actors::port_kind::zookeeper));
   }
 
   [[nodiscard]] actors::port_account* account() const { return poller_.account(); }
@@ -97,10 +97,10 @@ public:
 
 private:
   void serve(tcp::socket socket, std::size_t /*listener*/) override {
-    auto trouble = boost::system::error_code{};
-    const auto peer = socket.remote_endpoint(trouble);
+    auto failure = boost::system::error_code{};
+    const auto peer = socket.remote_endpoint(failure);
     auto x = std::make_unique<client_socket>(*this, poller_);
-    if (trouble || !x->stream.open(std::move(socket)))
+    if (failure || !x->stream.open(std::move(socket)))
       return;
     if (certificates_) {
       auto keys = certificates_();
@@ -157,7 +157,7 @@ private:
   actors::node_clock& clock_;
   hub& cores_;
   certificate_source certificates_;
-  router::socket_poller poller_;
+  actors::socket_poller poller_;
   std::map<std::int64_t, std::unique_ptr<client_socket>> sockets_;
   std::vector<client_socket*> due_;
 };
@@ -223,7 +223,7 @@ void client_socket::close() {
 void client_socket::readable() {
   const auto input = stream.read();
   all_.receive(id, input.bytes);
-  if (input.end != router::socket_stream::ending::none)
+  if (input.end != actors::socket_stream::ending::none)
     broken();
 }
 
@@ -261,7 +261,7 @@ open_sockets(const parts::environment& in, hub& cores) {
   if (auto why = result->listener.listen(config.listen, "zookeeper.listen"))
     return why;
   result->listener.limit(result->sockets.account());
-  result->listener.start(in.board->get<parts::awaited_rules>());
+  result->listener.start(in.locator->get<parts::awaited_rules>());
   return {std::move(result)};
 }
 

@@ -14,7 +14,7 @@ constexpr auto outage_time = std::chrono::seconds{15};
 } // namespace
 
 port_reports::port_reports(
-  const actors::actor_context& context, std::shared_ptr<parts::troubles> troubles,
+  const actors::actor_context& context, std::shared_ptr<parts::alerts> troubles,
   std::string node)
     : context_{context}, troubles_{std::move(troubles)}, node_{std::move(node)},
       served_at_{context.clock->now()} {}
@@ -53,7 +53,7 @@ void port_reports::complain(
          client, what)});
 }
 
-void port_reports::raise(parts::trouble x) {
+void port_reports::raise(parts::alert x) {
   if (raised_at_.insert_or_assign({x.condition, x.subject}, context_.clock->now()).second)
     troubles_->raise(std::move(x));
 }

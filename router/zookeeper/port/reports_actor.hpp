@@ -3,7 +3,7 @@
 
 #include "actors/base/line_limit.hpp"
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/zookeeper/port/server.hpp"
 
 #include <map>
@@ -16,7 +16,7 @@ class port_reports {
 public:
   /// @pre `context` outlives it.
   port_reports(
-    const actors::actor_context& context, std::shared_ptr<parts::troubles> troubles,
+    const actors::actor_context& context, std::shared_ptr<parts::alerts> troubles,
     std::string node);
 
   void complain(complaint kind, std::string_view what, const std::string& client);
@@ -25,10 +25,10 @@ public:
   void show(const server_figures& x);
 
 private:
-  void raise(parts::trouble x);
+  void raise(parts::alert x);
 
   const actors::actor_context& context_;
-  std::shared_ptr<parts::troubles> troubles_;
+  std::shared_ptr<parts::alerts> troubles_;
   std::string node_;
   std::map<std::pair<std::string, std::string>, time_point> raised_at_;
   time_point served_at_;

@@ -30,9 +30,9 @@ std::string as_utf8(std::string_view bytes) {
 
 template <class Query>
 void answer_from_tree(
-  const parts::asked& in, const parts::answer<Query>& to,
+  const parts::rpc_context& in, const parts::answer<Query>& to,
   const std::function<expected<typename Query::Reply>(const znode_tree&)>& look) {
-  const auto actor = in.node->board->get<hub_actor>();
+  const auto actor = in.node->locator->get<hub_actor>();
   if (!actor)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto reply
@@ -60,13 +60,13 @@ void describe(const std::string& path, const znode& x, v1::Znode& out) {
 }
 
 void answer_znodes(
-  const parts::asked& in, const v1::ZnodesQuery& x,
+  const parts::rpc_context& in, const v1::ZnodesQuery& x,
   const parts::answer<v1::ZnodesQuery>& to) {
   if (!is_valid_path(x.path()))
     return to.fail(fail(
       ec::invalid_argument,
       "a path begins with / and has no empty segment, as /dubbo/config"));
-  const auto rights = parts::rights_of(in.who, in.node->board);
+  const auto rights = parts::rights_of(in.who, in.node->locator);
   answer_from_tree(
     in, to, [x, rights](const znode_tree& tree) -> expected<v1::ZnodesQuery::Reply> {
       if (x.path().find('*') == std::string::npos && tree.find(x.path()) == nullptr)
@@ -92,7 +92,7 @@ void answer_znodes(
 }
 
 void answer_sessions(
-  const parts::asked& in, const v1::SessionsQuery&,
+  const parts::rpc_context& in, const v1::SessionsQuery&,
   const parts::answer<v1::SessionsQuery>& to) {
   answer_from_tree(in, to, [](const znode_tree& tree) {
     auto reply = v1::SessionsQuery::Reply{};
@@ -170,7 +170,7 @@ parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invoc
 }
 
 error run_tree_command(
-  const parts::asked& in, const parts::invocation& x,
+  const parts::rpc_context& in, const parts::invocation& x,
   parts::receiver<parts::shown> done) {
   const auto run = x.arguments == std::vector<std::string>{"sessions"}
                      ? parts::showing<v1::SessionsQuery>(view_sessions)
@@ -180,10 +180,10 @@ error run_tree_command(
 
 } // namespace
 
-std::vector<parts::question> tree_questions() {
+std::vector<parts::rpc> tree_rpcs() {
   return {
     parts::using_services(parts::answering(answer_znodes)),
-    parts::seeing(parts::answering(answer_sessions))};
+    parts::for_viewers(parts::answering(answer_sessions))};
 }
 
 parts::command tree_command() {

@@ -32,26 +32,26 @@ void register_packets(actors::message_codecs& codecs) {
 }
 
 void prepare_hub(parts::environment& in) {
-  in.board->put(in.make<hub>(in.config_of<zookeeper_config>(), in.random.fork()));
+  in.locator->put(in.make<hub>(in.config_of<zookeeper_config>(), in.random.fork()));
 }
 
 void demand_keys(const parts::environment& in, server_environment& out) {
-  const auto gate = in.board->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
   if (!gate)
     return;
   const auto& config = in.config_of<zookeeper_config>();
   const auto is_private = config.tls || cluster::is_loopback(config.listen.host);
-  out.check_key = [gate, is_private, board = in.board](
+  out.check_key = [gate, is_private, locator = in.locator](
                     std::string_view key,
                     std::string_view client) -> expected<actors::client_identity> {
     const auto proof = gate->admit(key, is_private, client);
     if (!proof)
       return proof.error();
     return actors::client_identity{
-      proof->role, proof->name, parts::rights_of(*proof, board)};
+      proof->role, proof->name, parts::rights_of(*proof, locator)};
   };
   out.keys_version
-    = [gate, rights = in.board->get<std::shared_ptr<actors::rights_book>>()] {
+    = [gate, rights = in.locator->get<std::shared_ptr<actors::rights_store>>()] {
         return gate->version() + rights->version();
       };
 }
@@ -60,10 +60,10 @@ expected<std::unique_ptr<parts::port>> open_zookeeper_port(parts::environment& i
   const auto& config = in.config_of<zookeeper_config>();
   if (!config.is_on())
     return std::unique_ptr<parts::port>{};
-  auto* cores = in.board->get<hub*>();
+  auto* cores = in.locator->get<hub*>();
   auto* reports = in.make<port_reports>(
-    in.context, parts::troubles_of(*in.board), in.board->get<parts::own_name>().text);
-  in.board->put(reports);
+    in.context, parts::alerts_of(*in.locator), in.locator->get<parts::own_name>().text);
+  in.locator->put(reports);
   auto environment = server_environment{
     .new_password = [&in] { return draw_password(in); },
     .complain = std::bind_front(&port_reports::complain, reports),
@@ -77,16 +77,16 @@ std::vector<actors::child_spec> hub_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto actor = spawn_hub(
       engine, {.context = &in.context,
-               .cores = in.board->get<hub*>(),
-               .reports = in.board->get<port_reports*>(),
+               .cores = in.locator->get<hub*>(),
+               .reports = in.locator->get<port_reports*>(),
                .new_password = [&in] { return draw_password(in); },
-               .node_name = in.board->get<parts::own_name>().text,
-               .links = in.board->get<cluster::links_actor>(),
-               .router = in.board->get<router::data_router_actor>(),
-               .data = in.board->get<router::data_client_actor>()});
+               .node_name = in.locator->get<parts::own_name>().text,
+               .links = in.locator->get<cluster::links_actor>(),
+               .router = in.locator->get<router::data_router_actor>(),
+               .data = in.locator->get<router::data_client_actor>()});
     in.names->put(hub_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.board->put(actor);
-    in.board->put(tree_client{actor});
+    in.locator->put(actor);
+    in.locator->put(tree_client{actor});
     return actors::child_handle{actor};
   };
   return {{hub_name, start}};
@@ -104,7 +104,7 @@ parts::part zookeeper_part() {
     .prepare = prepare_hub,
     .children = hub_children,
     .open_port = open_zookeeper_port,
-    .questions = tree_questions(),
+    .rpcs = tree_rpcs(),
     .commands = {tree_command()},
     .port_setting = [](const config_set& x) -> std::string_view {
       return x.of<zookeeper_config>().is_on() ? "zookeeper.listen" : "";

@@ -92,9 +92,9 @@ TEST_CASE("config_key: a value out of range names its key as the subject") {
   auto lamp = lamp_config{};
   CHECK_FALSE(lamp.validate());
   lamp.memory = 1;
-  const auto trouble = lamp.validate();
-  CHECK(sentence_of(trouble) == "lamp.memory is 1 B; allowed is 1 KiB to 8 KiB");
-  CHECK(subject_of(trouble) == "lamp.memory");
+  const auto failure = lamp.validate();
+  CHECK(sentence_of(failure) == "lamp.memory is 1 B; allowed is 1 KiB to 8 KiB");
+  CHECK(subject_of(failure) == "lamp.memory");
 }
 
 TEST_CASE("config_set: structs have their defaults until they are changed") {

@@ -29,7 +29,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto patience = 30s;
+constexpr auto timeout = 30s;
 
 /// Two loops with an actor system.
 struct loops_fixture {
@@ -50,7 +50,7 @@ const event_loop* home_of(caf::actor_system& system, const caf::actor& who) {
   auto result = std::uintptr_t{0};
   caf::scoped_actor {
     system
-    } -> request(who, patience, 1)
+    } -> request(who, timeout, 1)
       .receive(
         [&](std::uintptr_t x) { result = x; },
         [](const caf::error&) { FAIL("the actor did not answer"); });
@@ -180,7 +180,7 @@ TEST_CASE("event_loops: the timers of a data loop do not need the node's loop") 
       clock.schedule(self->ctrl(), 1ms, caf::make_message(1));
       return caf::behavior{[&](int) { rang.set_value(); }};
     });
-    in_time.set_value(ring.wait_for(patience) == std::future_status::ready);
+    in_time.set_value(ring.wait_for(timeout) == std::future_status::ready);
   });
   CHECK(in_time.get_future().get());
   loops.of_node().run_and_settle([] {});
@@ -225,7 +225,7 @@ TEST_CASE_FIXTURE(
       caf::actor_cast<caf::strong_actor_ptr>(subject), caf::make_message(2));
     caf::anon_send(subject, 1);
   });
-  REQUIRE(ended.get_future().wait_for(patience) == std::future_status::ready);
+  REQUIRE(ended.get_future().wait_for(timeout) == std::future_status::ready);
   CHECK(order == "12");
 }
 
@@ -246,9 +246,9 @@ TEST_CASE_FIXTURE(
   });
   auto self = caf::scoped_actor{system};
   auto count = 0;
-  for (const auto end = std::chrono::steady_clock::now() + patience;
+  for (const auto end = std::chrono::steady_clock::now() + timeout;
        count < 100 && std::chrono::steady_clock::now() < end;)
-    self->request(on_node, patience, 1)
+    self->request(on_node, timeout, 1)
       .receive(
         [&](int same) { count += same; }, [](const caf::error&) { FAIL("no answer"); });
   CHECK(count == 100);
@@ -263,12 +263,12 @@ TEST_CASE_FIXTURE(
     const auto on_app = spawn_at(&second(), system, [&] {
       return caf::behavior{[&](int) {
         is_held.set_value();
-        return release.get_future().wait_for(patience) == std::future_status::ready;
+        return release.get_future().wait_for(timeout) == std::future_status::ready;
       }};
     });
     const auto on_node = system.spawn(pass_on, on_app);
     auto self = caf::scoped_actor{system};
-    auto answer = self->request(on_node, 2 * patience, 1);
+    auto answer = self->request(on_node, 2 * timeout, 1);
     is_held.get_future().wait();
     first().post([&] { release.set_value(); });
     answer.receive(
@@ -288,10 +288,10 @@ TEST_CASE_FIXTURE(loops_fixture, "event_loop: busy actors leave time for sockets
       boost::asio::post(first().sockets(), again);
   };
   boost::asio::post(first().sockets(), again);
-  CHECK(done.get_future().wait_for(patience) == std::future_status::ready);
+  CHECK(done.get_future().wait_for(timeout) == std::future_status::ready);
   auto posted = std::promise<void>{};
   first().post([&] { first().at_turn_end([&] { posted.set_value(); }); });
-  CHECK(posted.get_future().wait_for(patience) == std::future_status::ready);
+  CHECK(posted.get_future().wait_for(timeout) == std::future_status::ready);
   for (const auto& x : busy)
     caf::anon_send_exit(x, caf::exit_reason::user_shutdown);
 }
@@ -308,7 +308,7 @@ TEST_CASE_FIXTURE(loops_fixture, "event_loop: dense timers leave time for socket
     *is_due = true;
     event.async_wait([&](boost::system::error_code) { handled.set_value(); });
   });
-  CHECK(result.wait_for(patience) == std::future_status::ready);
+  CHECK(result.wait_for(timeout) == std::future_status::ready);
   *is_due = false;
   result.wait();
   first().run_and_settle([] {});
@@ -352,7 +352,7 @@ TEST_CASE("event_loop: no wake-up is lost") {
   for (auto i = 0; i < 20'000; ++i) {
     auto done = std::promise<void>{};
     loop.post([&] { done.set_value(); });
-    REQUIRE(done.get_future().wait_for(patience) == std::future_status::ready);
+    REQUIRE(done.get_future().wait_for(timeout) == std::future_status::ready);
   }
 }
 
@@ -365,7 +365,7 @@ TEST_CASE_FIXTURE(loops_fixture, "event_loop: timers of all threads fire in time
   self->receive([](int x) { CHECK(x == 1); });
   const auto took = std::chrono::steady_clock::now() - begin;
   CHECK(took >= 20ms);
-  CHECK(took < patience);
+  CHECK(took < timeout);
   spawn_at(&second(), system, [&](caf::event_based_actor* child) {
     child->delayed_send(child, 1ms, 3);
     return caf::behavior{[&, child](int x) {
@@ -402,7 +402,7 @@ TEST_CASE_FIXTURE(loops_fixture, "turn_watchdog: an actor that holds its loop is
       release.get_future().wait();
     });
     auto name = named.get_future();
-    REQUIRE(name.wait_for(patience) == std::future_status::ready);
+    REQUIRE(name.wait_for(timeout) == std::future_status::ready);
     CHECK(name.get() == "worker");
     std::this_thread::sleep_for(200ms);
     release.set_value();
@@ -421,7 +421,7 @@ TEST_CASE_FIXTURE(loops_fixture, "turn_watchdog: a run between two looks is name
     std::this_thread::sleep_for(210ms);
   });
   auto name = named.get_future();
-  REQUIRE(name.wait_for(patience) == std::future_status::ready);
+  REQUIRE(name.wait_for(timeout) == std::future_status::ready);
   CHECK(name.get() == "worker");
 }
 

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::actors {
 
 namespace {
 
@@ -112,4 +112,4 @@ TEST_CASE_FIXTURE(many_sockets, "socket_poller: reports nothing once it is close
   CHECK(largest_portion() == 0);
 }
 
-} // namespace troupe::router
+} // namespace troupe::actors

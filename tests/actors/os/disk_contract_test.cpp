@@ -23,7 +23,7 @@ void on_each_disk(const std::function<void(disk&)>& steps) {
   }
   SUBCASE("POSIX") {
     auto directory = test::temporary_directory{};
-    auto files = storage::posix_disk{directory.path()};
+    auto files = actors::posix_disk{directory.path()};
     steps(files);
   }
 }

@@ -9,7 +9,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-namespace troupe::router {
+namespace troupe::actors {
 namespace {
 
 using namespace std::chrono_literals;
@@ -89,4 +89,4 @@ TEST_CASE("posix_program: more than fits into a pipe passes through a program") 
 }
 
 } // namespace
-} // namespace troupe::router
+} // namespace troupe::actors

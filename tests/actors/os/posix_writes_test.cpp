@@ -19,7 +19,7 @@ namespace {
 
 struct direct_file {
   troupe::test::temporary_directory directory;
-  posix_disk files{directory.path()};
+  actors::posix_disk files{directory.path()};
   std::unique_ptr<disk_file> file = std::move(*files.create("a"));
   byte_buffer block = byte_buffer(disk_block_bytes, std::byte{7});
 };
@@ -37,7 +37,7 @@ auto await_result(Writer& writer) {
 } // namespace
 
 TEST_CASE_FIXTURE(direct_file, "write_thread: reports each write once") {
-  const auto writer = std::move(*write_thread::make());
+  const auto writer = std::move(*actors::write_thread::make());
   for (const auto offset : {std::size_t{0}, disk_block_bytes}) {
     writer->start({file.get(), offset, block});
     CHECK(!await_result(*writer));
@@ -51,7 +51,7 @@ TEST_CASE("write_thread: reports a sync that has failed") {
   auto files = sim::memory_disk{};
   const auto file = std::move(*files.create("a"));
   const auto block = byte_buffer(disk_block_bytes);
-  const auto writer = std::move(*write_thread::make());
+  const auto writer = std::move(*actors::write_thread::make());
   files.fail_next_sync();
   writer->start({file.get(), 0, block});
   CHECK(await_result(*writer) == ec::system);
@@ -59,12 +59,12 @@ TEST_CASE("write_thread: reports a sync that has failed") {
 }
 
 TEST_CASE_FIXTURE(direct_file, "write_thread: its end waits for the write") {
-  (*write_thread::make())->start({file.get(), 0, block});
+  (*actors::write_thread::make())->start({file.get(), 0, block});
   CHECK(*read_file(files, "a", 1 << 20) == block);
 }
 
 TEST_CASE_FIXTURE(direct_file, "write_ring: writes only files that bypass the cache") {
-  const auto made = write_ring::make();
+  const auto made = actors::write_ring::make();
   if (!made) {
     CHECK(sentence_of(made.error()).starts_with("io_uring"));
     MESSAGE("this machine has no io_uring: ", render(made.error()));
@@ -87,12 +87,12 @@ TEST_CASE_FIXTURE(direct_file, "write_ring: writes only files that bypass the ca
 TEST_CASE(
   "write_ring: a full disk leaves the write to a thread, and an I/O error is final") {
   for (const auto answer : {-ENOSPC, -EINVAL, -ECANCELED, 0, 4'096}) {
-    CHECK(ring_result_of(answer, 8'192).is_declined);
-    CHECK(!ring_result_of(answer, 8'192).why);
+    CHECK(actors::ring_result_of(answer, 8'192).is_declined);
+    CHECK(!actors::ring_result_of(answer, 8'192).why);
   }
   for (const auto answer : {-EIO, -EROFS, -ENOENT}) {
-    CHECK(!ring_result_of(answer, 8'192).is_declined);
-    CHECK(ring_result_of(answer, 8'192).why == ec::system);
+    CHECK(!actors::ring_result_of(answer, 8'192).is_declined);
+    CHECK(actors::ring_result_of(answer, 8'192).why == ec::system);
   }
 }
 

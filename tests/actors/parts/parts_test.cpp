@@ -1,5 +1,5 @@
-#include "actors/parts/board.hpp"
 #include "actors/parts/command.hpp"
+#include "actors/parts/locator.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/parts.pb.h"
 
@@ -44,7 +44,7 @@ TEST_CASE("part: one that serves documents starts after all that have some") {
 }
 
 TEST_CASE("board: a value is found by its type, and replaced by the next") {
-  auto subject = board{};
+  auto subject = locator{};
   CHECK(subject.get<int>() == 0);
   subject.put(1);
   subject.put(std::string{"x"});

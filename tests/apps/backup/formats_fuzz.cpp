@@ -37,7 +37,7 @@ struct fuzzed_format {
 };
 
 void read_token(const std::string& x) {
-  const auto part = to_base64url(x);
+  const auto part = router::front::to_base64url(x);
   const auto token = part + '.' + part + ".AAAA";
   const auto known = std::vector<cluster::token_issuer>{{"login", "i", "a"}};
   static_cast<void>(cluster::claims_issuer(token, known));
@@ -91,9 +91,10 @@ std::vector<fuzzed_format> request_formats() {
     {"\xac\xed\0\5t\0\3ann"s, [](const auto& x) { static_cast<void>(java_value(x)); }},
     {R"({"a": {"b": 12, "c": [true, "\u00e4"]}})",
      [](const auto& x) { static_cast<void>(json_value(x, "a.b")); }},
-    {"bytes=10-20", [](const auto& x) { static_cast<void>(range_in(x, 100)); }},
+    {"bytes=10-20",
+     [](const auto& x) { static_cast<void>(router::front::range_in(x, 100)); }},
     {"ann:$apr1$salt$hash\nbob:{SHA}AAAA\n",
-     [](const auto& x) { static_cast<void>(problem_of_passwords(x)); }}};
+     [](const auto& x) { static_cast<void>(router::front::problem_of_passwords(x)); }}};
 }
 
 } // namespace

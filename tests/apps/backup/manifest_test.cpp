@@ -45,7 +45,7 @@ TEST_CASE("manifest: checksums are those of FIPS 180") {
 TEST_CASE(
   "manifest: a slot that moves is taken from its target as soon as that owns it") {
   const auto moving = storage::slot_range{slot{0}, slot{9}};
-  auto books = std::map<shard_id, storage::slot_book>{};
+  auto books = std::map<shard_id, storage::slot_ownership>{};
   for (const auto source : {shard_id{1}, shard_id{3}}) {
     books.clear();
     books[source] = {{{{slot{0}, slot{99}}, 0}}, {1, storage::move_step::freeze, moving}};

@@ -7,7 +7,7 @@ namespace troupe::apps::backup::test {
 namespace {
 
 struct two_found_backups {
-  [[nodiscard]] std::string chosen(const repository_order& x = {}) const {
+  [[nodiscard]] std::string chosen(const repository_options& x = {}) const {
     const auto result = choose_backups({older, newer}, x, "store");
     return result ? result->at(0).name : "refused";
   }
@@ -33,10 +33,10 @@ TEST_CASE_FIXTURE(
   two_found_backups,
   "choose_backups: an older backup does not stand in for an unreadable one") {
   newer.list.reset();
-  newer.trouble = fail(ec::corrupt, "is damaged");
+  newer.failure = fail(ec::corrupt, "is damaged");
   CHECK(chosen({.cluster = "shop"}) == newer.name);
   newer.key_id = "other";
-  newer.trouble = fail(ec::unauthorized, "has another key");
+  newer.failure = fail(ec::unauthorized, "has another key");
   CHECK(chosen() == "refused");
   CHECK(chosen({.name = older.name}) == older.name);
 }

@@ -45,14 +45,14 @@ struct entry_fixture {
 
   bool quick = false;
   std::uint32_t buyers = 64;
-  std::chrono::milliseconds patience = 20s;
+  std::chrono::milliseconds timeout = 20s;
   actors::address connect{"127.0.0.1", 7400};
   int runs = 0;
   expected<int> result = 0;
   std::vector<app_flag> flags{
     {"--quick", "", "do not wait", &quick},
     {"--buyers", "N", "who buy", &buyers},
-    {"--patience", "TIME", "how long", &patience},
+    {"--patience", "TIME", "how long", &timeout},
     {"--connect", "HOST:PORT", "a node", &connect}};
   app program{
     .name = "mall",
@@ -72,7 +72,7 @@ TEST_CASE_FIXTURE(entry_fixture, "entry: an app's own command runs with its flag
     run({"sale", "--buyers", "3", "--patience", "5 s", "--connect=h:1", "--quick"}) == 0);
   CHECK(runs == 1);
   CHECK(buyers == 3);
-  CHECK(patience == 5s);
+  CHECK(timeout == 5s);
   CHECK(connect == actors::address{"h", 1});
   CHECK(quick);
 }
@@ -80,7 +80,7 @@ TEST_CASE_FIXTURE(entry_fixture, "entry: an app's own command runs with its flag
 TEST_CASE_FIXTURE(entry_fixture, "entry: flags that are not given keep their defaults") {
   CHECK(run({"sale"}) == 0);
   CHECK(buyers == 64);
-  CHECK(patience == 20s);
+  CHECK(timeout == 20s);
   CHECK_FALSE(quick);
 }
 

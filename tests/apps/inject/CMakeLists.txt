@@ -1,6 +1,6 @@
 troupe_test(RING unit
   SOURCES
-    fault_book_test.cpp
+    fault_table_test.cpp
     fault_kind_test.cpp
   DEPS troupe::apps_lab_cores troupe::apps_lab_world troupe::apps_lab_chaos)
 

@@ -110,7 +110,7 @@ struct refusal_fixture {
     const std::string& name, storage::space in, const std::string& prefix = {}) const {
     auto result = std::vector<storage::row>{};
     rows.scan(
-      {router::key_slot(name), in}, {}, [&](std::string_view at, const storage::row& x) {
+      {storage::key_slot(name), in}, {}, [&](std::string_view at, const storage::row& x) {
         if (at.starts_with(prefix))
           result.push_back(x);
         return true;
@@ -156,7 +156,7 @@ TEST_CASE_FIXTURE(
   CHECK(ask(listing) == "ok");
   CHECK(reply.ByteSizeLong() == 0); // Neither a row nor a count.
   auto earlier = router::data_write_request{};
-  earlier.in = router::key_slot("");
+  earlier.in = storage::key_slot("");
   earlier.what = router::to_write({"shop.Seat", ""}, {}, 0);
   static_cast<void>(rows.execute(earlier));
   CHECK(ask("Release", seat_item("")) == "ok");

@@ -140,7 +140,7 @@ TEST_CASE_FIXTURE(
   auto rows_count = 0;
   auto bytes = std::size_t{0};
   rows.scan(
-    {router::key_slot("lamp"), storage::space::app}, {},
+    {storage::key_slot("lamp"), storage::space::app}, {},
     [&](std::string_view, const storage::row& x) {
       ++rows_count;
       bytes += x.bytes.size();

@@ -22,7 +22,7 @@
 #include <shop.troupe.h>
 
 using namespace std::chrono_literals;
-using troupe::jobs::job_order;
+using troupe::jobs::job_spec;
 
 namespace {
 
@@ -106,7 +106,7 @@ public:
   }
 
   /// Lets an entity with the job's name count the runs.
-  void add(const std::string& name, job_order order) {
+  void add(const std::string& name, job_spec order) {
     order.service = "shop.Book";
     order.method = "Enter";
     order.content = R"({"name":")" + name + R"("})";
@@ -178,7 +178,7 @@ public:
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       if (!nodes_.at(i).up())
         continue;
-      const auto now = nodes_.at(i).find<const troupe::router::data_board*>()->read();
+      const auto now = nodes_.at(i).find<const troupe::router::snapshot_cell*>()->read();
       if (now->map->master_of(troupe::shard_id{1}) == std::optional{now->self})
         return i;
     }
@@ -198,8 +198,8 @@ private:
   troupe::duration clocks_ahead_{};
 };
 
-job_order each_minute(troupe::jobs::job_action how) {
-  auto result = job_order{};
+job_spec each_minute(troupe::jobs::job_action how) {
+  auto result = job_spec{};
   result.cron = "* * * * *";
   result.missed = troupe::jobs::missed_runs::fire_now;
   result.overlap = troupe::jobs::overlap_rule::queue; // A failover may take long.
@@ -227,7 +227,7 @@ TEST_CASE("jobs: an entity executes a run once after all nodes were down for a d
   for (auto delay = 0ms; delay < 40ms; delay += 4ms) {
     CAPTURE(delay.count());
     const auto name = std::to_string(delay.count());
-    auto order = job_order{};
+    auto order = job_spec{};
     order.at
       = std::chrono::ceil<std::chrono::seconds>(nodes.at(0).clock().wall_time() + 1s);
     cluster.add(name, order);
@@ -316,7 +316,7 @@ TEST_CASE("jobs: the clocks of Berlin change twice a year") {
   auto cluster = jobs_cluster{1};
   cluster.set_clocks(to_summer - 1min);
   cluster.nodes().run_for(15s); // Until the node has accepted the new time.
-  auto night = job_order{};
+  auto night = job_spec{};
   night.zone = "Europe/Berlin";
   night.cron = "30 2 * * *";
   auto often = night;

@@ -33,7 +33,7 @@ void give_slots_to(post_cluster& cluster, shard_id shard) {
 }
 
 bool has_slots(post_cluster& cluster, shard_id shard) {
-  const auto now = cluster.any_node().find<const router::data_board*>()->read();
+  const auto now = cluster.any_node().find<const router::snapshot_cell*>()->read();
   return now->map->shard_of(slot{4'000}) == shard
          && now->map->shard_of(slot{12'000}) == shard;
 }
@@ -110,16 +110,16 @@ TEST_CASE("messages: events wait while the subscriptions cannot be read") {
   options.outbox.deadline = 200ms; // Shorter than an election.
   auto cluster = post_cluster{options};
   const auto catalog = cluster.master_of(storage::catalog_shard);
-  const auto map = cluster.any_node().find<const router::data_board*>()->read()->map;
+  const auto map = cluster.any_node().find<const router::snapshot_cell*>()->read()->map;
   auto from = std::string{"a"};
-  while (cluster.master_of(*map->shard_of(router::key_slot(from))) == catalog)
+  while (cluster.master_of(*map->shard_of(storage::key_slot(from))) == catalog)
     from += 'a';
   cluster.nodes.at(catalog).pause();
   cluster.write({.from = from, .count = 3, .as_events = true});
   cluster.nodes.run_for(300ms);
   const auto waiting = cluster.ask<router::outbox_list>(
-    cluster.nodes.at(cluster.master_of(*map->shard_of(router::key_slot(from))))
-      .find<router::courier_actor>(),
+    cluster.nodes.at(cluster.master_of(*map->shard_of(storage::key_slot(from))))
+      .find<router::dispatcher_actor>(),
     router::list_outbox{10});
   REQUIRE(waiting->count == 3);
   CHECK(

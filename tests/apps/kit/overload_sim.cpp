@@ -1,6 +1,6 @@
 /// Providers that get more calls than they can execute, on simulated nodes. A method blocks by
 /// letting virtual time pass.
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/description_wire.hpp"
@@ -100,7 +100,7 @@ struct mill_cluster {
     auto& result = yard.calls.emplace_back(mill_call{nodes.engine().now()});
     caf::anon_send(
       nodes.at(number % nodes.size()).find<troupe::router::external_calls_actor>(),
-      troupe::router::external_order{
+      troupe::router::external_request{
         {.service = service,
          .method = method,
          .content
@@ -120,7 +120,7 @@ struct mill_cluster {
   [[nodiscard]] bool is_troubled() {
     for (std::size_t i = 0; i < nodes.size(); ++i)
       for (const auto& x :
-           nodes.at(i).find<std::shared_ptr<troupe::parts::troubles>>()->list())
+           nodes.at(i).find<std::shared_ptr<troupe::parts::alerts>>()->list())
         if (x.condition == "provider_overloaded" && x.subject == service)
           return true;
     return false;

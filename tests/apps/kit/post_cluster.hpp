@@ -1,13 +1,13 @@
 /// Simulated nodes with entities that write letters to each other.
 #pragma once
 
+#include "actors/parts/alerts.hpp"
 #include "actors/parts/parts.pb.h"
-#include "actors/parts/troubles.hpp"
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
-#include "router/data/board.hpp"
-#include "router/entities/courier_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
+#include "router/entities/dispatcher_actor.hpp"
 #include "storage/shards/storage_config.hpp"
 
 #include <chrono>
@@ -228,7 +228,7 @@ public:
   bool alerts(const std::string& condition) {
     for (std::size_t i = 0; i < nodes.size(); ++i)
       if (nodes.at(i).up())
-        for (const auto& x : nodes.at(i).find<std::shared_ptr<parts::troubles>>()->list())
+        for (const auto& x : nodes.at(i).find<std::shared_ptr<parts::alerts>>()->list())
           if (x.condition == condition && x.subject == "post.Box")
             return true;
     return false;
@@ -248,7 +248,7 @@ public:
     REQUIRE(nodes.run_until(30s, [&] {
       for (std::size_t i = 0; i < nodes.size(); ++i)
         if (auto& x = nodes.at(i); x.up() && !x.paused())
-          if (const auto now = x.find<const router::data_board*>()->read();
+          if (const auto now = x.find<const router::snapshot_cell*>()->read();
               now->map->master_of(shard) == std::optional{now->self})
             found = i;
       return found.has_value();

@@ -31,7 +31,7 @@ struct release_load {
   }
 
   static bool is_first_master(lab::machine& x) {
-    const auto now = x.find<const router::data_board*>()->read();
+    const auto now = x.find<const router::snapshot_cell*>()->read();
     return now->map->master_of(shard_id{1}) == std::optional{now->self};
   }
 

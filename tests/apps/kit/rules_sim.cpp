@@ -1,6 +1,6 @@
 /// Rules for calls on simulated nodes: lanes, shares, and starts without the catalog.
 #include "actors/base/disk.hpp"
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "apps/kit/app_services.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
@@ -192,8 +192,8 @@ public:
   }
 
   bool has_trouble(std::size_t index, const std::string& condition) {
-    const auto all = nodes.at(index).find<std::shared_ptr<parts::troubles>>()->list();
-    return std::ranges::count(all, condition, &parts::trouble::condition) > 0;
+    const auto all = nodes.at(index).find<std::shared_ptr<parts::alerts>>()->list();
+    return std::ranges::count(all, condition, &parts::alert::condition) > 0;
   }
 
   void cut_power() {

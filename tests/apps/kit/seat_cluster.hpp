@@ -7,9 +7,9 @@
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/calls/temporary_codes.hpp"
-#include "router/data/board.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/data/data_client_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/entities/entity_config.hpp"
 #include "storage/catalog/first_placement.hpp"
 #include "storage/catalog/placement_wire.hpp"
@@ -152,7 +152,7 @@ public:
           return kill_master(shard, 100ms);
       for (std::size_t i = 0; i < nodes.size(); ++i) {
         auto& node = nodes.at(i);
-        const auto now = node.find<const router::data_board*>()->read();
+        const auto now = node.find<const router::snapshot_cell*>()->read();
         if (now->map->master_of(shard_id{shard}) != std::optional{now->self})
           continue;
         ++kill_count;
@@ -178,7 +178,7 @@ public:
       20s));
   }
   [[nodiscard]] bool has_moved() {
-    const auto now = any_node().find<const router::data_board*>()->read();
+    const auto now = any_node().find<const router::snapshot_cell*>()->read();
     return now->map->shard_of(slot{0}) == shard_id{2}
            && now->map->shard_of(slot{3'999}) == shard_id{2};
   }

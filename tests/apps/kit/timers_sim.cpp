@@ -155,8 +155,8 @@ TEST_CASE("timers: an entity expires, and loses all rows although its node dies"
   REQUIRE(cluster.ask(&seats::Fill, seat_item("large", 6'000)));
   REQUIRE(cluster.ask(&seats::Forget, seat_item("large")));
   const auto in
-    = cluster.nodes.at(0).find<const router::data_board*>()->read()->map->shard_of(
-      router::key_slot("large"));
+    = cluster.nodes.at(0).find<const router::snapshot_cell*>()->read()->map->shard_of(
+      storage::key_slot("large"));
   cluster.kill_master(in.value().value());
   CHECK(row_count() > 3);
   cluster.nodes.run_for(25s);

@@ -150,7 +150,7 @@ public:
     const Item& request, const std::function<void(const std::string&)>& done) {
     caf::anon_send(
       nodes.at(through).find<troupe::router::external_calls_actor>(),
-      troupe::router::external_order{
+      troupe::router::external_request{
         {.service = service,
          .method = method,
          .content = request.SerializeAsString(),

@@ -23,17 +23,17 @@ TEST_CASE(
   const auto calls = caf::actor_cast<external_calls_actor>(
     system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
       return {
-        [&](const external_order& x) { seen.push_back(x.what); },
+        [&](const external_request& x) { seen.push_back(x.what); },
         [&, self](const external_call& x) {
           seen.push_back(x);
           promise = self->make_response_promise();
         },
         [&](const external_answer& x) { promise.deliver(x); }};
     }));
-  auto board = troupe::parts::board{};
-  board.put(calls);
+  auto locator = troupe::parts::locator{};
+  locator.put(calls);
   const auto gateway
-    = system.spawn(make_gateway, &context, &board, service_router_actor{});
+    = system.spawn(make_gateway, &context, &locator, service_router_actor{});
   const auto call = gateway_call{
     "shop.Cart", {.method = "Add", .deadline = 5min, .attachments = {{"lane", "gray"}}}};
 

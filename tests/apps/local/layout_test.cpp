@@ -52,7 +52,7 @@ TEST_CASE("layout: each node's file makes it founder or joiner at its place") {
     CHECK(config->of<node_config>().name.value() == nodes[i].name);
     CHECK(config->of<node_config>().data_dir == nodes[i].data_dir);
     CHECK(config->of<cluster::link_config>().advertise == nodes[i].link);
-    CHECK(config->of<router::resp_port_config>().advertise == nodes[i].resp);
+    CHECK(config->of<router::redis::resp_port_config>().advertise == nodes[i].resp);
     CHECK(config->of<monitor::http_port_config>().advertise == nodes[i].http);
     CHECK(config->of<storage::storage_config>().shard_count == 8);
     CHECK(config->of<storage::storage_config>().replica_count == 2);

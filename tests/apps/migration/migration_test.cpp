@@ -116,8 +116,8 @@ struct old_node {
                             conversion&) -> expected<position> {
       if (from.find("shard-1-") != std::string::npos && !applied)
         return applied;
-      if (auto trouble = replace_file(on, to + "/rows", as_bytes(from)))
-        return trouble;
+      if (auto failure = replace_file(on, to + "/rows", as_bytes(from)))
+        return failure;
       return from.find("shard-1-") != std::string::npos ? *applied : record_at(3, 7);
     };
     return migrate(tools);

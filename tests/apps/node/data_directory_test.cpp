@@ -68,7 +68,7 @@ TEST_CASE("data_directory: it opens only when no direct write can reach the log"
   const auto folder = temporary_directory{};
   { REQUIRE(data_directory::open(folder.path())); }
   fs::create_directories(folder.path() + "/shards/log");
-  auto files = storage::posix_disk{folder.path()};
+  auto files = actors::posix_disk{folder.path()};
   auto segment = files.create("shards/log/1.seg");
   REQUIRE(segment);
   (*segment)->bypass_cache();
@@ -76,7 +76,7 @@ TEST_CASE("data_directory: it opens only when no direct write can reach the log"
     MESSAGE("this file system lacks O_DIRECT");
     return;
   }
-  CHECK_FALSE(wait_until_unlocked(files.path_of("shards/log/1.seg"), duration{}));
+  CHECK_FALSE(actors::wait_until_unlocked(files.path_of("shards/log/1.seg"), duration{}));
   // A write in the kernel keeps the file open in the same way.
   auto has_ended = std::atomic<bool>{false};
   const auto slow_write = std::jthread{[&] {

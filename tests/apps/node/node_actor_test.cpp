@@ -112,8 +112,8 @@ struct node_fixture {
   /// Calls a service through the node, as a client outside of the cluster does.
   void call(const std::string& service, const std::string& method) {
     caf::anon_send(
-      subject->board().get<router::external_calls_actor>(),
-      router::external_order{
+      subject->locator().get<router::external_calls_actor>(),
+      router::external_request{
         {.service = service,
          .method = method,
          .content = "hi",
@@ -154,7 +154,7 @@ parts::document greeting_document() {
       return fail(ec::invalid_argument, "no greeting");
     return text;
   };
-  const auto use = [](const parts::board&) -> parts::document_apply {
+  const auto use = [](const parts::locator&) -> parts::document_apply {
     return [](const parts::document_text& x) {
       x.done(x.text.ends_with("useless") ? fail(ec::wrong_state, "no use") : error{});
     };
@@ -170,7 +170,7 @@ struct asked_node_fixture : node_fixture {
     REQUIRE(removed == names.size());
     part_list.push_back(
       {.name = "test",
-       .prepare = [](parts::environment& in) { in.board->put(in.names); },
+       .prepare = [](parts::environment& in) { in.locator->put(in.names); },
        .documents = {greeting_document()}});
     part_list = parts::in_start_order(part_list);
     make_node();
@@ -182,19 +182,19 @@ struct asked_node_fixture : node_fixture {
   template <class Query>
   expected<typename Query::Reply> ask(const Query& query) {
     const auto admin = caf::actor_cast<parts::admin_actor>(
-      subject->board().get<actors::directory*>()->find(parts::admin_name));
+      subject->locator().get<actors::directory*>()->find(parts::admin_name));
     auto pending = system.self()->request(
       admin, 9s,
       parts::admin_request{
         parts::method_of(Query::descriptor()), parts::serialize(query), 8s});
     system.advance(10s);
     auto reply = typename Query::Reply{};
-    auto trouble = error{};
+    auto failure = error{};
     pending.receive(
       [&](const parts::admin_reply& x) { CHECK(parts::parse(x.body, reply)); },
-      [&](const error& why) { trouble = why; });
-    if (trouble)
-      return trouble;
+      [&](const error& why) { failure = why; });
+    if (failure)
+      return failure;
     return reply;
   }
 
@@ -311,7 +311,7 @@ TEST_CASE_FIXTURE(node_fixture, "node: refused as an old copy it is never ready"
     auto news = cluster::member_news{};
     news.what = cluster::member_event::outlived;
     news.about.state = cluster::member_state::dead;
-    caf::anon_send(subject->board().get<lifecycle_actor>(), news);
+    caf::anon_send(subject->locator().get<lifecycle_actor>(), news);
   };
   make_node();
   subject->start();

@@ -27,7 +27,7 @@ namespace {
 using actors::address;
 using cluster::link_config;
 using monitor::http_port_config;
-using router::resp_port_config;
+using router::redis::resp_port_config;
 
 config_set config_of(const std::string& name) {
   auto result = config_set{};
@@ -47,9 +47,9 @@ TEST_CASE("node_config: a part's port for clients needs the role access") {
   auto config = config_of("n1");
   config.of<node_config>().roles = {cluster::node_role::management};
   CHECK_FALSE(check_together(config));
-  config.of<router::sql_config>().listen = {"127.0.0.1", 3400};
+  config.of<sql::config>().listen = {"127.0.0.1", 3400};
   CHECK(render(check_together(config)).find("sql.listen is set") != std::string::npos);
-  config.of<router::front_config>().listen = {"127.0.0.1", 8080};
+  config.of<router::front::config>().listen = {"127.0.0.1", 8080};
   CHECK(render(check_together(config)).find("front.listen is set") != std::string::npos);
 }
 
@@ -142,10 +142,13 @@ TEST_CASE("node_config: each contradiction is refused by a sentence that names t
      [](config_set& x) { x.of<registry::registry_config>().gossip_fanout = 0; }},
     {"resp.deadline is", [](config_set& x) { x.of<resp_port_config>().deadline = {}; }},
     {"resp.in_flight_max",
-     [](config_set& x) { x.of<router::resp_pipeline_config>().in_flight_max = 0; }},
-    {"resp.bulk_max", [](config_set& x) { x.of<router::resp_limits>().bulk_max = {}; }},
+     [](config_set& x) {
+       x.of<router::redis::resp_pipeline_config>().in_flight_max = 0;
+     }},
+    {"resp.bulk_max",
+     [](config_set& x) { x.of<router::redis::resp_limits>().bulk_max = {}; }},
     {"resp.request_max is 13 MiB, and data.request_max 13 MiB; a command must fit",
-     [](config_set& x) { x.of<router::resp_limits>().request_max = mib(13); }},
+     [](config_set& x) { x.of<router::redis::resp_limits>().request_max = mib(13); }},
     {"data.request_max is 16 MiB, and link.frame_bytes_max 16 MiB; a request must fit",
      [](config_set& x) { x.of<router::data_calls_config>().request_max = mib(16); }},
     {"data.retry_max",
@@ -161,10 +164,10 @@ TEST_CASE("node_config: each contradiction is refused by a sentence that names t
     config.of<node_config>().founders = three_founders();
     REQUIRE_FALSE(validate(config));
     x.change(config);
-    const auto trouble = validate(config);
-    REQUIRE(trouble == ec::invalid_config);
-    CAPTURE(sentence_of(trouble));
-    CHECK(sentence_of(trouble).starts_with(x.sentence));
+    const auto failure = validate(config);
+    REQUIRE(failure == ec::invalid_config);
+    CAPTURE(sentence_of(failure));
+    CHECK(sentence_of(failure).starts_with(x.sentence));
   }
 }
 

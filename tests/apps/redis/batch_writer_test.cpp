@@ -23,7 +23,7 @@ struct writer_fixture {
     auto result = std::vector<std::string>{};
     for (const auto& x : calls) {
       step_counts.push_back(
-        router::decode_data_command(x.what.bytes).value().arguments.size() - 1);
+        router::redis::decode_data_command(x.what.bytes).value().arguments.size() - 1);
       REQUIRE(!replies.empty());
       result.push_back(replies.front() + "\r\n");
       replies.pop_front();
@@ -35,8 +35,8 @@ struct writer_fixture {
     for (const auto key : keys)
       REQUIRE(!writer.add(
         into,
-        {router::key_slot(key),
-         router::encode_request(std::array{std::string_view{"incr"}, key})},
+        {storage::key_slot(key),
+         router::redis::encode_request(std::array{std::string_view{"incr"}, key})},
         ++position));
   }
 };
@@ -81,7 +81,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   writer_fixture, "batch_writer: a full cache evicts, and gets the batch again") {
-  into.terms.policy = router::eviction_policy::allkeys_lru;
+  into.terms.policy = router::redis::eviction_policy::allkeys_lru;
   add({"a"});
   replies = {"-STEP 0 OOM full", "+OK", ":1"};
   CHECK(!writer.flush());

@@ -32,7 +32,7 @@ struct translation_fixture {
     REQUIRE(translate_words(split(line, ' ')) == "");
     for (const auto& other : others) {
       const auto words = split(other, ' ');
-      const auto wanted = router::encode_request(
+      const auto wanted = router::redis::encode_request(
         std::vector<std::string_view>{words.begin(), words.end()});
       if (std::ranges::none_of(steps, [&](const slot_command& x) {
             return x.what == wanted && x.in == into.slot_of(words[1]);
@@ -47,12 +47,12 @@ struct translation_fixture {
 
 TEST_CASE_FIXTURE(
   translation_fixture, "translation: expiries become absolute, and are held") {
-  const auto set = fmt::format("set k ex pxat {}", router::held_expiry + 6'000);
+  const auto set = fmt::format("set k ex pxat {}", router::redis::held_expiry + 6'000);
   for (const auto* line :
        {"SET k ex EX 5", "set k ex px 5000", "SET k ex PXAT 6000", "SETEX k 5 ex",
         "PSETEX k 5000 ex"})
     CHECK(becomes(line, {set}));
-  const auto expire = fmt::format("pexpireat k {}", router::held_expiry + 6'000);
+  const auto expire = fmt::format("pexpireat k {}", router::redis::held_expiry + 6'000);
   for (const auto* line :
        {"EXPIRE k 5", "PEXPIRE k 5000", "EXPIREAT k 6", "PEXPIREAT k 6000"})
     CHECK(becomes(line, {expire}));
@@ -85,19 +85,20 @@ TEST_CASE_FIXTURE(
     words.insert(words.end(), {"1", std::to_string(i)});
   REQUIRE(translate_words(words) == "");
   REQUIRE(steps.size() == 3);
-  const auto last = router::decode_data_command(steps.back().what.bytes).value();
+  const auto last = router::redis::decode_data_command(steps.back().what.bytes).value();
   CHECK(last.arguments.back() == "9999");
 }
 
 TEST_CASE_FIXTURE(
   translation_fixture, "translation: RESTORE of any size goes in pieces") {
-  auto writer = router::dump_writer{};
+  auto writer = router::redis::dump_writer{};
   for (auto i = 0; i < 5'000; ++i)
-    writer.add({router::item_kind::element, "x"});
+    writer.add({router::redis::item_kind::element, "x"});
   REQUIRE(translate_words({"RESTORE", "k", "7", writer.finish()}) == "");
   REQUIRE(steps.size() == 3);
   CHECK(
-    router::decode_data_command(steps.back().what.bytes).value().number == held(1'007));
+    router::redis::decode_data_command(steps.back().what.bytes).value().number
+    == held(1'007));
 }
 
 TEST_CASE_FIXTURE(translation_fixture, "translation: what troupe cannot apply is named") {

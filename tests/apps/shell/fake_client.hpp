@@ -39,7 +39,7 @@ struct fake_node {
 
   cluster::peer_identity self;
   std::map<std::string, std::function<expected<std::string>(const std::string&)>> answers;
-  error trouble; ///< When set, every question fails with it.
+  error failure; ///< When set, every question fails with it.
 };
 
 /// Nodes by their address. Clients that `at` returns share them.
@@ -59,7 +59,7 @@ struct fake_cluster {
   }
 
   void kill(const std::string& address) {
-    nodes[address].trouble = fail(ec::link_lost, "the link to " + address + " broke");
+    nodes[address].failure = fail(ec::link_lost, "the link to " + address + " broke");
   }
 
   std::map<std::string, fake_node> nodes;
@@ -76,12 +76,12 @@ public:
 
   /// Without an address: the first node that lives, unless the current one does.
   [[nodiscard]] error connect(const std::string& address, duration) override {
-    if (address.empty() && current_ != nullptr && !current_->trouble)
+    if (address.empty() && current_ != nullptr && !current_->failure)
       return {};
     for (auto& [where, node] : cluster_->nodes)
       if (address.empty() || where == address) {
         cluster_->dialled.push_back(where);
-        if (!node.trouble) {
+        if (!node.failure) {
           current_ = &node;
           return {};
         }
@@ -92,8 +92,8 @@ public:
   [[nodiscard]] expected<std::unique_ptr<admin_client>>
   at(const std::string& address, duration deadline) const override {
     auto result = std::make_unique<fake_client>(cluster_);
-    if (auto trouble = result->connect(address, deadline))
-      return trouble;
+    if (auto failure = result->connect(address, deadline))
+      return failure;
     return {std::move(result)};
   }
 
@@ -105,22 +105,22 @@ private:
 
   static expected<std::string>
   answer(fake_node& node, const std::string& method, const std::string& body) {
-    if (node.trouble)
-      return node.trouble;
+    if (node.failure)
+      return node.failure;
     if (const auto found = node.answers.find(method); found != node.answers.end())
       return found->second(body);
     auto commands = std::vector<parts::command>{};
     for (const auto& part : node_parts())
       commands.insert(commands.end(), part.commands.begin(), part.commands.end());
     auto result = expected<std::string>{fail(ec::not_found, "no answer to " + method)};
-    const auto in = parts::asked{
+    const auto in = parts::rpc_context{
       nullptr,
       nullptr,
       {},
       [&node](
         const std::string& other, const std::string& query,
         const parts::receiver<std::string>& done) { done(answer(node, other, query)); }};
-    for (const auto& x : parts::shell_questions(commands, {}))
+    for (const auto& x : parts::shell_rpcs(commands, {}))
       if (x.method == method)
         x.run(in, body, [&](expected<std::string> y) { result = std::move(y); });
     return result;

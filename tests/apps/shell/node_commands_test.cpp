@@ -85,11 +85,11 @@ TEST_CASE_FIXTURE(node_commands_fixture, "node commands: members, one or all") {
     [](const cluster::v1::MemberFactsQuery& x) {
       auto reply = cluster::v1::MemberFactsQuery::Reply{};
       for (const auto& id : x.ids()) {
-        auto& facts = *reply.add_nodes();
-        facts.set_id(id);
-        facts.set_version("0.1.0");
-        facts.set_disk_bytes(8'192);
-        facts.set_disk_free_bytes(4'096);
+        auto& info = *reply.add_nodes();
+        info.set_id(id);
+        info.set_version("0.1.0");
+        info.set_disk_bytes(8'192);
+        info.set_disk_free_bytes(4'096);
       }
       return reply;
     });
@@ -266,13 +266,13 @@ TEST_CASE(
   auto methods = std::set<std::string>{};
   auto names = std::set<std::string_view>{};
   auto kinds = std::set<std::string_view>{"data",  "",       "command",
-                                          "fault", "target", file_parameter};
+                                          "fault", "target", actors::file_parameter};
   for (const auto& part : node_parts())
     for (const auto& x : part.names)
       CHECK(kinds.insert(x.kind).second);
   for (const auto& part : node_parts()) {
     CAPTURE(part.name);
-    for (const auto& x : part.questions)
+    for (const auto& x : part.rpcs)
       CHECK(methods.insert(x.method).second);
     for (const auto& x : part.commands) {
       CAPTURE(x.name);

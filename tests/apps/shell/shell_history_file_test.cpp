@@ -57,9 +57,9 @@ TEST_CASE_FIXTURE(fixture, "history_file: without a path nothing is kept") {
 
 TEST_CASE_FIXTURE(fixture, "history_file: a path that cannot be written is told") {
   const auto file = history_file{directory.path() + "/none/history"};
-  const auto trouble = file.append("members");
-  REQUIRE(trouble);
-  CHECK(render(trouble).find(directory.path() + "/none/history") != std::string::npos);
+  const auto failure = file.append("members");
+  REQUIRE(failure);
+  CHECK(render(failure).find(directory.path() + "/none/history") != std::string::npos);
 }
 
 TEST_CASE("history_file: the environment names the file, or switches it off") {

@@ -1,7 +1,7 @@
 /// The shell's `inject` and `heal`: how arguments are read, and what each node is told.
 #include "apps/inject/fault_wire.hpp"
 #include "apps/inject/inject_commands.hpp"
-#include "apps/inject/inject_order.hpp"
+#include "apps/inject/inject_request.hpp"
 #include "apps/shell/command.hpp"
 #include "tests/apps/shell/fake_client.hpp"
 

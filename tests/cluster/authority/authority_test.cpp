@@ -67,7 +67,7 @@ TEST_CASE("authority: the key of a client does not have its secret") {
 }
 
 TEST_CASE("authority: a certificate is due after a third of its life") {
-  const auto x = certificate_order{"n1", {"a"}, 100'000, std::chrono::seconds{900}};
+  const auto x = certificate_spec{"n1", {"a"}, 100'000, std::chrono::seconds{900}};
   CHECK_FALSE(x.is_due(100'299));
   CHECK(x.is_due(100'300));
   CHECK_FALSE(x.is_due(100'000 - 3'600));

@@ -1,6 +1,6 @@
 troupe_test(RING unit
   SOURCES
-    issuer_book_test.cpp
+    issuer_registry_test.cpp
     issuer_file_test.cpp
     kept_keys_test.cpp
     keys_test.cpp

@@ -18,7 +18,7 @@ std::string issuer_table(const std::string& name, const std::string& issuer) {
 }
 
 std::string issuer_complaint(const std::string& text) {
-  const auto issuers = parse_issuer_file(text, "f");
+  const auto issuers = cluster::parse_issuer_file(text, "f");
   REQUIRE(!issuers);
   CHECK(issuers.error() == ec::invalid_argument);
   return sentence_of(issuers.error());
@@ -26,7 +26,7 @@ std::string issuer_complaint(const std::string& text) {
 
 TEST_CASE("issuer_file: an issuer may have two tables") {
   const auto table = issuer_table("login", "https://a");
-  const auto issuers = parse_issuer_file(table + table, "f");
+  const auto issuers = cluster::parse_issuer_file(table + table, "f");
   REQUIRE(issuers);
   REQUIRE(issuers->size() == 2);
   CHECK(issuers->back().name == "login");
@@ -39,7 +39,7 @@ TEST_CASE("issuer_file: keys come from the table, from jwks_uri, or by discovery
   const auto head
     = std::string{"[[issuer]]\nname = 'a'\nissuer = 'https://a/b/'\naudience = 'c'\n"};
   const auto url_of = [&](const std::string& rest) {
-    const auto issuers = parse_issuer_file(head + rest, "f");
+    const auto issuers = cluster::parse_issuer_file(head + rest, "f");
     REQUIRE(issuers);
     return issuers->at(0).jwks_uri;
   };

@@ -21,14 +21,14 @@ cluster::key_ring ring_of_letter(char x) {
 std::string
 started_with(const cluster::key_ring& configured, const std::string& data_dir) {
   auto keys = cluster::tls_keys{configured, [] { return std::int64_t{0}; }};
-  const auto why = use_kept_keys(keys, data_dir);
+  const auto why = cluster::use_kept_keys(keys, data_dir);
   return why ? render(why) : keys.keys()->file();
 }
 
 cluster::key_ring rotated(cluster::key_ring keys, char to, const std::string& data_dir) {
   for (auto step = 0; step < 3; ++step) {
     const auto next = *cluster::key_ring::parse(keys.next_file(std::string(32, to)));
-    REQUIRE_FALSE(keep_keys(data_dir, keys, next));
+    REQUIRE_FALSE(cluster::keep_keys(data_dir, keys, next));
     keys = next;
   }
   return keys;
@@ -47,14 +47,16 @@ TEST_CASE("kept_keys: they replace each key that the node has had, and no other"
   CHECK(started_with(ring_of_letter('x'), folder.path()) == ring_of_letter('x').file());
   CHECK(
     started_with(first, folder.path()) == third.file()); // That mistake has cost nothing.
-  const auto file = load_keys(kept_keys_file(folder.path())); // It checks the mode.
+  const auto file
+    = cluster::load_keys(cluster::kept_keys_file(folder.path())); // It checks the mode.
   REQUIRE(file);
   CHECK((*file)->keys()->file() == third.file());
 }
 
 TEST_CASE("kept_keys: a damaged file is named") {
   const auto folder = test::temporary_directory{};
-  REQUIRE_FALSE(write_key_file(kept_keys_file(folder.path()), "troupe-cluster-key:61"));
+  REQUIRE_FALSE(cluster::write_key_file(
+    cluster::kept_keys_file(folder.path()), "troupe-cluster-key:61"));
   CHECK(
     started_with(ring_of_letter('a'), folder.path()).find("KEYS is damaged")
     != std::string::npos);
@@ -92,9 +94,9 @@ TEST_CASE("own_keys: a key file in another encoding is refused as such") {
 TEST_CASE("own_keys: a replaced file keeps its mode") {
   const auto folder = test::temporary_directory{};
   const auto path = folder.path() + "/key";
-  REQUIRE_FALSE(create_key_file(path, "old"));
+  REQUIRE_FALSE(cluster::create_key_file(path, "old"));
   std::filesystem::permissions(path, std::filesystem::perms{0440});
-  REQUIRE_FALSE(replace_key_file(path, "newer"));
+  REQUIRE_FALSE(cluster::replace_key_file(path, "newer"));
   CHECK(std::filesystem::file_size(path) == 5);
   CHECK(std::filesystem::status(path).permissions() == std::filesystem::perms{0440});
 }
@@ -104,15 +106,15 @@ TEST_CASE(
   const auto folder = test::temporary_directory{};
   const auto path = folder.path() + "/key";
   const auto alias = folder.path() + "/alias";
-  REQUIRE_FALSE(create_key_file(path, "old"));
+  REQUIRE_FALSE(cluster::create_key_file(path, "old"));
   std::filesystem::create_symlink(path, alias);
-  CHECK_FALSE(check_key_file_replaceable(alias));
-  REQUIRE_FALSE(replace_key_file(alias, "newer"));
+  CHECK_FALSE(cluster::check_key_file_replaceable(alias));
+  REQUIRE_FALSE(cluster::replace_key_file(alias, "newer"));
   CHECK(std::filesystem::is_symlink(alias));
   CHECK(std::filesystem::file_size(path) == 5);
   const auto is_foreign = ::geteuid() == 0 && ::lchown(alias.c_str(), 1, 1) == 0;
-  CHECK((check_key_file_replaceable(alias) == ec::system) == is_foreign);
-  CHECK((replace_key_file(alias, "newest") == ec::system) == is_foreign);
+  CHECK((cluster::check_key_file_replaceable(alias) == ec::system) == is_foreign);
+  CHECK((cluster::replace_key_file(alias, "newest") == ec::system) == is_foreign);
   CHECK(std::filesystem::file_size(path) == (is_foreign ? 5U : 6U));
 }
 

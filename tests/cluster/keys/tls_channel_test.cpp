@@ -30,7 +30,7 @@ struct channel_pair {
         const auto is_client = from == &client;
         const auto bytes = from->take_output();
         moved = moved || !bytes.empty();
-        if (auto& why = is_client ? server_trouble : client_trouble;
+        if (auto& why = is_client ? server_failure : client_failure;
             !why && !bytes.empty())
           why = (is_client ? server : client)
                   .receive(bytes, is_client ? at_server : at_client);
@@ -42,8 +42,8 @@ struct channel_pair {
   tls_channel server;
   byte_buffer at_client;
   byte_buffer at_server;
-  error client_trouble;
-  error server_trouble;
+  error client_failure;
+  error server_failure;
 };
 
 } // namespace
@@ -84,8 +84,8 @@ TEST_CASE("tls_channel: a wrong key is refused, and both ends say why") {
     auto pair = channel_pair{key, own_key_line};
     pair.exchange();
     CHECK_FALSE(pair.server.is_open());
-    CHECK(sentence_of(pair.server_trouble).find(why) != std::string::npos);
-    CHECK(sentence_of(pair.client_trouble).find("refuses this key") != std::string::npos);
+    CHECK(sentence_of(pair.server_failure).find(why) != std::string::npos);
+    CHECK(sentence_of(pair.client_failure).find("refuses this key") != std::string::npos);
   }
 }
 
@@ -119,7 +119,7 @@ TEST_CASE("tls_channel: somebody with a certificate is not taken for a node") {
   auto pair = channel_pair{own_key_line, other_key_line};
   pair.exchange();
   CHECK_FALSE(pair.client.is_open());
-  CHECK(pair.client_trouble == ec::unauthorized);
+  CHECK(pair.client_failure == ec::unauthorized);
 }
 
 } // namespace troupe::cluster

@@ -17,5 +17,5 @@ troupe_test(RING unit
 troupe_test(RING actor
   SOURCES
     membership_actor_test.cpp
-    seed_keeper_actor_test.cpp
+    seed_store_actor_test.cpp
   DEPS troupe::actors_sim troupe::cluster_membership)

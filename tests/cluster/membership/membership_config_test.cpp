@@ -19,9 +19,9 @@ TEST_CASE("membership_config: all presets are valid") {
 TEST_CASE("membership_config: the error for a value out of range names the range") {
   auto config = membership_config{};
   config.suspicion_mult = 1;
-  auto trouble = config.validate();
-  REQUIRE(trouble == ec::invalid_config);
-  CHECK(sentence_of(trouble) == "membership.suspicion_mult is 1; allowed is 2 to 32");
+  auto failure = config.validate();
+  REQUIRE(failure == ec::invalid_config);
+  CHECK(sentence_of(failure) == "membership.suspicion_mult is 1; allowed is 2 to 32");
 }
 
 TEST_CASE("membership_config: both bounds of each key are checked") {
@@ -67,11 +67,11 @@ TEST_CASE("membership_config: both bounds of each key are checked") {
   for (const auto& row : table) {
     auto config = membership_config{};
     row.spoil(config);
-    auto trouble = config.validate();
+    auto failure = config.validate();
     CAPTURE(row.key);
-    REQUIRE(trouble == ec::invalid_config);
+    REQUIRE(failure == ec::invalid_config);
     CHECK(
-      sentence_of(trouble).starts_with("membership." + std::string{row.key} + " is "));
+      sentence_of(failure).starts_with("membership." + std::string{row.key} + " is "));
   }
 }
 

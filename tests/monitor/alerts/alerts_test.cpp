@@ -1,5 +1,5 @@
-#include "monitor/alerts/alert_book.hpp"
 #include "monitor/alerts/alert_rules.hpp"
+#include "monitor/alerts/alert_tracker.hpp"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/cluster_news.hpp"
 #include "router/http/webhook_url.hpp"
@@ -34,7 +34,7 @@ struct watched_cluster {
     return state.alerts.size();
   }
 
-  alert_book book{config()};
+  alert_tracker book{config()};
   alert_state state;
 };
 
@@ -101,10 +101,10 @@ TEST_CASE("alert_book: a new master keeps the alerts, with their ids") {
   x.check(0s, {dead_node});
   x.check(10s, {dead_node});
   const auto before = x.state;
-  x.book = alert_book{config()};
+  x.book = alert_tracker{config()};
   x.check(11s, {dead_node});
   CHECK(x.state == before);
-  x.book = alert_book{config()};
+  x.book = alert_tracker{config()};
   CHECK(x.check(20s, {}) == 1); // It has not seen for how long it is absent.
   CHECK(x.check(50s, {}) == 0);
 }
@@ -124,24 +124,24 @@ TEST_CASE("alert_book: repeats a change that could not be stored") {
 }
 
 TEST_CASE("alert_rules: finds nothing in a healthy cluster") {
-  const auto healthy = cluster_facts{
+  const auto healthy = cluster_info{
     {{1, true, {{"n1", false, 0}, {"n2", false, 9}}}},
     {},
-    {{"n1", {{"shop.Cart", 1'000, 50}, {"rare", 19, 19}}, disk_facts{1'000, 100}, {}}}};
+    {{"n1", {{"shop.Cart", 1'000, 50}, {"rare", 19, 19}}, disk_info{1'000, 100}, {}}}};
   CHECK(find_conditions(healthy, {}).empty());
 }
 
 TEST_CASE("alert_rules: finds each condition") {
-  auto facts = cluster_facts{
+  auto info = cluster_info{
     {{1, false, {{"n1", false, 0}, {"n2", true, 0}, {"n3", false, 10'001}}}},
     {"n2"},
-    {{"n1", {{"shop.Cart", 600, 30}}, disk_facts{1'000, 99}, {}},
+    {{"n1", {{"shop.Cart", 600, 30}}, disk_info{1'000, 99}, {}},
      {"n3",
       {{"shop.Cart", 400, 21}},
       {},
       {{"shop.pem", 24h}},
       {3, {{"clean", "it answered 500"}}}}}};
-  const auto found = find_conditions(facts, {});
+  const auto found = find_conditions(info, {});
   auto subjects = std::vector<std::string>{};
   for (const auto& x : found)
     subjects.push_back(std::string{to_string(x.condition)} + ": " + x.subject);
@@ -157,11 +157,11 @@ TEST_CASE("alert_rules: finds each condition") {
 }
 
 TEST_CASE("alert_rules: a database without a slave for reads raises one alert") {
-  const auto found_with = [](const std::vector<database_facts>& servers) {
-    auto facts = cluster_facts{};
+  const auto found_with = [](const std::vector<database_info>& servers) {
+    auto info = cluster_info{};
     for (const auto* name : {"n1", "n2"})
-      facts.nodes.push_back({name, {}, {}, {}, {}, servers});
-    return find_conditions(facts, {});
+      info.nodes.push_back({name, {}, {}, {}, {}, servers});
+    return find_conditions(info, {});
   };
   CHECK(found_with({{"a:1", "master"}}).empty());
   CHECK(found_with({{"a:1", "master", "g1"}, {"b:1", "master", "g2"}}).empty());
@@ -181,15 +181,15 @@ TEST_CASE("alert_rules: a database without a slave for reads raises one alert") 
 }
 
 TEST_CASE("alert_rules: the last slave that can answer reads is missed") {
-  const auto master = replica_facts{"n1", false, 0, true};
-  const auto recent = replica_facts{"n2", false, 0, false, 900ms};
-  const auto old = replica_facts{"n3", false, 0, false, 1'100ms};
-  const auto unsure = replica_facts{"n4", false, 0};
-  const auto is_found = [](std::vector<replica_facts> replicas) {
-    auto facts = cluster_facts{{{1, true, std::move(replicas)}}, {}, {}, 1s};
-    const auto found = find_conditions(facts, {});
-    facts.read_lag_max = 0s; // No client reads from slaves.
-    CHECK(find_conditions(facts, {}).empty());
+  const auto master = replica_info{"n1", false, 0, true};
+  const auto recent = replica_info{"n2", false, 0, false, 900ms};
+  const auto old = replica_info{"n3", false, 0, false, 1'100ms};
+  const auto unsure = replica_info{"n4", false, 0};
+  const auto is_found = [](std::vector<replica_info> replicas) {
+    auto info = cluster_info{{{1, true, std::move(replicas)}}, {}, {}, 1s};
+    const auto found = find_conditions(info, {});
+    info.read_lag_max = 0s; // No client reads from slaves.
+    CHECK(find_conditions(info, {}).empty());
     return found.size() == 1 && found[0].condition == alert_condition::slaves_behind
            && found[0].subject == "shard 1";
   };
@@ -244,12 +244,12 @@ TEST_CASE("alerts_wire: reads what it has written") {
 }
 
 TEST_CASE("webhook_url: reads what a webhook needs, and refuses the rest") {
-  const auto plain = webhook_url::parse("http://localhost:8080/a?b=c");
+  const auto plain = router::webhook_url::parse("http://localhost:8080/a?b=c");
   REQUIRE(plain);
   CHECK(plain->server == actors::address{"localhost", 8080});
   CHECK(plain->target == "/a?b=c");
   CHECK_FALSE(plain->is_secure);
-  const auto secure = webhook_url::parse("https://[::1]");
+  const auto secure = router::webhook_url::parse("https://[::1]");
   REQUIRE(secure);
   CHECK(secure->server == actors::address{"::1", 443});
   CHECK(secure->target == "/");
@@ -258,7 +258,7 @@ TEST_CASE("webhook_url: reads what a webhook needs, and refuses the rest") {
        {"", "localhost/a", "ftp://a/", "http:///a", "http://a:b/", "http://me:you@a/",
         "http://a/\r\nX: y", "http://a/ b"}) {
     CAPTURE(wrong);
-    CHECK(webhook_url::parse(wrong) == ec::invalid_argument);
+    CHECK(router::webhook_url::parse(wrong) == ec::invalid_argument);
   }
 }
 

@@ -1,7 +1,7 @@
-#include "actors/parts/troubles.hpp"
-#include "monitor/alerts/alert_book.hpp"
+#include "actors/parts/alerts.hpp"
 #include "monitor/alerts/alert_gauges.hpp"
 #include "monitor/alerts/alert_rules.hpp"
+#include "monitor/alerts/alert_tracker.hpp"
 #include "monitor/alerts/alerts.pb.h"
 #include "monitor/alerts/alerts_wire.hpp"
 #include "monitor/alerts/own_alerts.hpp"
@@ -23,7 +23,7 @@ finding wrong_clock() {
 struct lone_node {
   std::vector<notice> look(duration at) {
     auto out = core.look(in, time_point{1h + at}, wall_point{1h + at});
-    prompts = out.has_new_trouble;
+    prompts = out.has_new_failure;
     return std::move(out.notices);
   }
 
@@ -115,11 +115,11 @@ TEST_CASE_FIXTURE(
   CHECK(look(0s).empty());
   const auto raised = look(5s);
   REQUIRE(raised.size() == 2);
-  auto facts = cluster_facts{};
-  facts.nodes.resize(2);
-  facts.nodes[0].troubles = {wrong_clock()};
-  facts.nodes[1].troubles = core.troubles();
-  const auto state = alert_book{{}}.checked({}, find_conditions(facts, {}), {}, {});
+  auto info = cluster_info{};
+  info.nodes.resize(2);
+  info.nodes[0].troubles = {wrong_clock()};
+  info.nodes[1].troubles = core.troubles();
+  const auto state = alert_tracker{{}}.checked({}, find_conditions(info, {}), {}, {});
   REQUIRE(state.alerts.size() == 1);
   CHECK(state.alerts[0].id == raised[1].about.id);
   CHECK(state.notices.empty());

@@ -87,7 +87,7 @@ TEST_CASE("alert_repeater: other nodes stand in during an outage, and end what i
 
 TEST_CASE("webhook_file: headers are the same however the file was saved") {
   const auto wanted
-    = webhook_headers{{"Authorization", "Bearer a:b"}, {"X-Team", "shop"}};
+    = router::webhook_headers{{"Authorization", "Bearer a:b"}, {"X-Team", "shop"}};
   for (const auto* text :
        {"Authorization: Bearer a:b\nX-Team: shop",
         "\xEF\xBB\xBF"
@@ -114,7 +114,7 @@ TEST_CASE("webhook_file: an error names the line, and nothing of it") {
 
 TEST_CASE("webhook_url: a user and password become a header") {
   const auto header_of = [](const char* text) {
-    const auto url = webhook_url::parse_secret(text);
+    const auto url = router::webhook_url::parse_secret(text);
     REQUIRE(url);
     CHECK(url->server == actors::address{"a", 80});
     return url->authorization;

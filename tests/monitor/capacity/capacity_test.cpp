@@ -118,17 +118,17 @@ TEST_CASE("capacity_probe: says why a probe is impossible") {
 }
 
 TEST_CASE("raised_weight: reads what it has written") {
-  const auto x = raised_weight{"shop.Cart", "n1", 400, wall_point{5s}};
-  const auto read = read_raised_weight(to_string(x));
+  const auto x = router::raised_weight{"shop.Cart", "n1", 400, wall_point{5s}};
+  const auto read = router::read_raised_weight(to_string(x));
   REQUIRE(read);
   CHECK(*read == x);
-  CHECK(read_raised_weight("shop.Cart n1") == ec::malformed);
+  CHECK(router::read_raised_weight("shop.Cart n1") == ec::malformed);
 }
 
 TEST_CASE("raised_weights: end by themselves, and leave what people have set") {
   auto set = registry::provider_controls{};
   set.set("n1", "shop.Cart", {registry::admin_mode::ready, 50});
-  auto raised = raised_weights{};
+  auto raised = router::raised_weights{};
   raised.set(
     {"shop.Cart", "n1", 400, wall_point{1h + 30s}}, time_point{10s}, wall_point{1h});
   const auto weight_at = [&](duration at) {

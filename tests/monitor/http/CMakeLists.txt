@@ -4,7 +4,7 @@ troupe_test(RING unit
     changed_value_test.cpp
     client_fields_test.cpp
     port_config_test.cpp
-    watch_book_test.cpp
+    watch_registry_test.cpp
   DEPS troupe::monitor_http)
 
 troupe_test(RING actor

@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 using actors::key_role;
 
 template <class Query>
-void reply(const parts::asked&, const Query&, const parts::answer<Query>& to) {
+void reply(const parts::rpc_context&, const Query&, const parts::answer<Query>& to) {
   to({});
 }
 
@@ -30,16 +30,17 @@ void reply(const parts::asked&, const Query&, const parts::answer<Query>& to) {
 class api_fixture {
 public:
   api_fixture() {
-    const auto show = [](const parts::asked&, const parts::invocation& x, auto done) {
-      auto json = std::string{"["};
-      for (const auto& word : x.arguments)
-        json += parts::json_text(word) + ",";
-      done(parts::shown{json + parts::json_text(x.value_of("--minutes")) + "]", {}});
-      return error{};
-    };
+    const auto show
+      = [](const parts::rpc_context&, const parts::invocation& x, auto done) {
+          auto json = std::string{"["};
+          for (const auto& word : x.arguments)
+            json += parts::json_text(word) + ",";
+          done(parts::shown{json + parts::json_text(x.value_of("--minutes")) + "]", {}});
+          return error{};
+        };
     // A question that viewers may ask, or one that they may not.
     const auto change
-      = [](const parts::asked& in, const parts::invocation& x, auto done) {
+      = [](const parts::rpc_context& in, const parts::invocation& x, auto done) {
           const auto told = [done, user = x.user](const auto& reply) {
             if (reply)
               done(parts::shown{parts::json_text(user), {}});
@@ -69,9 +70,9 @@ public:
        .effect = parts::command_effect::node,
        .ends_node = true,
        .run = [](const auto&, const auto&, auto) { return error{}; }}};
-    auto questions = parts::shell_questions(std::move(commands), {});
+    auto questions = parts::shell_rpcs(std::move(commands), {});
     questions.push_back(
-      parts::seeing(parts::answering(reply<cluster::v1::MembersQuery>)));
+      parts::for_viewers(parts::answering(reply<cluster::v1::MembersQuery>)));
     questions.push_back(parts::answering(reply<v1::StatsQuery>));
     node.context = context;
     const auto admin = system.spawn(parts::make_admin, &node, questions);
@@ -85,8 +86,9 @@ public:
   std::pair<unsigned, std::string>
   ask(api_request what, const actors::peer_proof& who = {}) {
     auto result = api_answer{};
-    system.self()->send(
-      api, api_order{std::move(what), who, [&](api_answer x) { result = std::move(x); }});
+    system.self()->send(api, api_command{std::move(what), who, [&](api_answer x) {
+                                           result = std::move(x);
+                                         }});
     system.advance(1s);
     return {result.status, body_of(result)};
   }
@@ -183,7 +185,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(api_fixture, "api_actor: its end ends the requests in progress") {
-  auto order = api_order{*read_api_request("end"), {}, {}};
+  auto order = api_command{*read_api_request("end"), {}, {}};
   order.what.may_change = true;
   auto answers = std::vector<unsigned>{};
   order.done = [&](const api_answer& x) { answers.push_back(x.status); };

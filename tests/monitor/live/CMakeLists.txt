@@ -1,5 +1,5 @@
 troupe_test(RING unit
-  SOURCES live_book_test.cpp
+  SOURCES live_history_test.cpp
   DEPS troupe::monitor_live)
 
 troupe_test(RING actor

@@ -88,13 +88,14 @@ TEST_CASE("entry_restore: revocations are merged, unless one is added meanwhile"
 }
 
 TEST_CASE("entry_restore: a restored SQL group has no master yet") {
-  auto roles = sql_published_roles{};
-  roles.what = sql_published_roles::state::serving;
+  auto roles = sql::published_roles{};
+  roles.what = sql::published_roles::state::serving;
   roles.master = roles.servers.emplace_back(actors::address{"db", 3306});
-  const auto key = sql_roles_key("g1");
-  CHECK(read_sql_roles(print_sql_roles(roles))->master);
+  const auto key = sql::roles_key("g1");
+  CHECK(sql::read_sql_roles(sql::print_sql_roles(roles))->master);
   CHECK_FALSE(
-    read_sql_roles(after_restore({{key, print_sql_roles(roles)}}, {}).at(key))->master);
+    sql::read_sql_roles(after_restore({{key, sql::print_sql_roles(roles)}}, {}).at(key))
+      ->master);
 }
 
 TEST_CASE("entry_restore: the cluster keeps what it knows of SQL servers") {

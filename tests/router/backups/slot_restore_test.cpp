@@ -110,8 +110,8 @@ struct restored_slot {
 } // namespace
 
 TEST_CASE_FIXTURE(restored_slot, "slot_restore: a database is replaced as a whole") {
-  REQUIRE(database_in(slot{1}) != 0);
-  const auto prefix = std::string{database_row_prefix};
+  REQUIRE(redis::database_in(slot{1}) != 0);
+  const auto prefix = std::string{redis::database_row_prefix};
   present.put_hash(prefix + "later", 1, "mail");
   present.put(space::keys, "spread", "stays");
 
@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(restored_slot, "slot_restore: a database is replaced as a whol
 
 TEST_CASE_FIXTURE(restored_slot, "slot_restore: refuses a list below format level 4") {
   backup.put(space::keys, "a", "1");
-  backup.all[{space::keys, "jobs"}] = {small_list_row, 0, 0, "x"};
+  backup.all[{space::keys, "jobs"}] = {redis::small_list_row, 0, 0, "x"};
   auto write_count = 0;
   const auto count = restore_slot(
     {.in = slot{1}, .backup = &backup, .present = &present, .format = 3},
@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   restored_slot, "slot_restore: a small hash is a family below its format level") {
-  const auto small = row{small_hash_row, 0, 99, "\001a\001x\001b\001y"};
+  const auto small = row{redis::small_hash_row, 0, 99, "\001a\001x\001b\001y"};
   backup.all[{space::keys, "ann"}] = backup.all[{space::keys, "eve"}] = small;
   backup.put_hash("bob", 7, "card");
   present.put_hash("ann", 1, "phone");
@@ -171,8 +171,8 @@ TEST_CASE_FIXTURE(
   CHECK(present.family_of("eve") == family(4));
   CHECK(present.last() == family(4));
   CHECK(present.all.at({space::keys, "eve"}).expire_at_ms == 99);
-  auto live = live_rows{present, slot{1}, 0};
-  const auto hash = stored_hash{live, "eve"};
+  auto live = redis::live_rows{present, slot{1}, 0};
+  const auto hash = redis::stored_hash{live, "eve"};
   CHECK(hash.all_names() == std::vector<std::string_view>{"a", "b"});
   CHECK(hash.find("b") == "y");
   format = 3;

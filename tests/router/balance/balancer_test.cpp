@@ -54,12 +54,12 @@ TEST_CASE("balancer: an unknown name is refused with those that there are") {
 }
 
 TEST_CASE("balancer: an app can add its own") {
-  add_balancer("last", [](const std::vector<target_facts>& from, std::uint64_t /*key*/) {
+  add_balancer("last", [](const std::vector<target_info>& from, std::uint64_t /*key*/) {
     return from.size() - 1;
   });
   auto x = balance_fixture{{100, 100, 100}};
   CHECK(x.picks("last", 3) == "ccc");
-  add_balancer("last", [](const std::vector<target_facts>& from, std::uint64_t /*key*/) {
+  add_balancer("last", [](const std::vector<target_info>& from, std::uint64_t /*key*/) {
     return from.size(); // Is no index: any target will do.
   });
   CHECK(x.picks("last", 3).size() == 3);

@@ -81,7 +81,7 @@ struct batch_fixture {
     const auto load = std::make_shared<target_load>(
       std::make_shared<target_group>(balance_config{}, health_config{}), ramp{});
     auto result = std::make_shared<service_routes>();
-    result->choices = std::make_shared<const choice_table>(route_facts{
+    result->choices = std::make_shared<const choice_table>(route_info{
       .service = service,
       .providers = {{.name = "n2", .who = {}, .load = load}},
       .retries = std::make_shared<retry_budget>(retry_budget_config{})});

@@ -34,7 +34,7 @@ struct cast {
   }
 
   [[nodiscard]] choice_table_ptr table(std::vector<route_provider> providers) const {
-    return std::make_shared<const choice_table>(route_facts{
+    return std::make_shared<const choice_table>(route_info{
       .service = "demo",
       .providers = std::move(providers),
       .settings = {settings, {}},

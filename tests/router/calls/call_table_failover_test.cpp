@@ -52,13 +52,13 @@ TEST_CASE("call_table: a lost provider fails over idempotent calls alone") {
 TEST_CASE(
   "call_table: calls of an entity go where its state is, and are always repeated") {
   const auto x = cast{5};
-  auto facts = route_facts{
+  auto info = route_info{
     .service = "demo",
     .entity_field = 1,
     .retries = std::make_shared<retry_budget>(retry_budget_config{})};
   for (auto i = std::size_t{0}; i < 5; ++i)
-    facts.providers.push_back(x.provider(i));
-  auto calls = subject{{}, std::make_shared<const choice_table>(std::move(facts))};
+    info.providers.push_back(x.provider(i));
+  auto calls = subject{{}, std::make_shared<const choice_table>(std::move(info))};
   auto request = request_of(false);
   request.content = "\x0a\x01x"; // Field 1 is "x".
   const auto place = calls.call(request).sends.at(0).provider;
@@ -79,16 +79,16 @@ namespace {
 /// The first `trimming_count` providers know `answered_below`.
 choice_table_ptr
 entity_routes(const cast& x, std::size_t trimming_count, std::size_t count) {
-  auto facts = route_facts{
+  auto info = route_info{
     .service = "demo",
     .entity_field = 1,
     .settings = {x.settings, {}},
     .retries = std::make_shared<retry_budget>(retry_budget_config{})};
   for (auto i = std::size_t{0}; i < count; ++i) {
-    facts.providers.push_back(x.provider(i));
-    facts.providers.back().trims_replies = i < trimming_count;
+    info.providers.push_back(x.provider(i));
+    info.providers.back().trims_replies = i < trimming_count;
   }
-  return std::make_shared<const choice_table>(std::move(facts));
+  return std::make_shared<const choice_table>(std::move(info));
 }
 
 } // namespace
@@ -184,7 +184,7 @@ TEST_CASE("call_table: attempts are bounded by retry_count, and failfast makes o
 
 TEST_CASE("call_table: retries of refused calls have a budget, those of lost ones not") {
   const auto x = cast{2};
-  const auto routes = std::make_shared<const choice_table>(route_facts{
+  const auto routes = std::make_shared<const choice_table>(route_info{
     .service = "demo",
     .providers = {x.provider(0), x.provider(1)},
     .retries

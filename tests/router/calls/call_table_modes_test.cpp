@@ -98,15 +98,15 @@ TEST_CASE(
   "call_table: a broadcast reaches others when the preferred ones take no calls") {
   auto x = cast{2};
   x.settings.mode = cluster_mode::broadcast;
-  auto facts = route_facts{
+  auto info = route_info{
     .service = "demo",
     .providers = {x.provider(0, 0), x.provider(1)}, // The first one is drained.
     .rules = {{.name = "near", .what = *parse_condition("=> node=n1")}},
     .settings = {x.settings, {}},
     .retries = std::make_shared<retry_budget>(retry_budget_config{})};
-  for (auto& each : facts.providers)
+  for (auto& each : info.providers)
     each.who.node = each.name;
-  auto calls = subject{{}, std::make_shared<const choice_table>(std::move(facts))};
+  auto calls = subject{{}, std::make_shared<const choice_table>(std::move(info))};
   const auto out = calls.call(request_of(true));
   REQUIRE(out.sends.size() == 1);
   CHECK(out.sends[0].provider == 1);
@@ -247,7 +247,7 @@ TEST_CASE("call_table: the outbox does not use up the calls of its node") {
   settings.caller_calls_max = 1;
   auto calls = subject{
     {},
-    std::make_shared<const choice_table>(route_facts{
+    std::make_shared<const choice_table>(route_info{
       .service = "demo",
       .providers = {x.provider(0)},
       .settings = {settings, {}},
@@ -264,15 +264,15 @@ TEST_CASE("call_table: the outbox does not use up the calls of its node") {
 
 TEST_CASE("call_table: rules use the routable fields of requests") {
   const auto x = cast{2};
-  auto facts = route_facts{
+  auto info = route_info{
     .service = "demo",
     .providers = {x.provider(0), x.provider(1)},
     .rules = {{.name = "vip", .what = *parse_condition("request.user=ann => node=n2")}},
     .routable = {{"M", "user", 1, registry::field_kind::text}},
     .retries = std::make_shared<retry_budget>(retry_budget_config{})};
-  for (auto& each : facts.providers)
+  for (auto& each : info.providers)
     each.who.node = each.name;
-  auto calls = subject{{}, std::make_shared<const choice_table>(std::move(facts))};
+  auto calls = subject{{}, std::make_shared<const choice_table>(std::move(info))};
   auto request = request_of(true);
   request.content = "\x0a\x03"
                     "ann";

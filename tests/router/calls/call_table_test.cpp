@@ -120,7 +120,7 @@ TEST_CASE("call_table: a rule that blocks a call ends it at once") {
     = routing_rule{.name = "closed", .what = *parse_condition("method=M =>")};
   auto calls = subject{
     {},
-    std::make_shared<const choice_table>(route_facts{
+    std::make_shared<const choice_table>(route_info{
       .service = "demo",
       .providers = {x.provider(0)},
       .rules = {rule},

@@ -71,7 +71,7 @@ struct external_calls_fixture {
         return {
           [=](const watch_routes& x) {
             auto routes = service_routes{};
-            routes.choices = std::make_shared<const choice_table>(route_facts{
+            routes.choices = std::make_shared<const choice_table>(route_info{
               .service = x.service,
               .providers = {{.name = "n1", .who = {}, .load = load}},
               .settings = {{.deadline = 3s}, {}},
@@ -93,7 +93,7 @@ struct external_calls_fixture {
     auto result = std::optional<external_answer>{};
     caf::anon_send(
       subject,
-      external_order{std::move(what), [&](const external_answer& x) { result = x; }});
+      external_request{std::move(what), [&](const external_answer& x) { result = x; }});
     system.settle();
     REQUIRE(result);
     return *result;
@@ -151,7 +151,7 @@ TEST_CASE_FIXTURE(
   auto result = std::optional<external_answer>{};
   const auto ticket = uuid{1, 2};
   caf::anon_send(
-    subject, external_order{
+    subject, external_request{
                {.service = "old.Shop",
                 .method = "Buy",
                 .content = {},

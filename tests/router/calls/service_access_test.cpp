@@ -48,7 +48,7 @@ struct access_fixture {
             if (x.service == guarded_service)
               return;
             auto next = service_routes{};
-            next.choices = std::make_shared<const choice_table>(route_facts{
+            next.choices = std::make_shared<const choice_table>(route_info{
               .service = x.service,
               .providers = {{.name = "n1", .who = {}, .load = load}},
               .retries = retries});
@@ -111,7 +111,7 @@ struct access_fixture {
 
   void admit(std::vector<std::string> callers, std::vector<std::string> methods = {}) {
     auto next = service_routes{};
-    next.choices = std::make_shared<const choice_table>(route_facts{
+    next.choices = std::make_shared<const choice_table>(route_info{
       .service = guarded_service,
       .rules
       = {{.name = "some", .what = access_rule{std::move(callers), std::move(methods)}}},

@@ -69,7 +69,7 @@ struct limits_fixture {
     auto changes = settings_changes{};
     REQUIRE_FALSE(changes.set(limited_service, assignment));
     auto routes = std::make_shared<service_routes>();
-    routes->choices = std::make_shared<const choice_table>(route_facts{
+    routes->choices = std::make_shared<const choice_table>(route_info{
       .service = limited_service,
       .rules = std::move(rules),
       .settings = changes.of(limited_service, {}),

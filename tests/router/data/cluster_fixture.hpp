@@ -40,7 +40,7 @@ struct cluster_fixture {
     {node_of(4), reachable_node("n4", "[::1]", 4)},
   };
 
-  [[nodiscard]] router::cluster_view
+  [[nodiscard]] router::redis::cluster_view
   seen_by(std::uint64_t number, std::uint32_t slave_port_offset = 0) const {
     auto map = std::make_shared<const router::data_map>(
       1, storage::slot_map{ranges}, shards, nodes);

@@ -250,11 +250,11 @@ TEST_CASE(
 TEST_CASE("data_map_builder: what does not parse is named and ignored") {
   auto x = data_map_builder_fixture{};
   auto before = x.builder.build();
-  auto trouble
+  auto failure
     = x.builder.configs(push({config("slots", "?"), config("placement/1", "?")}));
-  REQUIRE(trouble.size() == 2);
-  CHECK(trouble[0] == ec::malformed);
-  CHECK(render(trouble[0]).find("slots") != std::string::npos);
+  REQUIRE(failure.size() == 2);
+  CHECK(failure[0] == ec::malformed);
+  CHECK(render(failure[0]).find("slots") != std::string::npos);
   auto bad = role(s1, 9, n1);
   bad.entry.value = bytes("?");
   CHECK(x.builder.roles(push({bad})).size() == 1);

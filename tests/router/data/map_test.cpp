@@ -48,7 +48,7 @@ TEST_CASE("data_map: the master of a shard is its route's, where there is one") 
 }
 
 TEST_CASE("entity_master: an entity is at the master of its shard, if shards suffice") {
-  const auto in = key_slot("x");
+  const auto in = storage::key_slot("x");
   const auto shards = std::map<shard_id, shard_route>{
     {shard_id{0}, {epoch{4}, node1, {node1}}}, {shard_id{1}, {epoch{4}, node1, {node1}}}};
   const auto map = data_map{

@@ -54,7 +54,7 @@ private:
   [[nodiscard]] std::string reply_to(const data_read_request& x) const {
     const auto& what = std::get<storage::command>(x.what);
     if (!knows_scans)
-      return string_evaluator{{}}.query(what, x.in, *this, 0).value();
+      return redis::string_evaluator{{}}.query(what, x.in, *this, 0).value();
     auto job = storage::scan_job{storage::decode_scan(what).value(), x.in};
     const auto end = static_cast<std::uint16_t>((x.in.value() / 1'000 + 1) * 1'000);
     job.end.in = std::min(slot{end}, job.what.last.next());
@@ -150,7 +150,7 @@ TEST_CASE("row listing: a damaged cursor, a foreign one and a count of 0 are ref
 }
 
 TEST_CASE("row listing: a master that takes a scan for a Redis command causes an error") {
-  CHECK(find_data_command(command_id{0}) == nullptr);
+  CHECK(redis::find_data_command(redis::command_id{0}) == nullptr);
   auto shards = listed_shards{};
   shards.knows_scans = false;
   const auto page = shards.page_of({});

@@ -25,7 +25,7 @@ storage::record_ptr record_of(std::uint64_t seq, storage::record_payload payload
     storage::record{{epoch{1}, lsn{seq}}, std::move(payload)});
 }
 
-storage::record_ptr trim(const session_book::statement& x, std::uint64_t seq) {
+storage::record_ptr trim(const session_table::statement& x, std::uint64_t seq) {
   return record_of(seq, x.what);
 }
 
@@ -103,7 +103,7 @@ TEST_CASE("write_session: in random orders the oldest unended is right") {
 }
 
 TEST_CASE("session_book: names are dense and never used again") {
-  auto book = session_book{own_node, current};
+  auto book = session_table{own_node, current};
   auto first = book.open();
   CHECK(first == storage::client_id{own_node, current, 1});
   book.close(first);
@@ -112,7 +112,7 @@ TEST_CASE("session_book: names are dense and never used again") {
 }
 
 TEST_CASE("session_book: the first statement ends the incarnations before") {
-  auto book = session_book{own_node, current};
+  auto book = session_table{own_node, current};
   CHECK(book.version() == 1);
   auto stated = book.state();
   CHECK(stated.version == 1);
@@ -124,7 +124,7 @@ TEST_CASE("session_book: the first statement ends the incarnations before") {
 }
 
 TEST_CASE("session_book: its version grows with a close, not with a repeat of it") {
-  auto book = session_book{own_node, current};
+  auto book = session_table{own_node, current};
   auto x = book.open();
   CHECK(book.version() == 1);
   book.close(x);
@@ -135,7 +135,7 @@ TEST_CASE("session_book: its version grows with a close, not with a repeat of it
 TEST_CASE("session_book: masters that hear its statements keep rows of open sessions "
           "alone") {
   auto random = random_source{11};
-  auto book = session_book{own_node, current};
+  auto book = session_table{own_node, current};
   auto table = storage::dedup_table{};
   auto open = std::vector<storage::client_id>{};
   for (auto seq = std::uint64_t{1}; seq < 2'000; seq += 2) {
@@ -156,7 +156,7 @@ TEST_CASE("session_book: masters that hear its statements keep rows of open sess
 
 TEST_CASE("session_book: a repeated statement is the same, and new sessions are not "
           "closed by it") {
-  auto book = session_book{own_node, current};
+  auto book = session_table{own_node, current};
   auto first = book.open();
   auto second = book.open();
   book.close(second);

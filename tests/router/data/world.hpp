@@ -61,7 +61,7 @@ public:
 
   /// Ends the router while what it works with is there.
   ~data_world() {
-    board.clear();
+    locator.clear();
     end(router);
   }
 
@@ -98,8 +98,8 @@ public:
 
   deterministic_system system;
   test_context context{system};
-  router::data_board board;
-  router::session_book sessions{n1, incarnation{1}};
+  router::snapshot_cell locator;
+  router::session_table sessions{n1, incarnation{1}};
   std::size_t refers = 0;      ///< References that were asked for.
   std::vector<node_id> pinned; ///< Links.
   router::data_router_environment environment;

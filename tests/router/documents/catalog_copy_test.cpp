@@ -33,15 +33,15 @@ push_of(const std::vector<storage::catalog_entry>& all, bool removed = false) {
   return {{}, {}, 1, false, changes};
 }
 
-catalog_copy restarted_with(const std::vector<storage::catalog_entry>& all) {
-  auto before = catalog_copy{};
+router::catalog_copy restarted_with(const std::vector<storage::catalog_entry>& all) {
+  auto before = router::catalog_copy{};
   before.catalog_read(all, 20);
-  return catalog_copy::decode(before.encode()).value();
+  return router::catalog_copy::decode(before.encode()).value();
 }
 
-std::string routes_in(const catalog_copy& x) {
+std::string routes_in(const router::catalog_copy& x) {
   const auto& head = x.entries().at("front").value;
-  const auto text = whole_document(head, pieces_in(x.entries(), head));
+  const auto text = router::whole_document(head, router::pieces_in(x.entries(), head));
   return text ? *text : "incomplete";
 }
 
@@ -50,7 +50,8 @@ std::string routes_in(const catalog_copy& x) {
 TEST_CASE(
   "catalog_copy: routes in pieces stay whole through a restart during a restore") {
   const auto entries_of = [](const char* text, std::uint64_t version) {
-    const auto cut = cut_into_pieces("front", *packed_document(text), 1, {});
+    const auto cut
+      = router::cut_into_pieces("front", *router::packed_document(text), 1, {});
     return std::vector<storage::catalog_entry>{
       {"front", cut.head, version}, {cut.pieces[0].key, cut.pieces[0].value, version}};
   };
@@ -59,7 +60,7 @@ TEST_CASE(
     auto x = restarted_with(catalog);
     catalog[first] = entries_of("restored", 30)[first];
     x.pushed(push_of(catalog));
-    x = catalog_copy::decode(x.encode()).value();
+    x = router::catalog_copy::decode(x.encode()).value();
     CHECK(routes_in(x) == "present");
     x.catalog_read(catalog, 30);
     CHECK(routes_in(x) == "present");
@@ -72,15 +73,15 @@ TEST_CASE(
 }
 
 TEST_CASE("catalog_copy: the stored sample has routes in pieces") {
-  const auto stored
-    = read_text("the sample", troupe::test::source_path("tests/data/catalog-copy"));
-  const auto x = catalog_copy::decode(stored.value()).value();
-  CHECK(keys_of_pieces(x.entries().at("front").value).size() == 2);
+  const auto stored = actors::read_text(
+    "the sample", troupe::test::source_path("tests/data/catalog-copy"));
+  const auto x = router::catalog_copy::decode(stored.value()).value();
+  CHECK(router::keys_of_pieces(x.entries().at("front").value).size() == 2);
   CHECK(routes_in(x).ends_with("text = \"the last route\"}]\n"));
 }
 
 TEST_CASE("catalog_copy: the registry alone does not make it known") {
-  auto x = catalog_copy{};
+  auto x = router::catalog_copy{};
   x.pushed(push_of({open_site}));
   CHECK_FALSE(x.is_known());
   CHECK(x.entries().empty());
@@ -91,10 +92,10 @@ TEST_CASE("catalog_copy: a replica that is behind changes nothing") {
   x.pushed(push_of({open_site}));
   CHECK(
     x.entries()
-    == copied_entries{{"front", closed_site}, {certificate.key, certificate}});
+    == router::copied_entries{{"front", closed_site}, {certificate.key, certificate}});
   CHECK_FALSE(x.take_change());
   x.pushed(push_of({{"front", "restored", 30}}));
-  CHECK(x.entries() == copied_entries{{"front", {"front", "restored", 30}}});
+  CHECK(x.entries() == router::copied_entries{{"front", {"front", "restored", 30}}});
   CHECK(x.take_change());
 }
 
@@ -102,7 +103,7 @@ TEST_CASE("catalog_copy: a deleted entry does not return after a restart") {
   auto x = restarted_with({certificate});
   x.pushed(push_of({certificate}));
   x.pushed(push_of({certificate}, true));
-  x = catalog_copy::decode(x.encode()).value();
+  x = router::catalog_copy::decode(x.encode()).value();
   x.pushed(push_of({certificate}));
   x.pushed(push_of({certificate}));
   x.catalog_read({}, 13);
@@ -112,7 +113,7 @@ TEST_CASE("catalog_copy: a deleted entry does not return after a restart") {
 TEST_CASE("catalog_copy: only a read shows that rules do not exist") {
   auto x = restarted_with({closed_site});
   x.pushed(push_of({{"slots", "", 15}}));
-  CHECK(x.entries() == copied_entries{{"front", closed_site}});
+  CHECK(x.entries() == router::copied_entries{{"front", closed_site}});
   x.catalog_read({}, 15);
   CHECK(x.entries().empty());
 }
@@ -137,8 +138,8 @@ TEST_CASE("catalog_copy: a file that is cut or changed is refused") {
   for (std::size_t i = 0; i < file.size(); ++i) {
     auto changed = file;
     changed[i] ^= 1;
-    CHECK_FALSE(catalog_copy::decode(changed));
-    CHECK_FALSE(catalog_copy::decode(file.substr(0, i)));
+    CHECK_FALSE(router::catalog_copy::decode(changed));
+    CHECK_FALSE(router::catalog_copy::decode(file.substr(0, i)));
   }
 }
 

@@ -16,7 +16,7 @@ namespace {
 
 std::string marked(std::string_view before, std::string_view after) {
   auto result = std::string{};
-  for (const auto& x : diff_of(before, after, 1))
+  for (const auto& x : router::diff_of(before, after, 1))
     result += std::string{" -+"}[static_cast<std::size_t>(x.what)] + x.text + "|";
   return result;
 }
@@ -66,12 +66,13 @@ std::size_t checked_changes(const numbered_lines& before, const numbered_lines& 
   auto old_text = std::string{};
   auto new_text = std::string{};
   auto result = std::size_t{0};
-  for (const auto& x : diff_of(text_with(before), text_with(after), all_context)) {
-    if (x.what != diff_line::kind::added)
+  for (const auto& x :
+       router::diff_of(text_with(before), text_with(after), all_context)) {
+    if (x.what != router::diff_line::kind::added)
       old_text += x.text + "\n";
-    if (x.what != diff_line::kind::removed)
+    if (x.what != router::diff_line::kind::removed)
       new_text += x.text + "\n";
-    result += x.what == diff_line::kind::same ? 0 : 1;
+    result += x.what == router::diff_line::kind::same ? 0 : 1;
   }
   CHECK((old_text == text_with(before)));
   CHECK((new_text == text_with(after)));
@@ -79,21 +80,22 @@ std::size_t checked_changes(const numbered_lines& before, const numbered_lines& 
 }
 
 /// The diff by its definition: the fewest changes, early matches, and removals first.
-std::vector<diff_line> diff_by_table(const numbered_lines& a, const numbered_lines& b) {
+std::vector<router::diff_line>
+diff_by_table(const numbered_lines& a, const numbered_lines& b) {
   auto common = std::vector(a.size() + 1, std::vector<int>(b.size() + 1));
   for (auto i = a.size(); i-- > 0;)
     for (auto k = b.size(); k-- > 0;)
       common[i][k] = a[i] == b[k] ? common[i + 1][k + 1] + 1
                                   : std::max(common[i + 1][k], common[i][k + 1]);
-  auto result = std::vector<diff_line>{};
+  auto result = std::vector<router::diff_line>{};
   for (std::size_t i = 0, k = 0; i < a.size() || k < b.size();)
     if (i < a.size() && k < b.size() && a[i] == b[k]) {
-      result.push_back({diff_line::kind::same, std::to_string(a[i++])});
+      result.push_back({router::diff_line::kind::same, std::to_string(a[i++])});
       ++k;
     } else if (k == b.size() || (i < a.size() && common[i + 1][k] >= common[i][k + 1])) {
-      result.push_back({diff_line::kind::removed, std::to_string(a[i++])});
+      result.push_back({router::diff_line::kind::removed, std::to_string(a[i++])});
     } else {
-      result.push_back({diff_line::kind::added, std::to_string(b[k++])});
+      result.push_back({router::diff_line::kind::added, std::to_string(b[k++])});
     }
   return result;
 }
@@ -106,8 +108,9 @@ TEST_CASE("line_diff: ordinary texts have the fewest changes, removals first") {
     const auto before = random_lines(random, random.below(30), kinds);
     const auto after = random_lines(random, random.below(30), kinds);
     const auto wanted
-      = before == after ? std::vector<diff_line>{} : diff_by_table(before, after);
-    REQUIRE((diff_of(text_with(before), text_with(after), all_context) == wanted));
+      = before == after ? std::vector<router::diff_line>{} : diff_by_table(before, after);
+    REQUIRE(
+      (router::diff_of(text_with(before), text_with(after), all_context) == wanted));
   }
 }
 

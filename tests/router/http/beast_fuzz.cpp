@@ -55,18 +55,18 @@ template <bool IsRequest>
 class beast_reader final : public http::basic_parser<IsRequest> {
 public:
   reading result;
-  error_code trouble;
+  error_code failure;
   bool has_head = false;
 
   explicit beast_reader(string_view input) {
     this->eager(true);
     this->body_limit(UINT64_MAX);
-    while (!this->is_done() && !trouble && result.bytes < input.size()) {
+    while (!this->is_done() && !failure && result.bytes < input.size()) {
       const auto rest = input.substr(result.bytes);
-      result.bytes += this->put(boost::asio::buffer(rest.data(), rest.size()), trouble);
+      result.bytes += this->put(boost::asio::buffer(rest.data(), rest.size()), failure);
     }
-    if (!trouble && has_head && !this->is_done())
-      this->put_eof(trouble);
+    if (!failure && has_head && !this->is_done())
+      this->put_eof(failure);
   }
 
 private:
@@ -161,16 +161,16 @@ bool concerns_dropped_text(const error_code& x, bool has_head, string_view input
 template <bool IsRequest>
 void compare(reading ours, string_view input, string_view strict) {
   const auto beast = beast_reader<IsRequest>{strict};
-  if (concerns_dropped_text(beast.trouble, beast.has_head, input))
+  if (concerns_dropped_text(beast.failure, beast.has_head, input))
     return;
   // Beast knows no version above 1.1.
-  if (beast.trouble == http::error::bad_version) {
+  if (beast.failure == http::error::bad_version) {
     const auto line = strict.substr(0, strict.find('\r'));
     const auto version = line.substr(IsRequest ? line.size() - 8 : 0, 8);
     if (version >= "HTTP/1.2" && version <= "HTTP/1.9")
       return;
   }
-  expect(!beast.trouble, input, "only we accept it: " + beast.trouble.message());
+  expect(!beast.failure, input, "only we accept it: " + beast.failure.message());
   ours.bytes = ours.bytes + strict.size() - input.size();
   const auto text_of = [](const reading& x) {
     return x.head + x.body + "\nends at " + std::to_string(x.bytes) + "\n";

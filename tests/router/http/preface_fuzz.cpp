@@ -99,12 +99,12 @@ std::string client_hello() {
 }
 
 void check_tls(
-  const std::shared_ptr<const tls_certificates>& keys, const std::string& hello,
+  const std::shared_ptr<const actors::tls_certificates>& keys, const std::string& hello,
   random_source& random) {
   auto ends = std::array{-1, -1};
   ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data());
   {
-    auto session = tls_session{keys, ends[0]};
+    auto session = actors::tls_session{keys, ends[0]};
     const auto tail = damaged(hello, parts, random);
     const auto input = damaged(hello, parts, random) + tail;
     const auto sent = ::send(ends[1], input.data(), input.size(), MSG_NOSIGNAL);
@@ -126,7 +126,7 @@ int main(int count, char** arguments) {
   using namespace troupe::router;
   const auto keys = [] {
     const auto file = test::certificate_file{};
-    return tls_certificates::load({file.path()});
+    return troupe::actors::tls_certificates::load({file.path()});
   }();
   if (!keys)
     return 1;

@@ -91,9 +91,9 @@ private:
     offset_
       = with_faults_ ? random_.between(duration{-5min}, duration{5min}) : duration{};
     changes_.clear();
-    jobs_.emplace(
-      mastership{&config_, master_, duration{2s}},
-      [this](const job_order& x) { return schedule_of(x, zones_); });
+    jobs_.emplace(mastership{&config_, master_, duration{2s}}, [this](const job_spec& x) {
+      return schedule_of(x, zones_);
+    });
     take(jobs_->read({row_}, at()));
   }
 

@@ -20,9 +20,9 @@ namespace {
 constexpr auto midday = wall_point{
   std::chrono::sys_days{std::chrono::year{2024} / 1 / 1}.time_since_epoch() + 12h};
 
-expected<job_order> read(std::string_view time, const std::string& zone = {}) {
+expected<job_spec> read(std::string_view time, const std::string& zone = {}) {
   auto zones = time_zones{};
-  auto result = job_order{};
+  auto result = job_spec{};
   result.zone = zone;
   if (auto why = read_time(time, midday, zones, result))
     return why;
@@ -36,8 +36,8 @@ typed(std::vector<std::string> words, decltype(parts::invocation::flags) flags =
 }
 
 /// Orders a job without mistakes.
-expected<changed_job> ordered(
-  const job_order& what, std::optional<job> present = {}, bool may_replace = false) {
+expected<changed_job>
+ordered(const job_spec& what, std::optional<job> present = {}, bool may_replace = false) {
   auto zones = time_zones{};
   return order_job(what, std::move(present), may_replace, midday, zones);
 }
@@ -100,7 +100,7 @@ TEST_CASE("job_words: what was typed becomes an order") {
 }
 
 TEST_CASE("job_words: what is shown of a job adds the same one") {
-  auto x = job_order{.cron = "0 6 * * *", .zone = "Europe/Berlin"};
+  auto x = job_spec{.cron = "0 6 * * *", .zone = "Europe/Berlin"};
   SUBCASE("of a service") {
     x.service = "demo.Greeter";
     x.method = "Greet";
@@ -127,13 +127,13 @@ TEST_CASE("job_words: what is shown of a job adds the same one") {
   auto timed = again->order;
   REQUIRE_FALSE(read_time(again->time, midday, zones, timed));
   CHECK(timed == x);
-  CHECK(flag_values(job_order{}).empty());
-  const auto once = job_order{.at = midday + 30ms};
+  CHECK(flag_values(job_spec{}).empty());
+  const auto once = job_spec{.at = midday + 30ms};
   CHECK(read(time_words(once), "Europe/Berlin")->at == once.at);
 }
 
 TEST_CASE("job_changes: jobs are checked before they are stored") {
-  auto order = job_order{};
+  auto order = job_spec{};
   order.service = "demo.Greeter";
   order.method = "Greet";
   CHECK_FALSE(check("beat", order));
@@ -155,7 +155,7 @@ TEST_CASE("job_changes: jobs are checked before they are stored") {
 }
 
 TEST_CASE("job_changes: a job is ordered, paused, resumed and removed") {
-  auto order = job_order{};
+  auto order = job_spec{};
   order.cron = "* * * * *";
   auto x = ordered(order);
   REQUIRE(x);

@@ -74,10 +74,10 @@ struct jobs_world {
   }
 
   /// The answer goes to `listed`.
-  void ask_for_list(duration patience) {
+  void ask_for_list(duration timeout) {
     listed.reset();
-    system.spawn([this, patience](caf::event_based_actor* self) {
-      self->request(actor, caf::infinite, jobs::list_jobs{{}, 100, patience})
+    system.spawn([this, timeout](caf::event_based_actor* self) {
+      self->request(actor, caf::infinite, jobs::list_jobs{{}, 100, timeout})
         .then([this](const jobs::job_list& x) { listed = x; });
     });
     system.settle();

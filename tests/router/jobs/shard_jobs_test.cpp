@@ -22,7 +22,7 @@ struct jobs_fixture {
   jobs_fixture() { order.cron = "* * * * *"; }
 
   void start(std::optional<duration> vacancy = 0s, std::uint64_t master = 7) {
-    jobs.emplace(mastership{&config, master, vacancy}, [this](const job_order& x) {
+    jobs.emplace(mastership{&config, master, vacancy}, [this](const job_spec& x) {
       return schedule_of(x, zones);
     });
   }
@@ -65,7 +65,7 @@ struct jobs_fixture {
     return *result;
   }
 
-  job_order order;
+  job_spec order;
   jobs_config config;
   time_zones zones;
   std::optional<shard_jobs> jobs;
@@ -335,7 +335,7 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: only some jobs run at the same time
 }
 
 TEST_CASE("job: spreading moves each job by its own delay") {
-  auto order = job_order{};
+  auto order = job_spec{};
   CHECK(delay_of("a", order) == 0s);
   order.spread = 10min;
   CHECK(delay_of("a", order) < 10min);

@@ -11,12 +11,13 @@ TEST_CASE("seed_folder: it is read as editors save it, and a mistake is no empty
   const auto folder = test::temporary_directory{};
   const auto read = [&folder](const std::string& text) {
     std::ofstream{folder.path() + "/SEEDS"} << text;
-    return read_seed_folder(folder.path());
+    return router::read_seed_folder(folder.path());
   };
-  CHECK(read_seed_folder(folder.path())->empty());
-  CHECK(read_seed_folder(folder.path() + "/missing").error() == ec::invalid_config);
+  CHECK(router::read_seed_folder(folder.path())->empty());
+  CHECK(
+    router::read_seed_folder(folder.path() + "/missing").error() == ec::invalid_config);
   const auto both = std::vector<std::string>{"a:1", "[::1]:2"};
-  CHECK(*read(seed_file_text(both)) == both);
+  CHECK(*read(router::seed_file_text(both)) == both);
   CHECK(*read("\xEF\xBB\xBF a:1 \r\n\r\n# b:3\r\n[::1]:2") == both);
   CHECK(read("a\n").error() == ec::invalid_config);
 }

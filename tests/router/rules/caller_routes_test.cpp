@@ -57,7 +57,7 @@ struct many_rules : choice_fixture {
       const auto name = "p" + std::to_string(i);
       provide(name, "h");
       const auto more = random.below(2) == 0 ? "" : " & " + random_term();
-      facts.rules.push_back(
+      info.rules.push_back(
         rule_of(name, fmt::format("{}{} => node!={}", random_term(), more, name)));
     }
     publish();
@@ -67,7 +67,7 @@ struct many_rules : choice_fixture {
   [[nodiscard]] std::set<std::string>
   applying(std::string_view a, std::string_view b) const {
     auto result = std::set<std::string>{};
-    for (const auto& rule : facts.rules)
+    for (const auto& rule : info.rules)
       if (std::ranges::all_of(
             std::get<condition>(rule.what).when, [&](const condition_term& x) {
               return x.holds(x.key.name == "a" ? a : b, caller.who());
@@ -79,11 +79,11 @@ struct many_rules : choice_fixture {
   [[nodiscard]] std::set<std::string> avoided(std::string_view a, std::string_view b) {
     const auto fields = std::array{request_field{"a", a}, request_field{"b", b}};
     auto result = std::set<std::string>{};
-    for (const auto& rule : facts.rules)
+    for (const auto& rule : info.rules)
       result.insert(rule.name);
     for (const auto& x :
          choose_all(table, {.method = "Greet", .fields = fields}, caller, start))
-      result.erase(facts.providers[x.provider].name);
+      result.erase(info.providers[x.provider].name);
     return result;
   }
 };
@@ -92,8 +92,8 @@ struct many_rules : choice_fixture {
 
 TEST_CASE_FIXTURE(many_rules, "caller_routes: an index misses no rule that applies") {
   for (auto round = 0; round < 5; ++round) {
-    facts.rules.clear();
-    facts.providers.clear();
+    info.rules.clear();
+    info.providers.clear();
     add_rules();
     for (const auto* a : {"", "x", "xy", "xyz", "xz", "yz", "z", "x*", "zyx"})
       for (const auto* b : {"", "x", "xyz", "ayz", "q"}) {

@@ -26,39 +26,39 @@ struct choice_fixture {
   static constexpr auto start = time_point{std::chrono::hours{1}};
 
   void provide(std::string node, std::string host, decltype(call_side::tags) tags = {}) {
-    facts.providers.push_back({node, {node, std::move(host), {}, std::move(tags)}});
+    info.providers.push_back({node, {node, std::move(host), {}, std::move(tags)}});
   }
 
-  /// Publishes a table of what is in `facts`.
+  /// Publishes a table of what is in `info`.
   void publish() {
     auto members = std::vector<load_pool<std::string>::member>{};
-    for (const auto& x : facts.providers)
+    for (const auto& x : info.providers)
       members.push_back({x.name});
     loads = pool.members_are(members);
     for (auto i = std::size_t{0}; i < loads.size(); ++i)
-      facts.providers[i].load = loads[i];
-    facts.retries = retries;
-    table = std::make_shared<const choice_table>(facts);
+      info.providers[i].load = loads[i];
+    info.retries = retries;
+    table = std::make_shared<const choice_table>(info);
   }
 
-  choice choose(const call_facts& call) {
+  choice choose(const call_info& call) {
     return router::choose(table, call, caller, start, random);
   }
 
   /// The sorted names of the providers that get calls.
-  std::string chosen(const call_facts& call) {
-    auto result = std::vector<bool>(facts.providers.size());
+  std::string chosen(const call_info& call) {
+    auto result = std::vector<bool>(info.providers.size());
     for (auto i = 0; i < 200; ++i)
       if (const auto x = choose(call); x.result == choice_result::chosen)
         result[x.provider] = true;
     auto names = std::string{};
     for (auto i = std::size_t{0}; i < result.size(); ++i)
       if (result[i])
-        names += (names.empty() ? "" : " ") + facts.providers[i].name;
+        names += (names.empty() ? "" : " ") + info.providers[i].name;
     return names;
   }
 
-  route_facts facts{.service = "hello.Greeter"};
+  route_info info{.service = "hello.Greeter"};
   std::shared_ptr<target_group> group
     = std::make_shared<target_group>(balance_config{}, health_config{});
   load_pool<std::string> pool{group};

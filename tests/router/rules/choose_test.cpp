@@ -39,18 +39,17 @@ TEST_CASE_FIXTURE(zones, "choose: without rules, all providers get calls") {
 
 TEST_CASE_FIXTURE(
   zones, "choose: each rule keeps some of what the rules before it left") {
-  facts.rules
-    = {rule_of("west", "=> tag.zone=west"), rule_of("not-n2", "=> node!=n2", 5)};
+  info.rules = {rule_of("west", "=> tag.zone=west"), rule_of("not-n2", "=> node!=n2", 5)};
   publish();
   CHECK(chosen({"Greet"}) == "n3");
 }
 
 TEST_CASE_FIXTURE(
   zones, "choose: a rule that would keep none is ignored, unless forced") {
-  facts.rules = {rule_of("north", "=> tag.zone=north")};
+  info.rules = {rule_of("north", "=> tag.zone=north")};
   publish();
   CHECK(chosen({"Greet"}) == "n1 n2 n3");
-  facts.rules[0].force = true;
+  info.rules[0].force = true;
   publish();
   const auto made = choose({"Greet"});
   CHECK(made.result == choice_result::blocked);
@@ -60,35 +59,35 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(zones, "choose: preferences give way to a forced rule") {
-  facts.rules
+  info.rules
     = {rule_of("near", "=> tag.zone=$tag.zone", 10), rule_of("primary", "=> node=n3")};
-  facts.rules[1].force = true;
+  info.rules[1].force = true;
   publish();
   CHECK(chosen({"Greet"}) == "n3");
 }
 
 TEST_CASE_FIXTURE(
   zones, "choose: rules of other services, and disabled ones, do nothing") {
-  facts.rules
+  info.rules
     = {rule_of("other", "=>"), rule_of("off", "=>"), rule_of("on", "=> node=n2")};
-  facts.rules[0].service = "shop.*";
-  facts.rules[1].enabled = false;
-  facts.rules[2].service = "hello.*";
+  info.rules[0].service = "shop.*";
+  info.rules[1].enabled = false;
+  info.rules[2].service = "hello.*";
   publish();
   CHECK(chosen({"Greet"}) == "n2");
 }
 
 TEST_CASE_FIXTURE(zones, "choose: a rule for one instance decides about no other") {
-  facts.rules = {rule_of("only-reads", "method!=Get* =>")};
-  facts.rules[0].instance = "n2";
-  facts.rules[0].what = *parse_condition("method!=Get* => node!=n2");
+  info.rules = {rule_of("only-reads", "method!=Get* =>")};
+  info.rules[0].instance = "n2";
+  info.rules[0].what = *parse_condition("method!=Get* => node!=n2");
   publish();
   CHECK(chosen({"Put"}) == "n1 n3");
   CHECK(chosen({"GetAll"}) == "n1 n2 n3");
 }
 
 TEST_CASE_FIXTURE(zones, "choose: fields of the request decide for each call") {
-  facts.rules = {rule_of("vip", "request.user=vip-*,boss => node=n3")};
+  info.rules = {rule_of("vip", "request.user=vip-*,boss => node=n3")};
   publish();
   for (const auto& [user, nodes] :
        {std::pair{"vip-7", "n3"}, {"joe", "n1 n2 n3"}, {"boss", "n3"}}) {
@@ -99,7 +98,7 @@ TEST_CASE_FIXTURE(zones, "choose: fields of the request decide for each call") {
 }
 
 TEST_CASE_FIXTURE(zones, "choose: a rule on several fields needs all of them") {
-  facts.rules = {
+  info.rules = {
     rule_of("page-1", "request.page=1 & request.user=joe,ann => node=n1"),
     rule_of("others", "request.user=joe,eve & request.page!=1 => node=n3")};
   publish();
@@ -116,7 +115,7 @@ TEST_CASE_FIXTURE(zones, "choose: a rule on several fields needs all of them") {
 }
 
 TEST_CASE_FIXTURE(zones, "choose: tag rules keep lanes apart") {
-  facts.rules = {{.name = "lanes", .what = tag_rule{"lane"}}};
+  info.rules = {{.name = "lanes", .what = tag_rule{"lane"}}};
   publish();
   CHECK(chosen({"Greet"}) == "n1 n2");
   caller = caller_routes{{"n1", "", "", {{"lane", "gray"}}}};
@@ -124,7 +123,7 @@ TEST_CASE_FIXTURE(zones, "choose: tag rules keep lanes apart") {
   caller
     = caller_routes{{"n1", "", "", {{"lane", "blue"}}}}; // There is no such provider.
   CHECK(chosen({"Greet"}) == "n1 n2");
-  facts.rules[0].force = true;
+  info.rules[0].force = true;
   publish();
   CHECK(choose({"Greet"}).result == choice_result::blocked);
 }
@@ -133,11 +132,11 @@ TEST_CASE_FIXTURE(zones, "choose: a rule of the app decides about each provider"
   add_rule_type("not-for", [](const app_rule_call& x) {
     return x.call.method != "Greet" || x.provider.node != x.argument;
   });
-  facts.rules = {{.name = "app", .what = app_rule{"not-for", "n2"}}};
+  info.rules = {{.name = "app", .what = app_rule{"not-for", "n2"}}};
   publish();
   CHECK(chosen({"Greet"}) == "n1 n3");
   CHECK(chosen({"Other"}) == "n1 n2 n3");
-  facts.rules[0].what = app_rule{"unheard-of"};
+  info.rules[0].what = app_rule{"unheard-of"};
   publish();
   CHECK(chosen({"Greet"}) == "n1 n2 n3");
   CHECK(
@@ -147,7 +146,7 @@ TEST_CASE_FIXTURE(zones, "choose: a rule of the app decides about each provider"
 
 TEST_CASE_FIXTURE(
   zones, "choose: when the preferred providers fail, others take the calls") {
-  facts.rules = {rule_of("near", "=> tag.zone=$tag.zone")};
+  info.rules = {rule_of("near", "=> tag.zone=$tag.zone")};
   publish();
   CHECK(chosen({"Greet"}) == "n1");
   const auto tried = std::vector{loads[0]};
@@ -157,34 +156,34 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(zones, "choose: forced rules hold even when their providers fail") {
-  facts.rules = {rule_of("near", "=> tag.zone=$tag.zone")};
-  facts.rules[0].force = true;
+  info.rules = {rule_of("near", "=> tag.zone=$tag.zone")};
+  info.rules[0].force = true;
   publish();
   fail_calls(loads[0], 5);
   CHECK(chosen({"Greet"}) == "n1");
 }
 
 TEST_CASE_FIXTURE(zones, "choose: a new table takes effect with the next call") {
-  facts.rules = {rule_of("one", "=> node=n1")};
+  info.rules = {rule_of("one", "=> node=n1")};
   publish();
   CHECK(chosen({"Greet"}) == "n1");
-  facts.rules = {rule_of("two", "=> node=n2")};
+  info.rules = {rule_of("two", "=> node=n2")};
   publish();
   CHECK(chosen({"Greet"}) == "n2");
 }
 
 TEST_CASE_FIXTURE(zones, "choose: a method can have a balancer of its own") {
-  facts.settings.all.balancer = "round_robin";
-  facts.settings.methods["Get"].balancer = "consistent_hash";
+  info.settings.all.balancer = "round_robin";
+  info.settings.methods["Get"].balancer = "consistent_hash";
   publish();
   CHECK(chosen({.method = "Greet", .key = 7}) == "n1 n2 n3");
   CHECK(chosen({.method = "Get", .key = 7}).size() == 2);
 }
 
 TEST_CASE_FIXTURE(zones, "choose: without a provider there is none, whatever the rules") {
-  facts.providers.clear();
-  facts.rules = {rule_of("forced", "=> node=n1")};
-  facts.rules[0].force = true;
+  info.providers.clear();
+  info.rules = {rule_of("forced", "=> node=n1")};
+  info.rules[0].force = true;
   publish();
   CHECK(choose({"Greet"}).result == choice_result::no_provider);
 }
@@ -192,7 +191,7 @@ TEST_CASE_FIXTURE(zones, "choose: without a provider there is none, whatever the
 TEST_CASE_FIXTURE(zones, "choose: retries end when the budget is spent") {
   publish();
   const auto tried = std::vector{loads[0]};
-  const auto again = call_facts{.method = "Greet", .tried = tried, .costs_retry = true};
+  const auto again = call_info{.method = "Greet", .tried = tried, .costs_retry = true};
   for (auto i = 0; i < 3; ++i)
     CHECK(choose(again).result == choice_result::chosen);
   CHECK(choose(again).result == choice_result::no_retry);
@@ -204,7 +203,7 @@ TEST_CASE_FIXTURE(zones, "explain: changes nothing") {
   publish();
   fail_calls(loads[1], 5);
   const auto later = start + 1s; // A trial is due.
-  const auto call = call_facts{"Greet"};
+  const auto call = call_info{"Greet"};
   const auto first = explain(table, call, caller.who(), later, random);
   CHECK(explain(table, call, caller.who(), later, random) == first);
   CHECK(first.find("chosen     n2") != std::string::npos);

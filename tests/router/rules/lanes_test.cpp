@@ -24,7 +24,7 @@ struct lanes_fixture : choice_fixture {
   }
 
   void use(std::vector<routing_rule> rules) {
-    facts.rules = std::move(rules);
+    info.rules = std::move(rules);
     publish();
   }
 
@@ -38,12 +38,12 @@ struct lanes_fixture : choice_fixture {
   }
 
   /// By provider; "none" for calls without one.
-  std::map<std::string, int> counts_of(int calls, const call_facts& call = {"Greet"}) {
+  std::map<std::string, int> counts_of(int calls, const call_info& call = {"Greet"}) {
     auto result = std::map<std::string, int>{};
     for (auto i = 0; i < calls; ++i) {
       const auto x = choose(call);
       ++result
-        [x.result == choice_result::chosen ? facts.providers[x.provider].name : "none"];
+        [x.result == choice_result::chosen ? info.providers[x.provider].name : "none"];
     }
     return result;
   }
@@ -135,21 +135,21 @@ TEST_CASE_FIXTURE(lanes_fixture, "choose: an attached tag selects the lane") {
   CHECK(chosen_with({{"way", "red"}}) == "n1");
   CHECK(chosen_with({}) == "n1");
   CHECK(mentions(explained_with({{"way", "gray"}}), "is for providers with lane=gray"));
-  facts.rules[1].force = true;
+  info.rules[1].force = true;
   publish();
   CHECK(chosen_with({{"way", "red"}}).empty());
 }
 
 TEST_CASE_FIXTURE(lanes_fixture, "choose: a call never enters another lane") {
-  facts.providers[2].weight = 0;
+  info.providers[2].weight = 0;
   use({attached_lanes()});
   CHECK(chosen_with({{"way", "gray"}}) == "n1 n2");
-  facts.providers[0].weight = 0;
-  facts.providers[1].weight = 0;
+  info.providers[0].weight = 0;
+  info.providers[1].weight = 0;
   publish();
   CHECK(chosen_with({{"way", "gray"}}).empty());
   CHECK(chosen_with({}).empty());
-  facts.providers.erase(facts.providers.begin(), facts.providers.begin() + 2);
+  info.providers.erase(info.providers.begin(), info.providers.begin() + 2);
   publish();
   CHECK(choose({"Greet"}).result == choice_result::no_provider); // So it waits.
 }

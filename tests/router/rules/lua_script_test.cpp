@@ -25,12 +25,12 @@ struct three_providers : choice_fixture {
     if (!script)
       return sentence_of(script.error());
     const auto fields = std::vector<request_field>{{"user", "joe"}};
-    const auto result = (*script)->run("Greet", fields, caller.who(), facts.providers);
+    const auto result = (*script)->run("Greet", fields, caller.who(), info.providers);
     if (!result)
       return sentence_of(result.error());
     auto names = std::string{};
     for (auto i = std::size_t{0}; i < result->size(); ++i)
-      names += (*result)[i] ? facts.providers[i].name : "";
+      names += (*result)[i] ? info.providers[i].name : "";
     return names;
   }
 };
@@ -73,7 +73,7 @@ TEST_CASE_FIXTURE(three_providers, "lua_script: a mistake is reported with its l
 }
 
 TEST_CASE_FIXTURE(three_providers, "choose: a script is run for each call") {
-  facts.rules = {
+  info.rules = {
     {.name = "even",
      .what
      = script_rule{"return (call.request.user == 'joe') == (provider.node == 'n2')"}}};
@@ -88,13 +88,13 @@ TEST_CASE_FIXTURE(three_providers, "choose: a script is run for each call") {
 
 TEST_CASE_FIXTURE(
   three_providers, "choose: a script that fails blocks calls only if forced") {
-  facts.rules = {{.name = "broken", .what = script_rule{"return x.y"}}};
+  info.rules = {{.name = "broken", .what = script_rule{"return x.y"}}};
   publish();
   CHECK(chosen({"Greet"}) == "n1 n2 n3");
   CHECK(
     explain(table, {"Greet"}, caller.who(), start, random).find("attempt to index")
     != std::string::npos);
-  facts.rules[0].force = true;
+  info.rules[0].force = true;
   publish();
   CHECK(choose({"Greet"}).result == choice_result::blocked);
 }

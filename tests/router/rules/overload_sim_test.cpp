@@ -27,7 +27,7 @@ class overload_world {
 public:
   explicit overload_world(const std::string& balancer, std::uint64_t seed) {
     x_.random = random_source{seed};
-    x_.facts.settings.all.balancer = balancer;
+    x_.info.settings.all.balancer = balancer;
     for (const auto* name : {"n1", "n2", "n3", "n4"})
       x_.provide(name, name);
     x_.publish();

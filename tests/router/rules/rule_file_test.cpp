@@ -16,7 +16,7 @@ using namespace troupe::router;
 namespace {
 
 std::string file_text(const std::string& path) {
-  const auto text = read_text("the file", troupe::test::source_path(path));
+  const auto text = actors::read_text("the file", troupe::test::source_path(path));
   REQUIRE(text);
   return *text;
 }
@@ -48,8 +48,8 @@ explained(const std::string& rule_file, const std::vector<example_call>& calls) 
   x.provide("n1", "10.1.0.1", {{"zone", "east"}, {"role", "primary"}, {"version", "1"}});
   x.provide("n2", "10.1.0.2", {{"zone", "east"}, {"role", "replica"}, {"version", "1"}});
   x.provide("n3", "10.1.0.3", {{"zone", "west"}, {"role", "replica"}, {"version", "2"}});
-  x.facts.rules = rules_in("examples/rules/" + rule_file + ".toml");
-  CHECK(check_rules(x.facts.rules).empty());
+  x.info.rules = rules_in("examples/rules/" + rule_file + ".toml");
+  CHECK(check_rules(x.info.rules).empty());
   x.publish();
   auto result = std::string{};
   for (const auto& call : calls) {

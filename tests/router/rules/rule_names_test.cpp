@@ -13,7 +13,7 @@ namespace {
 const auto named_rule = std::string{"[[rule]]\nname = 'a'\n"};
 
 std::string warnings_about(const std::string& lines) {
-  const auto rules = apps::parse_rule_file(named_rule + lines, "a.toml");
+  const auto rules = parse_rule_file(named_rule + lines, "a.toml");
   REQUIRE(rules);
   auto result = std::string{};
   for (const auto& x : unknown_names(
@@ -60,13 +60,13 @@ TEST_CASE(
     {"instance = 'n1,n2'\ntag = 'lane'", "cannot be a node"}};
   for (const auto& x : cases) {
     CAPTURE(x.first);
-    const auto checked = apps::parse_rule_file(named_rule + x.first, "a.toml");
+    const auto checked = parse_rule_file(named_rule + x.first, "a.toml");
     REQUIRE_FALSE(checked);
     const auto why = sentence_of(checked.error());
     CAPTURE(why);
     CHECK(why.starts_with("a.toml:3:"));
     CHECK(why.find(x.second) != std::string::npos);
-    CHECK(apps::parse_rule_file(named_rule + x.first, "a.toml", rule_syntax::first));
+    CHECK(parse_rule_file(named_rule + x.first, "a.toml", rule_syntax::first));
   }
 }
 
@@ -77,7 +77,7 @@ TEST_CASE("rule_names: unusual texts that can match are accepted") {
      "condition = \"request.user=o'brien,\u738b,auth0|7,a/b => tag.zone=\u4e0a\u6d77\"",
      "condition = 'request.user=\"a\uff0cb\",\"2~1\" => host=::1'"}) {
     CAPTURE(lines);
-    CHECK(apps::parse_rule_file(named_rule + lines, "a.toml"));
+    CHECK(parse_rule_file(named_rule + lines, "a.toml"));
   }
 }
 
@@ -86,7 +86,7 @@ TEST_CASE("rule_names: percent and attached need their kind of rule") {
        {"tag = 'a'\npercent = 5", "condition = '=>'\nattached = 'a'",
         "condition = '=>'\npercent = 101", "condition = '=>'\npercent = 0.1"}) {
     CAPTURE(lines);
-    CHECK_FALSE(apps::parse_rule_file(named_rule + lines, "a.toml"));
+    CHECK_FALSE(parse_rule_file(named_rule + lines, "a.toml"));
   }
 }
 

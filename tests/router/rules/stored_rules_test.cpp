@@ -13,13 +13,13 @@ const auto network_rule
   = std::string{"[[rule]]\nname = 'local'\ncondition = '''\nhost=127.0.0.0/8\n=>'''\n"};
 
 std::string stored_form(const std::string& text) {
-  const auto result = rules_to_store(text);
+  const auto result = router::rules_to_store(text);
   REQUIRE(result);
   return *result;
 }
 
-loaded_rules loaded_from(const std::string& stored) {
-  const auto result = load_rules(stored);
+router::loaded_rules loaded_from(const std::string& stored) {
+  const auto result = router::load_rules(stored);
   REQUIRE(result);
   return *result;
 }
@@ -51,11 +51,11 @@ TEST_CASE("stored_rules: a release sees only the rules that it understands") {
        {network_rule + closed_rule,
         "#2|x\n" + closed_rule + "\n" + network_rule + "# end"}) {
     const auto stored = stored_form(text);
-    const auto seen = parse_rule_file(stored, "line", router::rule_syntax::first);
+    const auto seen = router::parse_rule_file(stored, "line", router::rule_syntax::first);
     REQUIRE(seen);
     REQUIRE(seen->size() == 1);
     CHECK(seen->front().name == "closed");
-    CHECK(rules_as_written(stored) == text);
+    CHECK(router::rules_as_written(stored) == text);
     CHECK(stored_form(stored) == stored);
     CHECK(loaded_from(stored).rules.size() == 2);
     CHECK(loaded_from(stored).outdated.empty());
@@ -67,12 +67,13 @@ TEST_CASE("stored_rules: the way in which a file was saved changes nothing") {
   CHECK(
     stored_form("\xef\xbb\xbf[[rule]]\r\nname = 'a'\r\ncondition = 'attached.a=b =>'\r\n")
     == "#troupe-rules 2\n#2|[[rule]]\n#2|name = 'a'\n#2|condition = 'attached.a=b =>'\n");
-  CHECK_FALSE(rules_to_store("rule = [{name = 'a', condition = 'attached.a=b =>'}]"));
+  CHECK_FALSE(
+    router::rules_to_store("rule = [{name = 'a', condition = 'attached.a=b =>'}]"));
 }
 
 TEST_CASE("stored_rules: an empty list says that there are none") {
-  CHECK(says_no_rules("# None.\nrule = [ ]\n"));
-  CHECK_FALSE(says_no_rules("# None.\n"));
+  CHECK(router::says_no_rules("# None.\nrule = [ ]\n"));
+  CHECK_FALSE(router::says_no_rules("# None.\n"));
   CHECK(stored_form("rule = []") == "#troupe-rules 2\n#2|rule = []");
   CHECK(loaded_from(stored_form("rule = []")).rules.empty());
 }

@@ -114,7 +114,7 @@ private:
 public:
   bool serves = false;
   error refusal;
-  std::shared_ptr<parts::troubles> troubles = std::make_shared<parts::troubles>();
+  std::shared_ptr<parts::alerts> troubles = std::make_shared<parts::alerts>();
   type_checks checks;
 };
 

@@ -174,8 +174,8 @@ private:
 
   [[nodiscard]] bool runs() const { return !ended_by_; }
 
-  [[nodiscard]] bool succeeds(error trouble) {
-    ended_by_ = std::move(trouble);
+  [[nodiscard]] bool succeeds(error failure) {
+    ended_by_ = std::move(failure);
     return runs();
   }
 

@@ -36,16 +36,16 @@ public:
   }
 
   error sync() override {
-    if (auto trouble = log_->clean())
-      return trouble;
-    if (auto trouble = log_->sync())
-      return trouble;
+    if (auto failure = log_->clean())
+      return failure;
+    if (auto failure = log_->sync())
+      return failure;
     return log_->finish_jobs();
   }
 
   error truncate_after(shard_id in, lsn last) override {
-    if (auto trouble = all_.at(in)->truncate_after(last))
-      return trouble;
+    if (auto failure = all_.at(in)->truncate_after(last))
+      return failure;
     return log_->sync();
   }
 
@@ -87,15 +87,15 @@ error replica_logs::install(shard_id in, const position& at) {
   if (!number)
     return number.error();
   const auto path = store_path(directory, *number);
-  if (auto trouble = files_->make_directory(path))
-    return trouble;
-  if (auto trouble = open_rows(*files_, path + "/ROWS", true))
-    return trouble;
-  if (auto trouble = files_->sync_directory(directory))
-    return trouble;
+  if (auto failure = files_->make_directory(path))
+    return failure;
+  if (auto failure = open_rows(*files_, path + "/ROWS", true))
+    return failure;
+  if (auto failure = files_->sync_directory(directory))
+    return failure;
   auto& log = *all_.at(in);
-  if (auto trouble = log.install(*number, at, log.records().end().seq))
-    return trouble;
+  if (auto failure = log.install(*number, at, log.records().end().seq))
+    return failure;
   return log_->sync();
 }
 
@@ -103,17 +103,17 @@ expected<opened_replica> start_replica(
   disk& files, const node_log_ptr& log, shard_id shard, const shard_rows& rows) {
   const auto who = replica_of(shard);
   if (
-    auto trouble
+    auto failure
     = create_replica(files, log, node_directory, this_node, who, founding_of_one()))
-    return trouble;
+    return failure;
   auto open_store = [&](
                       const std::string& directory,
                       store_number number) -> expected<std::shared_ptr<store>> {
     auto open = [&](const std::string& name, bool is_new) {
       return open_rows(files, directory + "/" + name + "/ROWS", is_new);
     };
-    if (auto trouble = open_current_store(files, directory, number, open))
-      return trouble;
+    if (auto failure = open_current_store(files, directory, number, open))
+      return failure;
     return number == store_number{} ? rows.first : rows.copy;
   };
   return open_replica(files, log, node_directory, who, open_store);
@@ -122,10 +122,10 @@ expected<opened_replica> start_replica(
 } // namespace
 
 expected<started_logs> start_logs(disk& files, const shard_stores& stores) {
-  if (auto trouble = files.make_directory(node_directory))
-    return trouble;
-  if (auto trouble = files.sync_directory({}))
-    return trouble;
+  if (auto failure = files.make_directory(node_directory))
+    return failure;
+  if (auto failure = files.sync_directory({}))
+    return failure;
   const auto log = node_log::open(files, log_directory, tiny_log);
   if (!log)
     return log.error();

@@ -5,7 +5,7 @@ troupe_test(RING unit
     feed_test.cpp
     first_placement_test.cpp
     genesis_test.cpp
-    placement_facts_test.cpp
+    placement_info_test.cpp
     placement_plan_test.cpp
     placement_wire_test.cpp
     placer_test.cpp

@@ -156,10 +156,10 @@ struct placer_actor_fixture {
   }
 
   template <class Answer, class Query>
-  std::optional<Answer> ask(Query query, duration patience = 0s) {
+  std::optional<Answer> ask(Query query, duration timeout = 0s) {
     auto answer = system.self()->request(placing, caf::infinite, std::move(query));
     system.settle();
-    system.advance(patience);
+    system.advance(timeout);
     auto result = std::optional<Answer>{};
     answer.receive(
       [&](Answer& x) { result = std::move(x); },

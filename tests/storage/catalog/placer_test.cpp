@@ -130,14 +130,14 @@ TEST_CASE_FIXTURE(
   const auto text
     = "shards wait for nodes: 1 of 3 alive; start another node, or found the cluster with "
       "fewer replicas";
-  CHECK(out.trouble == text);
+  CHECK(out.failure == text);
   CHECK(core.report({}, now, placer_wall).waiting == text);
   join(2);
-  CHECK(wait(50ms).trouble->starts_with("shards wait for nodes: 2 of 3 alive; "));
+  CHECK(wait(50ms).failure->starts_with("shards wait for nodes: 2 of 3 alive; "));
   join(3);
   out = wait(50ms);
   CHECK(out.puts.size() == 3);
-  CHECK(out.trouble == "");
+  CHECK(out.failure == "");
 }
 
 TEST_CASE("placer: shards wait for all founders, but not for ever") {
@@ -147,7 +147,7 @@ TEST_CASE("placer: shards wait for all founders, but not for ever") {
   auto out = core.mastership(true, placer_start);
   CHECK(out.puts.empty());
   CHECK(
-    out.trouble
+    out.failure
     == "shards wait for founders: 3 of 4 alive; after a while the shards are placed without "
        "the others");
   CHECK(out.wake_at == placer_start + 10s);

@@ -40,7 +40,7 @@ struct receiver {
   }
 
   /// Answers the question for a piece.
-  copy_transfer::output receive(const copy_question& x) {
+  copy_transfer::output receive(const copy_query& x) {
     const auto& wanted = std::get<piece_wanted>(x.what);
     const auto left = list.files[wanted.file].bytes - wanted.offset;
     const auto piece = copy_piece{
@@ -51,7 +51,7 @@ struct receiver {
   }
 
   /// Lets time pass until there is a question.
-  copy_question next_question(copy_transfer::output out) {
+  copy_query next_query(copy_transfer::output out) {
     while (!out.ask) {
       REQUIRE(out.wake_at < time_point::max());
       now = out.wake_at;
@@ -66,11 +66,11 @@ struct receiver {
 TEST_CASE("copy_transfer: it asks for the missing files, piece by piece") {
   auto t = receiver{};
   const auto first = t.tick_after(0s);
-  CHECK(first.ask == copy_question{shard_id{3}, 70, copy_wanted{}});
+  CHECK(first.ask == copy_query{shard_id{3}, 70, copy_wanted{}});
   auto out = t.receive_list();
   auto asked = std::vector<piece_wanted>{};
   while (!out.complete) {
-    const auto question = t.next_question(out);
+    const auto question = t.next_query(out);
     asked.push_back(std::get<piece_wanted>(question.what));
     out = t.receive(question);
   }
@@ -80,9 +80,9 @@ TEST_CASE("copy_transfer: it asks for the missing files, piece by piece") {
 
 TEST_CASE("copy_transfer: pieces are no faster than the limit") {
   auto t = receiver{};
-  const auto first = t.next_question(t.core.tick(t.now));
+  const auto first = t.next_query(t.core.tick(t.now));
   REQUIRE(std::holds_alternative<copy_wanted>(first.what));
-  const auto piece = t.next_question(t.receive_list());
+  const auto piece = t.next_query(t.receive_list());
   const auto out = t.receive(piece);
   CHECK(!out.ask);
   CHECK(out.wake_at == t.now + 250ms); // A quarter of a MiB.
@@ -130,7 +130,7 @@ TEST_CASE("copy_transfer: another copy replaces one that is gone") {
   REQUIRE(t.receive_list().ask);
   CHECK(t.core.awaits({shard_id{3}, 70, copy_gone{}}));
   const auto out = t.core.gone(t.now);
-  CHECK(out.ask == copy_question{shard_id{3}, 71, copy_wanted{}});
+  CHECK(out.ask == copy_query{shard_id{3}, 71, copy_wanted{}});
   CHECK(!t.core.awaits({shard_id{3}, 70, t.list}));
   CHECK(t.receive_list().ask);
 }
@@ -138,11 +138,11 @@ TEST_CASE("copy_transfer: another copy replaces one that is gone") {
 TEST_CASE("copy_transfer: a newer copy follows one that took long") {
   auto t = receiver{};
   REQUIRE(t.tick_after(0s).ask);
-  auto question = t.next_question(t.receive_list());
+  auto question = t.next_query(t.receive_list());
   t.now += 10s;
   while (std::holds_alternative<piece_wanted>(question.what))
-    question = t.next_question(t.receive(question));
-  CHECK(question == copy_question{shard_id{3}, 71, copy_wanted{}});
+    question = t.next_query(t.receive(question));
+  CHECK(question == copy_query{shard_id{3}, 71, copy_wanted{}});
   // It has all files by now.
   CHECK(t.core.listed(t.list, {}, t.now).complete);
 }
@@ -152,11 +152,11 @@ TEST_CASE("copy_transfer: a slow transfer ends nevertheless") {
   auto out = t.core.tick(t.now);
   auto copies = 0;
   for (; !out.complete; t.now += 20s) {
-    if (std::holds_alternative<copy_wanted>(t.next_question(out).what)) {
+    if (std::holds_alternative<copy_wanted>(t.next_query(out).what)) {
       ++copies;
       out = t.receive_list();
     } else {
-      out = t.receive(t.next_question(out));
+      out = t.receive(t.next_query(out));
     }
   }
   CHECK(copies == 5);

@@ -34,10 +34,10 @@ bool is_refused(const copy_list& x) {
 
 TEST_CASE("copy_wire: every message comes back as it was") {
   constexpr auto copy = ~std::uint64_t{0};
-  CHECK(returns<v1::CopyQuestion>(copy_question{shard_id{0}, copy, copy_wanted{}}));
-  CHECK(returns<v1::CopyQuestion>(copy_question{shard_id{7}, copy, copy_done{}}));
+  CHECK(returns<v1::CopyQuestion>(copy_query{shard_id{0}, copy, copy_wanted{}}));
+  CHECK(returns<v1::CopyQuestion>(copy_query{shard_id{7}, copy, copy_done{}}));
   CHECK(returns<v1::CopyQuestion>(
-    copy_question{shard_id{7}, 1, piece_wanted{5, std::uint64_t{1} << 40}}));
+    copy_query{shard_id{7}, 1, piece_wanted{5, std::uint64_t{1} << 40}}));
   CHECK(returns<v1::CopyAnswer>(copy_answer{shard_id{7}, copy, some_list()}));
   CHECK(returns<v1::CopyAnswer>(
     copy_answer{shard_id{7}, copy, copy_piece{5, 6, std::string{"\0\xff", 2}}}));
@@ -73,7 +73,7 @@ TEST_CASE("copy_wire: a list has files of a database, and its source knows their
 TEST_CASE("copy_wire: a message without content is malformed") {
   auto question = v1::CopyQuestion{};
   auto answer = v1::CopyAnswer{};
-  auto one = copy_question{};
+  auto one = copy_query{};
   auto other = copy_answer{};
   CHECK(!from_wire(question, one));
   CHECK(!from_wire(answer, other));

@@ -80,7 +80,7 @@ private:
   struct question {
     std::size_t from = 0;
     std::size_t to = 0;
-    clock_question what;
+    clock_query what;
   };
 
   static node_id id_of(std::size_t i) { return node_id{uuid{0, i + 1}}; }

@@ -77,10 +77,10 @@ struct node_log_fixture {
 
   /// What the log writer does at the end of a round, and the segment maker behind it.
   error try_sync() {
-    if (auto trouble = log->clean())
-      return trouble;
-    if (auto trouble = log->sync())
-      return trouble;
+    if (auto failure = log->clean())
+      return failure;
+    if (auto failure = log->sync())
+      return failure;
     for (auto& [key, x] : expected) {
       x.durable_count = x.records.size();
       x.saved.erase(x.saved.begin(), x.saved.end() - 1);
@@ -126,10 +126,10 @@ struct node_log_fixture {
     if (random.chance(0.1))
       files.fail_after(random.below(12));
     const auto key = random.chance(0.5) ? a : b;
-    auto trouble = change(key, expected.at(key), random);
-    if (!trouble)
+    auto failure = change(key, expected.at(key), random);
+    if (!failure)
       files.recover();
-    return trouble;
+    return failure;
   }
 
   /// Opens the log after a crash, and checks what it has. Returns whether something was
@@ -163,8 +163,8 @@ private:
         x.durable_count = std::min<std::size_t>(x.durable_count, last);
         log->truncate_after(key, lsn{last});
         ++x.next_epoch;
-        if (auto trouble = log->sync())
-          return trouble;
+        if (auto failure = log->sync())
+          return failure;
         x.records.resize(last);
         return try_sync();
       }

@@ -208,8 +208,8 @@ TEST_CASE("node_log: any crash keeps what was durable and invents nothing") {
     auto random = random_source{seed};
     auto f = node_log_fixture{};
     for (int step = 0; step < 60; ++step) {
-      const auto trouble = f.random_step(random);
-      if (!trouble && !random.chance(0.05))
+      const auto failure = f.random_step(random);
+      if (!failure && !random.chance(0.05))
         continue;
       ++crashes;
       f.files.recover();

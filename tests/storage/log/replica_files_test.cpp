@@ -52,7 +52,7 @@ struct replica_files_fixture {
     return opened ? remove_replica(files, *opened, "node", who) : opened.error();
   }
 
-  ec trouble_of_opening() {
+  ec failure_of_opening() {
     auto opened = replica_files::open(files, open_log(), "node", who);
     REQUIRE(!opened);
     return code_of(opened.error());
@@ -95,7 +95,7 @@ TEST_CASE_FIXTURE(
   replica_files_fixture, "remove_replica: what was removed is never created again") {
   REQUIRE(!create());
   REQUIRE(!remove());
-  CHECK(trouble_of_opening() == ec::not_found);
+  CHECK(failure_of_opening() == ec::not_found);
   CHECK(open_log()->replicas().empty());
   CHECK(create() == ec::wrong_state);
   REQUIRE(!remove()); // A start repeats it.
@@ -112,9 +112,9 @@ TEST_CASE_FIXTURE(
   SUBCASE("its directory is gone") { REQUIRE(!files.remove(directory)); }
   SUBCASE("the log is gone") { REQUIRE(!files.remove("node/log")); }
   SUBCASE("it is marked") { REQUIRE(!mark_damaged(files, directory, "a bad sector")); }
-  CHECK(trouble_of_opening() == ec::corrupt);
+  CHECK(failure_of_opening() == ec::corrupt);
   CHECK(!remove());
-  CHECK(trouble_of_opening() == ec::not_found);
+  CHECK(failure_of_opening() == ec::not_found);
 }
 
 TEST_CASE(
@@ -125,7 +125,7 @@ TEST_CASE(
     auto f = replica_files_fixture{};
     REQUIRE(!f.create());
     f.files.fail_after(changes);
-    auto trouble = f.remove();
+    auto failure = f.remove();
     f.files.recover();
     f.files.power_loss(random);
     const auto all = list_replicas(f.files, "node");
@@ -138,7 +138,7 @@ TEST_CASE(
       REQUIRE(!f.remove());
       REQUIRE(f.open_log()->replicas().empty());
     }
-    if (!trouble)
+    if (!failure)
       break;
     REQUIRE(changes < 1'000);
   }
@@ -167,12 +167,12 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   replica_files_fixture, "create_replica: only what the config names is created") {
   auto other = identity{who.cluster, who.shard, replica_id{2}};
-  auto trouble
+  auto failure
     = create_replica(files, open_log(), "node", this_node, other, some_founding());
-  CHECK(trouble == ec::invalid_argument);
-  trouble = create_replica(
+  CHECK(failure == ec::invalid_argument);
+  failure = create_replica(
     files, open_log(), "node", node_id{uuid{0, 2}}, who, some_founding());
-  CHECK(trouble == ec::invalid_argument);
+  CHECK(failure == ec::invalid_argument);
 }
 
 TEST_CASE_FIXTURE(
@@ -182,7 +182,7 @@ TEST_CASE_FIXTURE(
     auto random = random_source{changes};
     auto f = replica_files_fixture{};
     f.files.fail_after(changes);
-    auto trouble = f.create();
+    auto failure = f.create();
     f.files.recover();
     f.files.power_loss(random);
     auto opened = replica_files::open(f.files, f.open_log(), "node", who);
@@ -192,7 +192,7 @@ TEST_CASE_FIXTURE(
       REQUIRE((*opened)->records().end().seq == lsn{2});
     REQUIRE(!f.create());
     REQUIRE(f.open()->records().end().seq == lsn{2});
-    if (!trouble)
+    if (!failure)
       break;
     REQUIRE(changes < 1'000);
   }
@@ -200,7 +200,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   replica_files_fixture, "replica_files: before its creation there is nothing to open") {
-  CHECK(trouble_of_opening() == ec::not_found);
+  CHECK(failure_of_opening() == ec::not_found);
 }
 
 TEST_CASE_FIXTURE(
@@ -214,7 +214,7 @@ TEST_CASE_FIXTURE(
   SUBCASE("the log is gone") { REQUIRE(!files.remove("node/log")); }
   SUBCASE("its IDENT is gone") { REQUIRE(!files.remove(directory + "/IDENT")); }
   SUBCASE("its IDENT is damaged") { files.flip_bit(directory + "/IDENT", 10, 1); }
-  CHECK(trouble_of_opening() == ec::corrupt);
+  CHECK(failure_of_opening() == ec::corrupt);
   CHECK(create() == ec::corrupt);
 }
 
@@ -240,7 +240,7 @@ TEST_CASE_FIXTURE(
   files.flip_bit(
     "node/log/00000000000000000001.seg", segment_header_bytes + 3 * frame_header_bytes,
     2);
-  CHECK(trouble_of_opening() == ec::corrupt);
+  CHECK(failure_of_opening() == ec::corrupt);
 }
 
 TEST_CASE_FIXTURE(
@@ -250,7 +250,7 @@ TEST_CASE_FIXTURE(
   auto replica = open();
   replica->append(std::vector{make_write(9, 3)});
   REQUIRE(!log->sync());
-  CHECK(trouble_of_opening() == ec::corrupt);
+  CHECK(failure_of_opening() == ec::corrupt);
 }
 
 TEST_CASE_FIXTURE(
@@ -291,13 +291,13 @@ TEST_CASE("replica_files: a creation that a start has seen, no power loss takes 
     auto random = random_source{changes};
     auto f = replica_files_fixture{};
     f.files.fail_after(changes);
-    auto trouble = f.create();
+    auto failure = f.create();
     f.files.recover();
     if (auto seen = replica_files::open(f.files, f.open_log(), "node", who)) {
       f.files.power_loss(random);
       f.open();
     }
-    if (!trouble)
+    if (!failure)
       break;
   }
 }
@@ -334,16 +334,16 @@ TEST_CASE_FIXTURE(
       REQUIRE(!f.log->finish_jobs());
     }
     f.files.fail_after(changes);
-    auto trouble = replica->truncate_after(lsn{12});
-    if (!trouble)
-      trouble = f.log->sync();
+    auto failure = replica->truncate_after(lsn{12});
+    if (!failure)
+      failure = f.log->sync();
     f.files.recover();
     f.files.power_loss(random);
     replica = f.open();
     REQUIRE(replica->lost());
     auto end = replica->records().end().seq;
     REQUIRE(end >= lsn{12});
-    if (!trouble) {
+    if (!failure) {
       CHECK(end == lsn{12});
       break;
     }

@@ -9,7 +9,7 @@ troupe_test(RING unit
     record_bytes_test.cpp
     record_view_test.cpp
     row_scan_test.cpp
-    slot_book_test.cpp
+    slot_ownership_test.cpp
     storage_wire_test.cpp
     store_rows_test.cpp
   DEPS troupe::storage_store)

@@ -13,7 +13,7 @@ using test::make_record;
 using test::make_write;
 using test::one_of_each;
 
-ec trouble_with(byte_view bytes) {
+ec failure_with(byte_view bytes) {
   const auto found = decode_record(bytes);
   REQUIRE(!found);
   return code_of(found.error());
@@ -76,11 +76,11 @@ TEST_CASE("record: any change of a bit is damage") {
     for (std::size_t i = 0; i < 8 * bytes.size(); ++i) {
       const auto bit = std::byte{1} << (i % 8);
       bytes[i / 8] ^= bit;
-      CHECK(trouble_with(bytes) == ec::corrupt);
+      CHECK(failure_with(bytes) == ec::corrupt);
       bytes[i / 8] ^= bit;
     }
     for (std::size_t size = 0; size < bytes.size(); ++size)
-      CHECK(trouble_with(byte_view{bytes}.first(size)) == ec::corrupt);
+      CHECK(failure_with(byte_view{bytes}.first(size)) == ec::corrupt);
   }
 }
 
@@ -108,7 +108,7 @@ TEST_CASE("record: values that no replica writes are damage") {
         make_record(1, 1, slot_own_record{{{{slot{5}, slot{16384}}}}}),
         make_record(1, 1, dedup_trim_record{{}, {}, 9, {4, 2}}), make_write(0, 1),
         make_write(1, 0), make_write(1, lsn_limit.value() + 1)})
-    CHECK(trouble_with(x->bytes) == ec::corrupt);
+    CHECK(failure_with(x->bytes) == ec::corrupt);
 }
 
 // A change of these bytes would make existing data unreadable.

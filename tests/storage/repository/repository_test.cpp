@@ -188,7 +188,7 @@ TEST_CASE_FIXTURE(
   SUBCASE("another cluster") { other.cluster = "c2"; }
   SUBCASE("another key") {
     other.in.key = new_backup_key();
-    CHECK(other.found().at(0).trouble == ec::unauthorized);
+    CHECK(other.found().at(0).failure == ec::unauthorized);
   }
   for (auto i = 0; i < 2; ++i)
     REQUIRE(!other.back_up({}, 1));

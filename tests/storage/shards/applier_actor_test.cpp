@@ -21,7 +21,7 @@ namespace {
 class failing_store final : public wrapped_store {
 public:
   error apply(const apply_batch& batch) override {
-    return trouble ? fail(*trouble, "no space") : rows.apply(batch);
+    return failure ? fail(*failure, "no space") : rows.apply(batch);
   }
   expected<expired_rows>
   find_expired(std::uint64_t wall_ms, std::size_t count_max) override {
@@ -30,8 +30,8 @@ public:
   }
   expected<position> flush() override {
     ++flush_count;
-    if (trouble)
-      return fail(*trouble, "no space");
+    if (failure)
+      return fail(*failure, "no space");
     return rows.flush();
   }
   [[nodiscard]] std::size_t buffered_bytes() const override {
@@ -39,7 +39,7 @@ public:
   }
 
   std::size_t first_buffer_bytes = 0;
-  std::optional<ec> trouble;
+  std::optional<ec> failure;
   int flush_count = 0;
   int search_count = 0;
 };
@@ -135,7 +135,7 @@ TEST_CASE_FIXTURE(applier_fixture, "applier: little is flushed after a while, on
 TEST_CASE_FIXTURE(applier_fixture, "applier: a store that cannot apply ends it, untold") {
   auto ended = error{};
   applier->attach_functor([&](const error& why) { ended = why; });
-  rows->trouble = ec::system;
+  rows->failure = ec::system;
   apply(10);
   CHECK(ended == ec::system);
   CHECK(told.empty());
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(applier_fixture, "applier: a store that cannot flush ends it")
   auto ended = error{};
   applier->attach_functor([&](const error& why) { ended = why; });
   apply(10);
-  rows->trouble = ec::system;
+  rows->failure = ec::system;
   system.advance(30s);
   CHECK(ended == ec::system);
   CHECK(all_of<store_flushed>(told).empty());
@@ -156,18 +156,18 @@ TEST_CASE_FIXTURE(applier_fixture, "applier: a damaged store ends only its repli
   auto ended = error{};
   owner->attach_functor([&](const error& why) { ended = why; });
   SUBCASE("when it applies") {
-    rows->trouble = ec::corrupt;
+    rows->failure = ec::corrupt;
     apply(10);
   }
   SUBCASE("when it flushes") {
     apply(10);
-    rows->trouble = ec::corrupt;
+    rows->failure = ec::corrupt;
     system.advance(30s);
   }
   CHECK(ended == ec::corrupt);
   caf::anon_send(applier, forget_replica{shard_id{1}});
   apply(10); // Late.
-  rows->trouble = {};
+  rows->failure = {};
   last = rows->load()->at.seq.value();
   serve();
   const auto count = told.size();

@@ -84,7 +84,7 @@ struct paced_writer {
   }
 
   troupe::test::temporary_directory directory;
-  posix_disk disk{directory.path()};
+  actors::posix_disk disk{directory.path()};
   metrics_registry registry;
   log_writer_metrics metrics{registry};
   clock_of_syncs clock{metrics.syncs};

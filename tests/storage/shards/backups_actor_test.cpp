@@ -89,7 +89,7 @@ TEST_CASE_FIXTURE(
   }
   auto asked = system.self()->request(
     nodes.at(master).copies, caf::infinite,
-    copy_question{replica_number(master).shard, 7, piece_wanted{}});
+    copy_query{replica_number(master).shard, 7, piece_wanted{}});
   system.settle();
   asked.receive(
     [](const copy_answer& x) { CHECK(std::holds_alternative<copy_piece>(x.what)); },

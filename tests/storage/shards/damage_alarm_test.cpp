@@ -11,7 +11,7 @@ namespace {
 
 struct damage_alarm_fixture {
   sim::memory_disk files;
-  std::shared_ptr<parts::troubles> standing = std::make_shared<parts::troubles>();
+  std::shared_ptr<parts::alerts> standing = std::make_shared<parts::alerts>();
   damage_alarm alarm{standing, "n2", files, "shards"};
 
   [[nodiscard]] bool says(const std::string& part) const {

@@ -93,7 +93,7 @@ TEST_CASE("data_wire: commands, reads, waits and closings come back as they were
   REQUIRE(wait);
   CHECK(std::get<data_wait>(wait->what).at == position{epoch{2}, lsn{3}});
   CHECK(std::get<data_wait>(wait->what).replica_count == 4);
-  CHECK(std::get<data_wait>(wait->what).patience == duration{7s});
+  CHECK(std::get<data_wait>(wait->what).timeout == duration{7s});
 
   auto closed = dedup_trim_record{node_number(7), incarnation{1}, 9, {2, 5}};
   auto said = sent({8, slot{0}, closed, 1s});

@@ -198,7 +198,7 @@ TEST_CASE("replica_actor: answers to another node wait for room, and go when it 
 TEST_CASE("replica_actor: answers for which no room comes are given up in time") {
   auto it = asked_from_afar{};
   it.ask_from_afar({read_of(1, {"k"})});
-  it.system.advance(waiting_answers_config{}.patience);
+  it.system.advance(waiting_answers_config{}.timeout);
   it.carrier->room = 10'000;
   it.complete(actors::room_came{});
   CHECK(it.carrier->claimed.empty());

@@ -30,38 +30,38 @@ struct paced_rounds {
 TEST_CASE_FIXTURE(paced_rounds, "round_pacer: a lone client never waits") {
   run(1, 0);
   pacer.arrived(1);
-  CHECK(pacer.patience(now) == 0us);
+  CHECK(pacer.timeout(now) == 0us);
 }
 
 TEST_CASE_FIXTURE(paced_rounds, "round_pacer: a round waits for the last one's clients") {
   run(3, 2);
   pacer.arrived(2);
-  CHECK(pacer.patience(now) == 400us);
+  CHECK(pacer.timeout(now) == 400us);
   pacer.arrived(1);
-  CHECK(pacer.patience(now) == 0us);
+  CHECK(pacer.timeout(now) == 0us);
 }
 
 TEST_CASE_FIXTURE(paced_rounds, "round_pacer: the wait ends 1 ms after a slow round") {
   run(3, 2, 50ms);
-  CHECK(pacer.patience(now + 300us) == 700us);
-  CHECK(pacer.patience(now + 2ms) == 0us);
+  CHECK(pacer.timeout(now + 300us) == 700us);
+  CHECK(pacer.timeout(now + 2ms) == 0us);
 }
 
 TEST_CASE_FIXTURE(paced_rounds, "round_pacer: a vote ends the wait of one round") {
   run(3, 2);
   pacer.arrived(0);
-  CHECK(pacer.patience(now) == 0us);
+  CHECK(pacer.timeout(now) == 0us);
   run(3, 2);
-  CHECK(pacer.patience(now) == 400us);
+  CHECK(pacer.timeout(now) == 400us);
 }
 
 TEST_CASE_FIXTURE(paced_rounds, "round_pacer: large jobs do not wait") {
   run(100, 0);
   for (auto i = 0; i < 3; ++i)
     pacer.arrived(11);
-  CHECK(pacer.patience(now) == 400us);
+  CHECK(pacer.timeout(now) == 400us);
   pacer.arrived(15); // The mean is 12.
-  CHECK(pacer.patience(now) == 0us);
+  CHECK(pacer.timeout(now) == 0us);
 }
 
 } // namespace troupe::storage

@@ -164,7 +164,7 @@ void shard_fixture::deliver(
   const node& to, const std::string& name, const cluster::peer_identity& from,
   const caf::message& content) {
   if (name == copy_source_name) {
-    caf::anon_send(to.copies, from, content.get_as<copy_question>(0));
+    caf::anon_send(to.copies, from, content.get_as<copy_query>(0));
   } else if (name == copy_fetcher_name) {
     caf::anon_send(to.fetcher, from, content.get_as<copy_answer>(0));
   } else {

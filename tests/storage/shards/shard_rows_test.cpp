@@ -122,11 +122,11 @@ TEST_CASE("shard_rows: a damaged replica is shown as quarantined") {
 }
 
 TEST_CASE("shard_rows: a shard without a master has all replicas that are placed") {
-  auto facts = shards_facts{};
-  facts.reported = {{b, {slave_at(1, 2, 4)}}};
-  facts.placed = {placed_on(1, {a, b})};
-  facts.members = {member_of(a, "n1", cluster::member_state::dead), member_of(b, "n2")};
-  const auto rows = compose_shards(facts);
+  auto info = shards_info{};
+  info.reported = {{b, {slave_at(1, 2, 4)}}};
+  info.placed = {placed_on(1, {a, b})};
+  info.members = {member_of(a, "n1", cluster::member_state::dead), member_of(b, "n2")};
+  const auto rows = compose_shards(info);
   REQUIRE(rows.size() == 1);
   CHECK_FALSE(rows[0].has_master());
   CHECK(rows[0].epoch() == 4);
@@ -145,10 +145,10 @@ TEST_CASE("shard_rows: a shard without a master has all replicas that are placed
 }
 
 TEST_CASE("shard_rows: a shard whose nodes are all silent keeps its place and slots") {
-  auto facts = shards_facts{};
-  facts.placed = {placed_on(2, {a}), placed_on(0, {b})};
-  facts.slots.ranges = {{{slot{5}, slot{9}}, shard_id{2}}};
-  const auto rows = compose_shards(facts);
+  auto info = shards_info{};
+  info.placed = {placed_on(2, {a}), placed_on(0, {b})};
+  info.slots.ranges = {{{slot{5}, slot{9}}, shard_id{2}}};
+  const auto rows = compose_shards(info);
   REQUIRE(rows.size() == 2);
   CHECK(rows[0].shard() == 0);
   CHECK(rows[0].slots().empty());
@@ -159,19 +159,19 @@ TEST_CASE("shard_rows: a shard whose nodes are all silent keeps its place and sl
 }
 
 TEST_CASE("shard_rows: the lost identity of a node that came back is not the live one") {
-  auto facts = shards_facts{};
-  facts.reported = {{b, {master_at(1, 2, 4)}}};
+  auto info = shards_info{};
+  info.reported = {{b, {master_at(1, 2, 4)}}};
   const auto back = node_id{uuid{7, 7}};
-  facts.members = {
+  info.members = {
     member_of(a, "n1", cluster::member_state::dead), member_of(b, "n2"),
     member_of(back, "n1")};
-  auto rows = compose_shards(facts);
+  auto rows = compose_shards(info);
   REQUIRE(rows.size() == 1);
   CHECK(rows[0].replicas(0).node() == "n1 (00000000)");
   CHECK(rows[0].replicas(0).state() == "dead");
   CHECK(rows[0].replicas(1).node() == "n2");
-  facts.reported = {{back, {slave_at(1, 1, 4)}}}; // The live one has its name to itself.
-  CHECK(compose_shards(facts)[0].replicas(0).node() == "n1");
+  info.reported = {{back, {slave_at(1, 1, 4)}}}; // The live one has its name to itself.
+  CHECK(compose_shards(info)[0].replicas(0).node() == "n1");
 }
 
 } // namespace

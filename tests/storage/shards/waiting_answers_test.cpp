@@ -15,7 +15,7 @@ namespace {
 constexpr auto t0 = time_point{1h};
 
 constexpr auto config = waiting_answers_config{
-  .message_bytes_max = 10'000, .bytes_max = 100'000, .patience = 1s};
+  .message_bytes_max = 10'000, .bytes_max = 100'000, .timeout = 1s};
 
 data_answer reply(std::uint64_t id, std::size_t bytes, bool of_read = true) {
   return {id, answer_status::ok, std::string(bytes, 'x'), {}, {}, of_read};

@@ -93,11 +93,11 @@ TEST_CASE_FIXTURE(
   unanswered = move_step::receive;
   run(core.mastership(true));
   CHECK(steps == "1 freeze, 2 receive, 1 thaw, 2 drop, ");
-  CHECK(catalog.plan.trouble == "slots 0-9 from shard 1 to shard 2: no master");
+  CHECK(catalog.plan.failure == "slots 0-9 from shard 1 to shard 2: no master");
   now += mover_config{}.retry_after;
   run(core.tick(now));
   CHECK(catalog.plan.owners.ranges == catalog.wanted->ranges);
-  CHECK(catalog.plan.trouble.empty());
+  CHECK(catalog.plan.failure.empty());
 }
 
 TEST_CASE_FIXTURE(mover_fixture, "slot_mover: the target gets the level of the source") {
@@ -105,7 +105,7 @@ TEST_CASE_FIXTURE(mover_fixture, "slot_mover: the target gets the level of the s
   source_format = 3;
   run(core.mastership(true));
   CHECK(steps == "1 thaw, 2 drop, "); // Its master could not read the request.
-  CHECK(catalog.plan.trouble.find("a replica of shard 2") != std::string::npos);
+  CHECK(catalog.plan.failure.find("a replica of shard 2") != std::string::npos);
   steps.clear();
   format_max = 3;
   now += mover_config{}.retry_after;

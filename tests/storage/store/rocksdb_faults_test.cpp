@@ -318,11 +318,11 @@ TEST_CASE("rocksdb_store: a failure of RocksDB's own threads stays, though they 
 TEST_CASE("rocksdb_store: what failed in the background is told by a later batch") {
   auto t = faulty_world{};
   t.files->fail_after(0, rocksdb::IOStatus::IOError("ordered"));
-  auto trouble = error{};
-  for (auto seq = std::uint64_t{1}; !trouble && seq < 1'000; ++seq)
-    trouble = t.rows().apply({{make_write(1, seq, "k", std::string(100'000, 'x'))}, {}});
-  REQUIRE(trouble);
-  CHECK(code_of(trouble) == ec::system);
+  auto failure = error{};
+  for (auto seq = std::uint64_t{1}; !failure && seq < 1'000; ++seq)
+    failure = t.rows().apply({{make_write(1, seq, "k", std::string(100'000, 'x'))}, {}});
+  REQUIRE(failure);
+  CHECK(code_of(failure) == ec::system);
 }
 
 } // namespace troupe::test

@@ -38,11 +38,11 @@ TEST_CASE("store_wire: every own row comes back as it was") {
   CHECK(*decode_epochs(encode_epochs(epochs)) == epochs);
   CHECK(decode_epochs("")->empty());
   CHECK(*decode_config(encode_config(stored_config())) == stored_config());
-  const auto slots = slot_book{
+  const auto slots = slot_ownership{
     {{{slot{0}, slot{5}}, stored_max}, {{slot{16'383}, slot{16'383}}}},
     {stored_max, move_step::receive, {slot{6}, slot{9}}, 3}};
   CHECK(*decode_slots(encode_slots(slots)) == slots);
-  CHECK(*decode_slots(encode_slots({})) == slot_book{});
+  CHECK(*decode_slots(encode_slots({})) == slot_ownership{});
   auto replies = client_row{
     7,
     {{7, {}},
@@ -70,8 +70,8 @@ TEST_CASE("store_wire: garbage is damage") {
 TEST_CASE("store_wire: rows that nothing writes are damage") {
   CHECK(is_corrupt(decode_applied("")));
   CHECK(is_corrupt(decode_config(encode_config({}))));
-  CHECK(
-    is_corrupt(decode_slots(encode_slots(slot_book{{owned_range{{slot{5}, slot{4}}}}}))));
+  CHECK(is_corrupt(
+    decode_slots(encode_slots(slot_ownership{{owned_range{{slot{5}, slot{4}}}}}))));
   CHECK(
     is_corrupt(decode_epochs(encode_epochs({{epoch{2}, lsn{5}}, {epoch{2}, lsn{9}}}))));
   CHECK(is_corrupt(decode_client(encode_client({7, {{6, {}}}}))));

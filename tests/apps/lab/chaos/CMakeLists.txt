@@ -1,7 +1,7 @@
 troupe_test(RING unit
   SOURCES
     client_words_test.cpp
-    fault_orders_test.cpp
+    fault_requests_test.cpp
     nemesis_test.cpp
     run_record_test.cpp
   DEPS troupe::apps_lab_chaos)

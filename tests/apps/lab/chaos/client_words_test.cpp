@@ -13,13 +13,13 @@ namespace {
 
 /// Returns `x` after the reply.
 recorded_operation
-answered(recorded_operation x, const expected<router::resp_value>& reply) {
+answered(recorded_operation x, const expected<router::redis::resp_value>& reply) {
   take_reply(reply, x);
   return x;
 }
 
-router::resp_value refusal(const std::string& text) {
-  return router::resp_scalar{router::resp_error{text}};
+router::redis::resp_value refusal(const std::string& text) {
+  return router::redis::resp_scalar{router::redis::resp_error{text}};
 }
 
 constexpr auto any_time = span_ms{0, 1};
@@ -45,9 +45,11 @@ TEST_CASE("client_words: every written value is unique") {
 }
 
 TEST_CASE("client_words: an answer makes an operation done, and has its value") {
-  const auto text = router::resp_value{router::resp_scalar{std::string{"OK"}}};
-  const auto number = router::resp_value{router::resp_scalar{std::int64_t{4}}};
-  const auto nil = *router::read_reply("$-1\r\n");
+  const auto text
+    = router::redis::resp_value{router::redis::resp_scalar{std::string{"OK"}}};
+  const auto number
+    = router::redis::resp_value{router::redis::resp_scalar{std::int64_t{4}}};
+  const auto nil = *router::redis::read_reply("$-1\r\n");
   CHECK(answered(write_by(1, "a", any_time), text).done());
   CHECK_FALSE(answered(write_by(1, "a", any_time), text).value);
   CHECK(answered(read_by(1, {}, any_time), text).value == "OK");

@@ -74,9 +74,9 @@ struct imported : router::testing::choice_fixture {
     const auto result = translate({{"x.yaml", yaml}}, {.fields = {{"0", "id"}}});
     REQUIRE(result);
     is_whole = result->omitted_count == 0;
-    const auto rules = apps::parse_rule_file(result->rules, "x.toml");
+    const auto rules = router::parse_rule_file(result->rules, "x.toml");
     REQUIRE(rules);
-    facts.rules = router::rules_for(facts.service, *rules);
+    info.rules = router::rules_for(info.service, *rules);
     for (const auto& x : providers)
       provide(x.at("host"), x.at("host"), x);
     publish();

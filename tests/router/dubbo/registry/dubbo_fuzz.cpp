@@ -26,10 +26,9 @@ std::size_t fuzz_rules(random_source& random) {
   const auto result = dubbo::translate({{"x", input}}, {.fields = {{"0", "id"}}});
   if (!result)
     return 0;
-  const auto rules = apps::parse_rule_file(result->rules, "x");
+  const auto rules = parse_rule_file(result->rules, "x");
   expect(
-    rules && rules->size() == result->rule_count
-      && apps::rule_findings(*rules, "x").empty(),
+    rules && rules->size() == result->rule_count && rule_findings(*rules, "x").empty(),
     input, "rules set would refuse:\n" + result->rules);
   expect(
     result->rule_count + result->commands.size() + result->remarks.size() > 0, input,

@@ -7,6 +7,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::front;
+
 /// Null if `store` has no room.
 inline page_body_ptr body_in(page_store& store, std::string_view text) {
   auto result = store.make_body();

@@ -11,6 +11,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -19,7 +21,7 @@ constexpr auto answered_at = time_point{100s};
 
 /// The fetch took one second.
 std::optional<cached_page> page_with(const std::string& fields, unsigned status = 200) {
-  auto route = front_route{};
+  auto route = front::route{};
   route.cache = cache_rule{.fresh_for = 10s, .stale = 20s, .stale_if_error = 30s};
   return page_of(
     route, status, fields.empty() ? "" : fields + "\r\n",
@@ -183,7 +185,7 @@ TEST_CASE("cache policy: a 304 replaces the fields that it has, except the lengt
 }
 
 TEST_CASE("cache policy: explain names the limits, the room and the cache of a route") {
-  const auto rules = apps::parse_front_rules(
+  const auto rules = front::parse_front_rules(
     R"(
 limits.buy = {key = "all", rate = "5/s"}
 rooms.sale = {admit = "5/s"}

@@ -10,6 +10,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;

@@ -33,7 +33,9 @@ inline owned_key key_in(const std::string& pem) {
   return {PEM_read_bio_PrivateKey(in.get(), nullptr, nullptr, nullptr), EVP_PKEY_free};
 }
 
-inline std::string new_key() { return router::signing_key::generate().pem().reveal(); }
+inline std::string new_key() {
+  return router::front::signing_key::generate().pem().reveal();
+}
 
 /// In PEM, signed by a key that nobody keeps.
 inline std::string certificate_for(

@@ -11,20 +11,22 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::front;
+
 namespace {
 
 using test::day;
 using test::made_certificate;
 using test::today;
 
-std::string pem_mistake_in(const std::vector<pem_text>& texts) {
-  const auto result = identities_in(texts);
+std::string pem_mistake_in(const std::vector<actors::pem_text>& texts) {
+  const auto result = actors::identities_in(texts);
   return result ? "none" : sentence_of(result.error());
 }
 
 known_certificate
 known_for(const char* host, certificate_source source, std::int64_t ends = today + day) {
-  return {source, host, certificate_summary{{host}, today - 89 * day, ends}};
+  return {source, host, actors::certificate_summary{{host}, today - 89 * day, ends}};
 }
 
 struct shelf_fixture {
@@ -34,17 +36,17 @@ struct shelf_fixture {
     return path;
   }
 
-  [[nodiscard]] std::vector<parts::trouble> troubles() const {
+  [[nodiscard]] std::vector<parts::alert> troubles() const {
     return certificate_troubles(shelf.all(), {"n1", {}, std::chrono::days{14}, today});
   }
 
-  [[nodiscard]] tls_offer offer() const {
+  [[nodiscard]] actors::tls_offer offer() const {
     return shelf.offer(choose_certificates(shelf.all(), sites, today));
   }
 
   test::temporary_directory folder;
   certificate_shelf shelf;
-  std::vector<front_site> sites;
+  std::vector<front::site> sites;
 };
 
 } // namespace
@@ -52,25 +54,25 @@ struct shelf_fixture {
 TEST_CASE("PEM: a certificate and its key are one file or two, in either order") {
   const auto a = made_certificate{"A.test"};
   const auto b = made_certificate{"b.test"};
-  for (const auto& texts : std::vector<std::vector<pem_text>>{
+  for (const auto& texts : std::vector<std::vector<actors::pem_text>>{
          {{"a", a.chain + a.key}, {"b", b.key + b.chain}},
          {{"a", a.chain}, {"ak", a.key}, {"bk", b.key}, {"b", b.chain}},
          {{"bk", b.key}, {"a", a.chain}, {"b", b.chain}, {"ak", a.key}}}) {
-    const auto found = identities_in(texts);
+    const auto found = actors::identities_in(texts);
     REQUIRE(found);
     REQUIRE(found->size() == 2);
     CHECK(found->front().summary.hosts == std::vector<std::string>{"a.test"});
     CHECK(found->front().summary.ends == today + 90 * day);
     CHECK(found->back().origin == "b");
-    CHECK(make_tls_context(found->front()));
-    CHECK(make_tls_context(found->back()));
+    CHECK(actors::make_tls_context(found->front()));
+    CHECK(actors::make_tls_context(found->back()));
   }
 }
 
 TEST_CASE("PEM: marks, line ends and indentation of editors change nothing") {
   const auto a = made_certificate{"a.test"};
   const auto chain = a.chain + made_certificate{"issuer.test"}.chain;
-  const auto clean = identities_in({{"a", chain + a.key}});
+  const auto clean = actors::identities_in({{"a", chain + a.key}});
   REQUIRE(clean);
   CHECK(clean->front().chain.size() == 2);
   const auto mark = std::string{"\xEF\xBB\xBF"};
@@ -85,7 +87,7 @@ TEST_CASE("PEM: marks, line ends and indentation of editors change nothing") {
     chain.substr(0, chain.size() - 1) + mark + a.key,
     "Bag Attributes\n  name: a\n" + chain + "a remark\n" + a.key};
   for (const auto& text : texts) {
-    const auto found = identities_in({{"a", text}});
+    const auto found = actors::identities_in({{"a", text}});
     REQUIRE(found);
     CHECK(found->front().chain == clean->front().chain);
     CHECK(found->front().key.matches(clean->front().key.reveal()));
@@ -105,8 +107,8 @@ TEST_CASE("PEM: each mistake names its file and its cause") {
     PEM_write_bio_PrivateKey_traditional(
       out, key.get(), EVP_aes_128_cbc(), nullptr, 0, nullptr, password.data());
   });
-  const auto der = identities_in({{"a", a.chain + a.key}})->front();
-  const auto cases = std::vector<std::pair<std::vector<pem_text>, std::string>>{
+  const auto der = actors::identities_in({{"a", a.chain + a.key}})->front();
+  const auto cases = std::vector<std::pair<std::vector<actors::pem_text>, std::string>>{
     {{{"c", a.chain}}, "the key of the certificate in c is missing"},
     {{{"c", a.chain}, {"b", b.chain + b.key}},
      "the key of the certificate in c is missing"},
@@ -159,7 +161,7 @@ TEST_CASE_FIXTURE(
         std::regex_replace(whole, std::regex{" CERTIFICATE-"}, " TRUSTED CERTIFICATE-"),
         a.chain.substr(0, a.chain.size() - 1) + a.key,
         a.key.substr(0, a.key.size() - 1) + a.chain}) {
-    CHECK(identities_in({{"a", text}}));
+    CHECK(actors::identities_in({{"a", text}}));
     const auto left = monitor::certificate_left(write("fullchain.pem", text), today);
     CHECK(left.value_or(std::chrono::seconds{}).count() == 90 * day);
     CHECK((monitor::certificate_left(folder.path(), today) == left));
@@ -179,7 +181,7 @@ TEST_CASE("certificate choice: an expired certificate yields to a valid wildcard
 
 TEST_CASE("certificate choice: the fallback is the first file, or the default site's") {
   auto all = std::vector{known_for("*.a.test", certificate_source::added)};
-  auto sites = std::vector<front_site>{{.hosts = {"www.a.test"}}};
+  auto sites = std::vector<front::site>{{.hosts = {"www.a.test"}}};
   CHECK_FALSE(choose_certificates(all, sites, today).fallback);
   sites[0].is_default = true;
   CHECK(choose_certificates(all, sites, today).fallback == 0U);
@@ -234,7 +236,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   shelf_fixture, "certificate shelf: an entry needs the key that has sealed it") {
   const auto made = made_certificate{"a.test"};
-  const auto identity = identities_in({{"a", made.chain + made.key}})->front();
+  const auto identity = actors::identities_in({{"a", made.chain + made.key}})->front();
   const auto key = certificate_key(added_prefix, "a.test");
   auto ours = sealer{};
   ours.use(secret{"ours"});

@@ -14,6 +14,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::front;
 using namespace troupe::router::test;
 using namespace std::literals;
 
@@ -37,12 +38,13 @@ expected<std::string> routes_of_nginx(const std::string& text) {
 }
 
 void use_routes(const std::string& text) {
-  const auto rules = apps::parse_front_rules(text, "routes", true);
+  const auto rules = router::front::parse_front_rules(text, "routes", true);
   if (!rules)
     return;
-  const auto hidden = apps::without_field_values(text);
+  const auto hidden = router::front::without_field_values(text);
   expect(
-    apps::without_field_values(hidden) == hidden, text, "hiding has broken the syntax");
+    router::front::without_field_values(hidden) == hidden, text,
+    "hiding has broken the syntax");
   for (const auto* url : {"http://a/", "https://shop.example/api/a%20b/../c.php?id=1"})
     static_cast<void>(explain_request(*rules, {.url = url, .field = "Cookie: s=1"}));
 }
@@ -79,10 +81,10 @@ int main(int count, char** arguments) {
       use_time(
         one_of({"5/10 1-3,7 L jan-mar *", "0 0 6 * * mon-fri", "@daily", "1d2.5h30min"}));
     else if (kind == 3)
-      static_cast<void>(apps::parse_issuer_file(
+      static_cast<void>(cluster::parse_issuer_file(
         one_of({"[[issuer]]\nname = 'a'\nissuer = 'https://a'\naudience = 'b'\n"}),
         "issuers"));
-    else if (const auto x = apps::parse_rule_file(one_of(rules), "rules"))
-      static_cast<void>(apps::rule_findings(*x, "rules"));
+    else if (const auto x = router::parse_rule_file(one_of(rules), "rules"))
+      static_cast<void>(router::rule_findings(*x, "rules"));
   });
 }

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace troupe::nginx::test {
+namespace troupe::router::front::nginx::test {
 
 using file_texts = std::map<std::string, std::string>;
 
@@ -29,4 +29,4 @@ inline file_source source_with(const file_texts& files) {
       }};
 }
 
-} // namespace troupe::nginx::test
+} // namespace troupe::router::front::nginx::test

@@ -5,7 +5,7 @@
 
 #include <doctest/doctest.h>
 
-namespace troupe::nginx::test {
+namespace troupe::router::front::nginx::test {
 namespace {
 
 std::string outline(const directive& block) {
@@ -128,4 +128,4 @@ TEST_CASE("nginx expression: the start of a text decides only what is certain") 
   CHECK(!of("^/a/b").must_match("/a/"));
 }
 
-} // namespace troupe::nginx::test
+} // namespace troupe::router::front::nginx::test

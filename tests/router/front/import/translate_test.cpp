@@ -10,7 +10,7 @@
 
 #include <doctest/doctest.h>
 
-namespace troupe::nginx::test {
+namespace troupe::router::front::nginx::test {
 namespace {
 
 expected<translation> translated(const std::string& text, const file_texts& files = {}) {
@@ -400,7 +400,7 @@ location /g/ { alias /srv/; expires 1d; } location @c { set $h u; proxy_pass htt
     if (!result)
       continue;
     ++valid_count;
-    CHECK(apps::parse_front_rules(result->routes, "routes"));
+    CHECK(parse_front_rules(result->routes, "routes"));
     CHECK(result->verdicts.size() >= directive_count(*tree->root));
   }
   CHECK(valid_count > 100);
@@ -665,4 +665,4 @@ TEST_CASE("nginx import: a constant Upgrade allows only that protocol") {
     "upgrades = [\"tcp\"]");
 }
 
-} // namespace troupe::nginx::test
+} // namespace troupe::router::front::nginx::test

@@ -8,6 +8,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;

@@ -14,6 +14,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -24,18 +26,18 @@ struct sent_request {
   std::string client = "10.0.0.1";
 
   template <class Use>
-  auto with_facts(Use use) const { // NOLINT(modernize-use-nodiscard): may be void.
+  auto with_info(Use use) const { // NOLINT(modernize-use-nodiscard): may be void.
     auto head = request_head{};
     for (const auto& [name, value] : fields)
       head.fields.push_back({{}, name, value, {}});
-    return use(request_facts{.head = &head, .client = client, .query = query});
+    return use(request_info{.head = &head, .client = client, .query = query});
   }
 };
 
 std::string text_for(const std::string& key, const sent_request& x) {
   auto rule = limit_rule{};
   REQUIRE_FALSE(read_value(key, *rule.key));
-  return x.with_facts([&](const request_facts& y) { return *counted_as(rule, y); });
+  return x.with_info([&](const request_info& y) { return *counted_as(rule, y); });
 }
 
 sent_request with_cookie(const std::string& text) {
@@ -89,7 +91,7 @@ struct two_gates {
   }
 
   void use(const std::string& rate_of_user) {
-    const auto parsed = apps::parse_front_rules(
+    const auto parsed = front::parse_front_rules(
       "limits.user = {key = 'cookie s', rate = '" + rate_of_user
         + "'}\nlimits.host.rate = '20/h'\n"
           "routes = [{prefix = '/', text = '', limits = ['user', 'host']}]",
@@ -102,9 +104,9 @@ struct two_gates {
 
   void send(const sent_request& x) {
     const auto note = [this](gate_verdict y) { verdicts.push_back(std::move(y)); };
-    x.with_facts([&](const request_facts& facts) {
+    x.with_info([&](const request_info& info) {
       const auto wait = [&] { return gate_reply{note}; };
-      if (const auto verdict = gate.check({rules, rules.routes.at(0), facts, now, wait}))
+      if (const auto verdict = gate.check({rules, rules.routes.at(0), info, now, wait}))
         note(*verdict);
     });
   }
@@ -134,7 +136,7 @@ struct two_gates {
   metrics_registry other_metrics;
   limits_gate gate{[this] { return now; }, metrics};
   limits_gate other{[this] { return now; }, other_metrics};
-  front_rules rules;
+  front::rules rules;
   std::vector<std::pair<node_id, token_question>> questions;
   time_point wake_at = time_point::max();
   std::vector<gate_verdict> verdicts;
@@ -212,7 +214,7 @@ TEST_CASE_FIXTURE(
   auto running_count = std::atomic<int>{thread_count};
   const auto wait
     = [&] { return gate_reply{[&](const gate_verdict&) { ++verdict_count; }}; };
-  const auto ask = [&](const request_facts& x) {
+  const auto ask = [&](const request_info& x) {
     if (gate.check({first_rules, first_rules.routes.at(0), x, now, wait}))
       ++verdict_count;
   };
@@ -221,7 +223,7 @@ TEST_CASE_FIXTURE(
   for (auto i = 0; i < thread_count; ++i)
     threads.emplace_back([&] {
       for (auto j = 0; j < request_count; ++j)
-        sent_request{.client = "10.0.2." + std::to_string(j % 250)}.with_facts(ask);
+        sent_request{.client = "10.0.2." + std::to_string(j % 250)}.with_info(ask);
       --running_count;
     });
   while (running_count > 0) {
@@ -239,7 +241,7 @@ TEST_CASE_FIXTURE(
 /// The gates with other rules, and a verdict for each request.
 struct ruled_gates : two_gates {
   void read(const std::string& text) {
-    const auto parsed = apps::parse_front_rules(text, "f");
+    const auto parsed = front::parse_front_rules(text, "f");
     REQUIRE_MESSAGE(parsed, render(parsed.error()));
     rules = *parsed;
     gate.rules_are(rules);
@@ -253,13 +255,13 @@ struct ruled_gates : two_gates {
   }
 
   gate_verdict ask(const std::string& path = "/", const sent_request& x = {}) {
-    const auto& route = *std::ranges::find(rules.routes, path, &front_route::location);
+    const auto& route = *std::ranges::find(rules.routes, path, &front::route::location);
     auto result = std::optional<gate_verdict>{};
     const auto wait
       = [&] { return gate_reply{[&](gate_verdict y) { result = std::move(y); }}; };
-    x.with_facts([&](const request_facts& facts) {
-      result = gate.check(
-        {rules, route, facts, now, wait, denial, met_limits, carried_limits});
+    x.with_info([&](const request_info& info) {
+      result
+        = gate.check({rules, route, info, now, wait, denial, met_limits, carried_limits});
     });
     deliver();
     return result.value();

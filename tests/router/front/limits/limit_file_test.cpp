@@ -8,12 +8,14 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
 
 limit_rule limit_with(const std::string& keys) {
-  const auto rules = apps::parse_front_rules("[limits.a]\n" + keys, "f");
+  const auto rules = front::parse_front_rules("[limits.a]\n" + keys, "f");
   REQUIRE_MESSAGE(rules, render(rules.error()));
   return rules->limits.at("a");
 }
@@ -40,7 +42,7 @@ TEST_CASE("limit file: reads all keys") {
 }
 
 TEST_CASE("limit file: a route inherits the limits of its site, or replaces them") {
-  const auto rules = apps::parse_front_rules(
+  const auto rules = front::parse_front_rules(
     R"(limits = {a.rate = "1/s", b.rate = "1/s"}
        [[sites]]
        limits = "a"
@@ -84,7 +86,7 @@ TEST_CASE("limit file: a mistake is reported with its line") {
          {route + "limits = ['a', 'a']", "f:6: the limit 'a' is in the list twice"},
          {route + "limits = 5", "f:6: limits is the name"}}) {
     CAPTURE(x.first);
-    const auto rules = apps::parse_front_rules(x.first, "f");
+    const auto rules = front::parse_front_rules(x.first, "f");
     REQUIRE_FALSE(rules);
     const auto said = sentence_of(rules.error());
     CHECK_MESSAGE(said.find(x.second) != std::string::npos, said);

@@ -22,6 +22,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::front;
+
 class simulated_fronts {
 public:
   using milliseconds = std::chrono::milliseconds;

@@ -14,6 +14,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::apps {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;

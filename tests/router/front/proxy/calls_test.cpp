@@ -5,13 +5,15 @@
 #include <utility>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 /// A front with one service, which remembers its last call and answers it with its request.
 class calls_fixture : public front_fixture {
 public:
   calls_fixture() {
-    callbacks.call = [this](front_call x, const http_responder& respond) {
+    callbacks.call = [this](front::call x, const http_responder& respond) {
       const auto status = x.request.is_too_large ? 413U : 200U;
       auto body = x.request.body;
       {
@@ -22,14 +24,14 @@ public:
     };
   }
 
-  front_route& add_service(std::string location) {
-    auto route = front_route{};
+  front::route& add_service(std::string location) {
+    auto route = front::route{};
     route.location = std::move(location);
     route.service = "shop.Cart";
     return rules.routes.emplace_back(std::move(route));
   }
 
-  [[nodiscard]] front_call last() {
+  [[nodiscard]] front::call last() {
     const auto lock = std::lock_guard{mutex_};
     REQUIRE(last_);
     return *last_;
@@ -37,7 +39,7 @@ public:
 
 private:
   std::mutex mutex_;
-  std::optional<front_call> last_;
+  std::optional<front::call> last_;
 };
 
 TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can lead to a service") {
@@ -65,7 +67,7 @@ TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can lead to a service") {
 }
 
 TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can name the method") {
-  add_service("/add").how = front_route::match::exact;
+  add_service("/add").how = front::route::match::exact;
   rules.routes.back().method = "Add";
   open();
   CHECK(exchange(post("/add", "{}")).ends_with("\r\n\r\n{}"));

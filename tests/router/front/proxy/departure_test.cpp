@@ -30,7 +30,7 @@ public:
 TEST_CASE_FIXTURE(leaving_front, "front departure: a busy client is told of the end") {
   REQUIRE(accepted.send("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n"));
   CHECK_FALSE(says(read_head(client), "Connection: close"));
-  listening->drain(patience, [this] { is_done = true; });
+  listening->drain(timeout, [this] { is_done = true; });
   threads.front().of_node().run_and_settle([] {});
   REQUIRE(client.send(ask("/none", "")));
   REQUIRE(accepted.send("x"));
@@ -43,7 +43,7 @@ TEST_CASE_FIXTURE(leaving_front, "front departure: a busy client is told of the 
 
 TEST_CASE_FIXTURE(
   leaving_front, "front departure: new clients are served beside a long request") {
-  listening->vacate(patience, [this] { is_done = true; });
+  listening->vacate(timeout, [this] { is_done = true; });
   threads.front().of_node().run_and_settle([] {});
   CHECK(says(exchange(ask("/none", "")), "Connection: close"));
   CHECK_FALSE(is_done);

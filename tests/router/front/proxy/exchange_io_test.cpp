@@ -2,6 +2,8 @@
 #include "tests/router/front/proxy/fixture.hpp"
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 class one_server : public front_fixture {
@@ -132,7 +134,7 @@ TEST_CASE_FIXTURE(
     CHECK(says(passed(ask("/a/", fields)), "X-Real-IP: " + address + "\r\n"));
   };
   auto config
-    = front_config{.trusted_proxies = {"127.0.0.0/8"}, .real_ip_field = "X-Real-IP"};
+    = front::config{.trusted_proxies = {"127.0.0.0/8"}, .real_ip_field = "X-Real-IP"};
   open(config);
   client_is("X-Real-IP: 192.0.2.1\r\nX-Forwarded-For: 10.1.1.1\r\n", "192.0.2.1");
   client_is("X-Forwarded-For: 10.1.1.1\r\n", "127.0.0.1");

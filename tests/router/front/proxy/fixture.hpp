@@ -25,12 +25,14 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::front;
+
 using namespace std::chrono_literals;
 using troupe::test::tcp_peer;
 
 // The machine may stand still for a while.
-inline constexpr auto patience = 5min;
-inline constexpr auto patient = http_client_limits{.client_deadline = patience};
+inline constexpr auto timeout = 5min;
+inline constexpr auto patient = http_client_limits{.client_deadline = timeout};
 
 /// A server written by hand: accepts one connection and says what it is told.
 class plain_server {
@@ -40,7 +42,7 @@ public:
   [[nodiscard]] std::uint16_t port() const { return port_; }
   [[nodiscard]] tcp_peer accept() const {
     auto result = listener_.accept();
-    result.give_up_after(patience);
+    result.give_up_after(timeout);
     return result;
   }
 
@@ -62,7 +64,7 @@ inline std::string read_head(const tcp_peer& peer) {
 }
 
 inline void wait_until(const std::function<bool()>& holds) {
-  const auto until = std::chrono::steady_clock::now() + patience;
+  const auto until = std::chrono::steady_clock::now() + timeout;
   while (!holds()) {
     REQUIRE(std::chrono::steady_clock::now() < until);
     std::this_thread::sleep_for(1ms);
@@ -91,14 +93,14 @@ public:
   void add(std::string group, std::uint16_t port) {
     auto& config = rules.groups[group];
     config.servers.push_back({.address = {"127.0.0.1", port}});
-    auto route = front_route{};
+    auto route = front::route{};
     route.location = "/" + group + "/";
     route.group = std::move(group);
     if (config.servers.size() == 1)
       rules.routes.push_back(route);
   }
 
-  void open(front_config config = {}) {
+  void open(front::config config = {}) {
     if (config.listen.host.empty())
       config.listen = {"127.0.0.1", 0};
     config.client_deadline = patient.client_deadline;
@@ -111,8 +113,8 @@ public:
     listening = std::move(*opened);
   }
 
-  [[nodiscard]] front_host host() {
-    auto result = front_host{.loops = {}, .clock = front_clock, .lookup = lookup};
+  [[nodiscard]] front::host host() {
+    auto result = front::host{.loops = {}, .clock = front_clock, .lookup = lookup};
     threads.resize(std::max(threads.size(), thread_count));
     for (const auto& x : threads)
       result.loops.push_back(&x.of_node());
@@ -121,7 +123,7 @@ public:
 
   [[nodiscard]] tcp_peer connect() const {
     auto result = tcp_peer::connected_to(listening->where().port);
-    result.give_up_after(patience);
+    result.give_up_after(timeout);
     return result;
   }
 
@@ -162,12 +164,12 @@ public:
   actors::boottime_clock clock{engine};
   const actors::node_clock* front_clock = &clock;
   metrics_registry metrics;
-  front_rules rules = [] {
-    auto result = front_rules{};
+  front::rules rules = [] {
+    auto result = front::rules{};
     result.sites.emplace_back().is_default = true;
     return result;
   }();
-  front_callbacks callbacks;
+  front::callbacks callbacks;
   std::vector<std::unique_ptr<running_server>> servers;
   std::unique_ptr<front_port> listening;
 };

@@ -9,6 +9,8 @@
 #include <openssl/ssl.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 TEST_CASE_FIXTURE(
@@ -174,7 +176,7 @@ TEST_CASE_FIXTURE(
   CHECK(servers_measured() == 2);
   rules.groups["a"].servers.pop_back();
   listening->change(*check_rules(rules));
-  const auto until = std::chrono::steady_clock::now() + patience;
+  const auto until = std::chrono::steady_clock::now() + timeout;
   while (servers_measured() > 1 && std::chrono::steady_clock::now() < until)
     CHECK(says(exchange(ask("/a/")), " 200 "));
   CHECK(servers_measured() == 1);
@@ -202,9 +204,9 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE("front groups: the same authorities can have different depths") {
-  auto kept = std::vector<std::shared_ptr<const front_tls_client>>{};
+  auto kept = std::vector<std::shared_ptr<const tls_client>>{};
   for (const auto depth : {0U, 2U}) {
-    kept.push_back(*front_tls_client::of({.tls = true, .tls_verify_depth = depth}));
+    kept.push_back(*tls_client::of({.tls = true, .tls_verify_depth = depth}));
     auto* session = kept.back()->begin("a.test", {});
     CHECK(SSL_get_verify_depth(session) == static_cast<int>(depth));
     SSL_free(session);

@@ -4,10 +4,12 @@
 #include <mutex>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 /// What the name server says of "app", and what the front reports. Thread-safe.
-struct name_facts {
+struct name_info {
   std::mutex mutex;
   std::vector<std::string> addresses;
   std::map<std::string, std::string> failures;
@@ -17,7 +19,7 @@ struct name_facts {
 struct named_server : front_fixture {
   named_server() {
     thread_count = 2;
-    lookup = std::make_shared<actors::name_lookup>([all = facts](const std::string&) {
+    lookup = std::make_shared<actors::name_lookup>([all = info](const std::string&) {
       const auto lock = std::lock_guard{all->mutex};
       auto result
         = actors::lookup_result{{}, "unknown", boost::asio::error::host_not_found};
@@ -26,7 +28,7 @@ struct named_server : front_fixture {
       return result;
     });
     callbacks.name_failed
-      = [all = facts](const std::string& name, const std::string& why) {
+      = [all = info](const std::string& name, const std::string& why) {
           const auto lock = std::lock_guard{all->mutex};
           all->failures[name] = why;
         };
@@ -36,16 +38,16 @@ struct named_server : front_fixture {
   }
 
   void addresses_are(std::vector<std::string> all) const {
-    const auto lock = std::lock_guard{facts->mutex};
-    facts->addresses = std::move(all);
+    const auto lock = std::lock_guard{info->mutex};
+    info->addresses = std::move(all);
   }
 
   [[nodiscard]] std::string failure() const {
-    const auto lock = std::lock_guard{facts->mutex};
-    return facts->failures["app"];
+    const auto lock = std::lock_guard{info->mutex};
+    return info->failures["app"];
   }
 
-  std::shared_ptr<name_facts> facts = std::make_shared<name_facts>();
+  std::shared_ptr<name_info> info = std::make_shared<name_info>();
   std::uint16_t port = start_server("one");
 };
 

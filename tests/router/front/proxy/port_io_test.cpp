@@ -1,6 +1,8 @@
 #include "tests/router/front/proxy/fixture.hpp"
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 TEST_CASE_FIXTURE(
@@ -304,7 +306,7 @@ TEST_CASE_FIXTURE(
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].servers[0].requests_max = 1;
-  rules.groups["a"].queue_deadline = patience;
+  rules.groups["a"].queue_deadline = timeout;
   open();
   auto accepted = std::vector<tcp_peer>{}; // They stay open, without a response.
   for (auto i = 0; i < 3; ++i) {

@@ -5,6 +5,8 @@
 #include <sys/resource.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 class set_clock final : public actors::node_clock {
@@ -37,15 +39,15 @@ public:
   void received(std::string_view bytes) override { input += bytes; }
   void request_moved() override {}
   void server_ended() override { connection->release(false); }
-  void server_failed(server_trouble why) override {
-    trouble = why;
+  void server_failed(server_failure why) override {
+    failure = why;
     group->log_failure(0, why, "GET /page");
     group->ended(std::move(asked), server_group::outcome::failed);
   }
 
   void run_until(const std::function<bool()>& holds) {
     while (!holds())
-      REQUIRE(context.run_one_for(patience) > 0);
+      REQUIRE(context.run_one_for(timeout) > 0);
   }
 
   void begin_request() {
@@ -70,14 +72,14 @@ public:
     [] { return wall_point{}; },
     [this](std::string_view x) { lines.emplace_back(x); }};
   pool_environment pools{clock, metrics, {&sink, "n1", "front"}, {}};
-  front_environment thread{
+  front::environment thread{
     .context = context, .clock = clock, .metrics = metrics, .is_sweeping = true};
   std::shared_ptr<front_servers> group;
   std::shared_ptr<front_connection> connection;
   server_request asked;
   bool is_connected = false;
   std::string input;
-  std::optional<server_trouble> trouble;
+  std::optional<server_failure> failure;
 };
 
 constexpr auto too_large = std::string_view{"HTTP/1.1 413 \r\nContent-Length: 0\r\n\r\n"};
@@ -99,9 +101,9 @@ TEST_CASE_FIXTURE(
     run_until([this] { return connection->unsent_bytes() == 0; });
   }
   connection->go_on();
-  run_until([this] { return !input.empty() || trouble; });
+  run_until([this] { return !input.empty() || failure; });
   CHECK(input == too_large);
-  CHECK_FALSE(trouble);
+  CHECK_FALSE(failure);
   connection->release(true);
   CHECK_FALSE(group->take_idle(0, *this));
 }
@@ -134,17 +136,17 @@ TEST_CASE_FIXTURE(server_user, "front_connection: an idle one needs no sweeps") 
 
 TEST_CASE_FIXTURE(server_user, "front_servers: failures are logged at a limited rate") {
   connect().reset();
-  run_until([this] { return trouble.has_value(); });
+  run_until([this] { return failure.has_value(); });
   REQUIRE(lines.size() == 2);
   CHECK(says(lines[0], "server=127.0.0.1:" + std::to_string(peer.port())));
   CHECK(says(lines[0], "Connection reset by peer"));
   CHECK(says(lines[0], "GET /page"));
   CHECK(says(lines[1], "a server is down"));
   for (auto i = 0; i < 100; ++i)
-    group->log_failure(0, server_trouble::malformed, "GET /");
+    group->log_failure(0, server_failure::malformed, "GET /");
   CHECK(lines.size() == 11);
   clock.at += 1min;
-  group->log_failure(0, server_trouble::malformed, "GET /");
+  group->log_failure(0, server_failure::malformed, "GET /");
   CHECK(says(lines.back(), "not valid HTTP"));
   CHECK(says(lines.back(), "suppressed=91"));
 }
@@ -157,8 +159,8 @@ TEST_CASE_FIXTURE(
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
   begin_request();
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &limits) == 0);
-  run_until([this] { return trouble.has_value(); });
-  CHECK(trouble == server_trouble::no_descriptor);
+  run_until([this] { return failure.has_value(); });
+  CHECK(failure == server_failure::no_descriptor);
   CHECK(group->pool().is_up(0));
 }
 

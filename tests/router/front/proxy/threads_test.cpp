@@ -5,6 +5,8 @@
 #include <set>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 struct four_threads : front_fixture {
@@ -21,7 +23,7 @@ constexpr auto last_response
 TEST_CASE_FIXTURE(four_threads, "front threads: each of them serves clients") {
   auto mutex = std::mutex{};
   auto seen = std::set<actors::event_loop*>{};
-  callbacks.call = [&](const front_call&, const http_responder& respond) {
+  callbacks.call = [&](const front::call&, const http_responder& respond) {
     const auto lock = std::lock_guard{mutex};
     seen.insert(actors::event_loop::current());
     respond({200, "text/plain", "", {}});
@@ -80,8 +82,8 @@ TEST_CASE_FIXTURE(four_threads, "front threads: requests_max and queue_max count
   auto& group = rules.groups["a"];
   group.servers[0].requests_max = 1;
   group.queue_max = 9;
-  group.queue_deadline = patience;
-  group.read_deadline = patience;
+  group.queue_deadline = timeout;
+  group.read_deadline = timeout;
   open();
   auto clients = std::vector<tcp_peer>{};
   while (clients.size() < 12)
@@ -103,7 +105,7 @@ TEST_CASE_FIXTURE(four_threads, "front threads: a request waits no longer than a
   add("a", server.port());
   rules.groups["a"].servers[0].requests_max = 1;
   rules.groups["a"].queue_deadline = 1ms;
-  rules.groups["a"].read_deadline = patience;
+  rules.groups["a"].read_deadline = timeout;
   open();
   const auto first = connect();
   REQUIRE(first.send(ask("/a/")));
@@ -120,7 +122,7 @@ TEST_CASE_FIXTURE(four_threads, "front threads: only one of them probes") {
   for (auto& [name, group] : rules.groups) {
     group.probe = probe_kind::http;
     group.probe_interval = name == "a" ? 1h : 100ms;
-    group.probe_deadline = patience;
+    group.probe_deadline = timeout;
   }
   open();
   const auto probed = server.accept();
@@ -148,8 +150,8 @@ TEST_CASE_FIXTURE(four_threads, "front threads: rules change while all of them w
   add("a", start_server("one"));
   add("a", start_server("two"));
   auto& group = rules.groups["a"];
-  group.queue_deadline = patience;
-  group.connect_deadline = patience;
+  group.queue_deadline = timeout;
+  group.connect_deadline = timeout;
   for (auto& x : group.servers)
     x.requests_max = 1;
   open();
@@ -175,12 +177,12 @@ TEST_CASE_FIXTURE(four_threads, "front threads: a drain ends with the last reque
   add("a", server.port());
   open({.more_listen = {{"127.0.0.1", 0}}});
   const auto client = tcp_peer::connected_to(listening->where(1).port);
-  client.give_up_after(patience);
+  client.give_up_after(timeout);
   REQUIRE(client.send(ask("/a/", "")));
   const auto accepted = server.accept();
   read_head(accepted);
   auto is_drained = std::atomic<bool>{false};
-  listening->drain(patience, [&] { is_drained = true; });
+  listening->drain(timeout, [&] { is_drained = true; });
   for (const auto& x : threads)
     x.of_node().run_and_settle([] {});
   CHECK_FALSE(is_drained);

@@ -1,7 +1,7 @@
 troupe_test(RING unit FULL TROUPE_ROOM_SEEDS=50
   SOURCES
     crowd_test.cpp
-    desk_test.cpp
+    machine_test.cpp
     file_test.cpp
     line_test.cpp
     response_test.cpp

@@ -1,6 +1,6 @@
 // A crowd at three desks, in virtual time. The storage is one register, which is slow, loses
 // answers, and stalls during an election. The clocks of the nodes differ.
-#include "router/front/room/desk.hpp"
+#include "router/front/room/machine.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,6 +18,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -27,7 +29,7 @@ constexpr auto crowd_opens = duration{15s};
 constexpr auto crowd_wall = wall_point{1000h};
 
 struct crowd_node {
-  std::optional<room_desk> desk{};
+  std::optional<room_machine> desk{};
   std::uint64_t life = 0;
   duration boot{};
   duration skew{}; // Of the wall clock.
@@ -112,7 +114,7 @@ public:
   double loss = 0; ///< Of the requests to the storage, and of its answers.
 
 private:
-  using event = std::function<room_desk::output(room_desk&, const room_moment&)>;
+  using event = std::function<room_machine::output(room_machine&, const room_moment&)>;
 
   void after(duration delay, std::function<void()> x) {
     events_.emplace(now_ + delay, std::move(x));
@@ -135,10 +137,10 @@ private:
     tell(x, x.life, 0s, tick);
   }
 
-  static room_desk::output tick(room_desk& x, const room_moment& at) {
+  static room_machine::output tick(room_machine& x, const room_moment& at) {
     return x.tick(at);
   }
-  static room_desk::output fail(room_desk& x, const room_moment& at) {
+  static room_machine::output fail(room_machine& x, const room_moment& at) {
     return x.failed(at);
   }
 
@@ -152,7 +154,7 @@ private:
     });
   }
 
-  void perform(crowd_node& node, const room_desk::output& out) {
+  void perform(crowd_node& node, const room_machine::output& out) {
     for (const auto& x : out.answers)
       take(node.held.extract(x.request).mapped(), x.decision);
     if (out.read)
@@ -185,18 +187,18 @@ private:
     const auto blank = room_line{.secret = std::to_string(random_())};
     const auto line = version_ == 0 ? std::optional{blank} : decode_line(record_);
     REQUIRE(line);
-    return [line = *line, version = version_](room_desk& x, const room_moment& at) {
+    return [line = *line, version = version_](room_machine& x, const room_moment& at) {
       return x.seen(version, line, at);
     };
   }
 
-  event write(const room_desk::write& put) {
+  event write(const room_machine::write& put) {
     if (put.expected != version_)
-      return [](room_desk& x, const room_moment& at) { return x.lost(at); };
+      return [](room_machine& x, const room_moment& at) { return x.lost(at); };
     record_ = encode_line(put.line);
     if (!first_call_ && put.line.serving > 0)
       first_call_ = now_;
-    return [version = ++version_](room_desk& x, const room_moment& at) {
+    return [version = ++version_](room_machine& x, const room_moment& at) {
       return x.written(version, at);
     };
   }

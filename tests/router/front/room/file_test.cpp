@@ -9,12 +9,14 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
 
-front_rules rules_with_rooms(const std::string& text) {
-  const auto rules = apps::parse_front_rules(text, "f");
+front::rules rules_with_rooms(const std::string& text) {
+  const auto rules = front::parse_front_rules(text, "f");
   REQUIRE_MESSAGE(rules, render(rules.error()));
   return *rules;
 }
@@ -77,7 +79,7 @@ TEST_CASE("room_file: mistakes are reported with their line") {
     {route + "room = true", "f:4: room is the name of a room"},
     {room + route + "room = {name = 'a', admit = '2/s'}", "f:6: there is another room"}};
   for (const auto& x : mistakes) {
-    const auto rules = apps::parse_front_rules(x.first, "f");
+    const auto rules = front::parse_front_rules(x.first, "f");
     REQUIRE_MESSAGE(!rules, x.first);
     const auto sentence = sentence_of(rules.error());
     CHECK_MESSAGE(sentence.find(x.second) != std::string::npos, sentence);

@@ -8,6 +8,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 bool has_part(const std::string& text, std::string_view part) {
@@ -49,7 +51,7 @@ TEST_CASE("room_response: a route neither makes a pass cacheable nor moves its c
     "[[routes]]\nprefix = '/'\ngroup = 'g'\nexpires = '1 h'\ncookie_path = {'/' = '/b/'}");
   const auto x = walked_request{rules, {"/"}};
   const auto fields = edit_response(
-    *x.walk.route(), x.walk.facts(), {200, true},
+    *x.walk.route(), x.walk.info(), {200, true},
     response_of_room("sale", {room_outcome::admitted, "t", 1}, {}).fields);
   CHECK(has_part(fields, "Cache-Control: no-store\r\n"));
   CHECK(!has_part(fields, "max-age=3600"));

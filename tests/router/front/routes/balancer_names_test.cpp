@@ -11,6 +11,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 struct two_names {
@@ -28,8 +30,8 @@ constexpr auto balancers_with_two_names = std::array{
 std::string strategy_named(std::string_view name) {
   const auto key = std::ranges::find(front_group::keys(), "strategy", &config_key::name);
   auto all = config_set{};
-  const auto trouble = key->read(all, name);
-  return trouble ? sentence_of(trouble) : key->print(all);
+  const auto failure = key->read(all, name);
+  return failure ? sentence_of(failure) : key->print(all);
 }
 
 TEST_CASE("balancer names: a group of servers accepts both, and shows that of routes") {

@@ -9,6 +9,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::apps {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -39,7 +41,7 @@ response_fields = {"Server" = ""}
     "routes.toml");
   REQUIRE(rules);
   const auto& group = rules->groups.at("shop");
-  CHECK(group.strategy == router::front_strategy::least_connections);
+  CHECK(group.strategy == router::front::front_strategy::least_connections);
   CHECK(group.connect_deadline == 1s);
   CHECK(group.read_deadline == 60s);
   REQUIRE(group.servers.size() == 2);
@@ -55,7 +57,7 @@ response_fields = {"Server" = ""}
   CHECK(first.new_prefix == "/");
   REQUIRE(first.request_fields.size() == 2);
   CHECK(first.request_fields[1].name == "x-api");
-  CHECK(rules->routes[1].how == router::front_route::match::regex);
+  CHECK(rules->routes[1].how == router::front::route::match::regex);
   CHECK(rules->routes[1].response_fields.size() == 1);
 }
 

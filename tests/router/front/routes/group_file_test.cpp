@@ -9,23 +9,25 @@
 #include <doctest/doctest.h>
 
 namespace troupe::apps {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
 using texts_and_messages = std::vector<std::pair<std::string, std::string_view>>;
 
-expected<router::front_rules> with_group(const std::string& text) {
+expected<router::front::rules> with_group(const std::string& text) {
   return parse_front_rules("[groups.a]\n" + text, "f");
 }
 
-router::front_group clean_group(const std::string& text) {
+router::front::front_group clean_group(const std::string& text) {
   const auto rules = with_group(text);
   REQUIRE_MESSAGE(rules, render(rules.error()));
   CHECK(rules->doubts.empty());
   return rules->groups.at("a");
 }
 
-std::string server_list(const router::front_group& group) {
+std::string server_list(const router::front::front_group& group) {
   auto result = std::string{};
   for (const auto& x : group.servers)
     result += x.name() + " ";
@@ -54,13 +56,13 @@ read_deadline = "7d"
 connect_deadline = "7d"
 lookup_interval = "5 s"
 servers = [{address = "a", fail_timeout = "0 s", state = "Drain"}])");
-  CHECK(group.strategy == router::front_strategy::hash);
+  CHECK(group.strategy == router::front::front_strategy::hash);
   CHECK(group.hash_key.name == "Sid");
-  CHECK(group.probe == router::probe_kind::http);
+  CHECK(group.probe == router::front::probe_kind::http);
   CHECK(group.read_deadline == 7 * 24h);
   CHECK(group.lookup_interval == 5s);
   CHECK(group.servers[0].fail_timeout == 0s);
-  CHECK(group.servers[0].state == router::server_state::drain);
+  CHECK(group.servers[0].state == router::front::server_state::drain);
 }
 
 TEST_CASE("group_file: what is no address is refused") {

@@ -14,6 +14,8 @@
 #include <vector>
 
 namespace troupe::router::test {
+using namespace troupe::router::front;
+
 namespace {
 
 constexpr auto limits = head_limits{.bytes_max = 300, .fields_max = 8};

@@ -62,7 +62,7 @@ TEST_CASE("maps: mistakes are named") {
          {"maps.a = {of = '', patterns = [['a', '{1}']]}", "these parentheses"},
          {R"(maps.a = {of = '', default = "a\nb"})", "one line"}}) {
     CAPTURE(each.first);
-    const auto rules = apps::parse_front_rules(each.first, "f");
+    const auto rules = front::parse_front_rules(each.first, "f");
     REQUIRE_FALSE(rules);
     CHECK(sentence_of(rules.error()).find(each.second) != std::string::npos);
   }
@@ -70,7 +70,7 @@ TEST_CASE("maps: mistakes are named") {
 
 TEST_CASE("maps: viewers see neither keys nor values") {
   CHECK(
-    apps::without_field_values(
+    front::without_field_values(
       R"(maps.a.exact = {key='v', "k\"=" = "v", 'k\' = 'v', "" = 'v'})")
     == R"(maps.a.exact = {"***1"="***", "***2" = "***", "***3" = "***", "***4" = "***"})");
 }

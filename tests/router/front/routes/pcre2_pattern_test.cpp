@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 TEST_CASE("pcre2_pattern: routes, hosts and conditions look ahead and match bytes") {

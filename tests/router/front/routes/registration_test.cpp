@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 TEST_CASE("registration: a list of servers is read as it is written") {
@@ -24,7 +26,7 @@ TEST_CASE("registration: a list of servers is read as it is written") {
 }
 
 TEST_CASE("registration: servers join the groups that accept them") {
-  auto rules = front_rules{};
+  auto rules = front::rules{};
   auto& open = rules.groups["open"];
   open.servers = {{.address = {"a", 1}, .weight = 5}};
   open.registered = front_server{.address = {}, .weight = 2, .may_be_unknown = true};

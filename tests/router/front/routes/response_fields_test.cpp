@@ -4,15 +4,17 @@
 #include <chrono>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 std::string edited(
-  const front_rules& rules, const char* path, std::string_view fields,
+  const front::rules& rules, const char* path, std::string_view fields,
   unsigned status = 200) {
   const auto x = walked_request{rules, {path}};
   const auto& route = *x.walk.route();
   return edits_responses(route) ? edit_response(
-           route, x.walk.facts(), {status, true, wall_point{std::chrono::seconds{0}}},
+           route, x.walk.info(), {status, true, wall_point{std::chrono::seconds{0}}},
            fields)
                                 : std::string{fields};
 }
@@ -86,7 +88,7 @@ TEST_CASE(
   "response_fields: only whole texts are compressed, for clients that accept it") {
   const auto rules = rules_from("[[sites]]");
   const auto packs = [&](const std::string& fields, unsigned status = 200) {
-    return is_compressible(rules.routes.front(), status, body_facts{fields});
+    return is_compressible(rules.routes.front(), status, body_info{fields});
   };
   const auto html = std::string{"Content-Type: Text/HTML; charset=x\r\n"};
   CHECK(packs(html));

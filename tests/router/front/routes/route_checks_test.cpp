@@ -41,7 +41,7 @@ TEST_CASE("front_file: what cannot be meant is a doubt, and a mistake in a site"
     CAPTURE(doubts.front());
     CHECK(doubts.front().starts_with("f:3: "));
     CHECK(has_words(doubts.front(), each.second));
-    const auto in_site = apps::parse_front_rules(
+    const auto in_site = front::parse_front_rules(
       "groups.g.servers = [{address = 'b:1'}]\n[[sites]]\n[[sites.routes]]\n"
         + each.first,
       "f");
@@ -100,7 +100,7 @@ TEST_CASE("front_file: mistakes of sites are named with their line") {
          {route + "prefix = '/'\ntext = ''\n[[sites.routes]]\nprefix = '/'\nstatus = 404",
           "f:5: two routes for '/'"}}) {
     CAPTURE(each.first);
-    const auto rules = apps::parse_front_rules(each.first, "f");
+    const auto rules = front::parse_front_rules(each.first, "f");
     REQUIRE_FALSE(rules);
     const auto sentence = sentence_of(rules.error());
     CAPTURE(sentence);
@@ -112,7 +112,7 @@ TEST_CASE("front_file: what this node lacks gets a warning") {
   const auto rules = rules_from(R"(sites = [{hosts = 'a', ports = [80, 443]},
     {routes = [{prefix = '/', root = '/', passwords = '/dev/null'}, {prefix = '/a', root = '/no/ne'}]}])");
   CHECK(
-    apps::warnings_of(rules, {80})
+    front::warnings_of(rules, {80})
     == std::vector<std::string>{
       "f:2: warning: this node does not listen at port 443",
       "f:2: warning: this site has no [[sites.routes]], so it answers only 404",
@@ -127,7 +127,7 @@ TEST_CASE("front_file: habits of nginx get their remedy") {
          {"[[routes]]\nregex = \"\\.php$\"", "single quotes"},
          {"[[routes]]\nprefix = '/'\ntext = ''\nrealm = 'a'", "protects nothing"}}) {
     CAPTURE(each.first);
-    const auto rules = apps::parse_front_rules(each.first, "f");
+    const auto rules = front::parse_front_rules(each.first, "f");
     REQUIRE_FALSE(rules);
     CHECK(has_words(sentence_of(rules.error()), each.second));
   }

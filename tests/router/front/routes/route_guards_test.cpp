@@ -7,9 +7,11 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
-front_rules beside_open_route(const std::string& routes, bool like_nginx) {
+front::rules beside_open_route(const std::string& routes, bool like_nginx) {
   return rules_from(
     "limits.few.rate = '1/s'\nrooms.sale.admit = '1/s'\n[[sites]]\nlike_nginx = "
     + std::string{like_nginx ? "true" : "false"}

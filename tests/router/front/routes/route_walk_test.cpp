@@ -6,6 +6,8 @@
 #include <vector>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 TEST_CASE("route_walk: a rewritten target is encoded, and keeps query and session") {
@@ -186,7 +188,7 @@ TEST_CASE("route_template: each value is encoded for its place") {
      .host = "A.test:81",
      .fields = "X-Forwarded-For: 1.1.1.1\r\nAuthorization: Basic YQ0KYjpj\r\n"}};
   const auto expand = [&](const char* text, template_place where) {
-    return route_template{text}.expand(x.walk.facts(), where);
+    return route_template{text}.expand(x.walk.info(), where);
   };
   using place = template_place;
   CHECK(

@@ -8,6 +8,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 TEST_CASE("front path: a path has one form, however it is written") {

@@ -13,6 +13,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -57,7 +59,7 @@ TEST_CASE("request_key: every part of a request can decide") {
 }
 
 TEST_CASE("static_file: conditions and ranges decide what is sent") {
-  const auto file = file_facts{"a/b.html", 1'000, wall_point{1'798'000'000s}};
+  const auto file = file_info{"a/b.html", 1'000, wall_point{1'798'000'000s}};
   const auto answer = [&](const std::string& fields) {
     const auto x = parsed_request{fields};
     return answer_with_file(file_wish{x.head}, file);

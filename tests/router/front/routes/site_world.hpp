@@ -12,8 +12,10 @@
 
 namespace troupe::router {
 
-inline front_rules rules_from(std::string_view text) {
-  const auto rules = apps::parse_front_rules(
+using namespace troupe::router::front;
+
+inline front::rules rules_from(std::string_view text) {
+  const auto rules = front::parse_front_rules(
     "groups.g.servers = [{address = 'b:1'}]\n" + std::string{text}, "f");
   const auto mistake = rules ? std::string{} : sentence_of(rules.error());
   REQUIRE(mistake == "");
@@ -26,12 +28,12 @@ struct sent_request {
   std::string method = "GET";
   std::string fields{};
   std::string client = "10.0.0.7";
-  front_entrance entrance{80, false};
+  front::entrance entrance{80, false};
 };
 
 /// A request at its first route.
 struct walked_request {
-  walked_request(const front_rules& rules, const sent_request& x)
+  walked_request(const front::rules& rules, const sent_request& x)
       : text{x.method + " " + x.target + " HTTP/1.1\r\nHost: " + x.host + "\r\n" + x.fields + "\r\n"},
         client{x.client}, finder{*route_finder::make(rules)},
         walk{
@@ -64,12 +66,12 @@ struct walked_request {
   route_refusal refusal;
 };
 
-inline std::string outcome_of(const front_rules& rules, const sent_request& x) {
+inline std::string outcome_of(const front::rules& rules, const sent_request& x) {
   return walked_request{rules, x}.outcome();
 }
 
 /// Follows each `go_to`. Returns the first guard or own answer, or the target for the server.
-inline std::string end_of(const front_rules& rules, const sent_request& sent) {
+inline std::string end_of(const front::rules& rules, const sent_request& sent) {
   auto x = walked_request{rules, sent};
   for (; !x.refusal && !x.walk.screen();
        x.refusal = x.walk.go_to(x.walk.route()->go_to)) {
@@ -85,7 +87,7 @@ inline std::string end_of(const front_rules& rules, const sent_request& sent) {
     if (!route.redirect.empty())
       return "to " + x.walk.redirect().location;
     if (route.text)
-      return route.text->expand(x.walk.facts(), template_place::plain);
+      return route.text->expand(x.walk.info(), template_place::plain);
     if (route.go_to.empty())
       return x.outcome();
   }

@@ -7,15 +7,17 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::front;
+
 namespace {
 
 using namespace std::chrono_literals;
 
 constexpr auto stored_file
-  = file_facts{"/srv/a.txt", 1'000, wall_point{784'111'777'500ms}};
+  = file_info{"/srv/a.txt", 1'000, wall_point{784'111'777'500ms}};
 
 file_answer
-file_answer_to(const std::string& fields, const file_facts& file = stored_file) {
+file_answer_to(const std::string& fields, const file_info& file = stored_file) {
   const auto text = "GET / HTTP/1.1\r\nHost: a\r\n" + fields + "\r\n\r\n";
   auto head = request_head{};
   REQUIRE(parse_request(text, {}, head).is == head_result::state::complete);

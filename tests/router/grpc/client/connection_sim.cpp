@@ -5,6 +5,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::router::grpc;
+
 namespace {
 
 TEST_CASE("grpc_session: each call ends once, and is not executed only if that is true") {
@@ -24,8 +26,7 @@ TEST_CASE("grpc_session: each call ends once, and is not executed only if that i
       if (!result.why)
         REQUIRE(
           x.messages
-          == std::vector(
-            x.call->streams ? 3U : 1U, x.call->body.substr(grpc_prefix_bytes)));
+          == std::vector(x.call->streams ? 3U : 1U, x.call->body.substr(prefix_bytes)));
       else if (result.failure == outcome::not_executed)
         REQUIRE_FALSE(world.executed.contains(x.call->body));
       else

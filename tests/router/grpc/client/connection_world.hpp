@@ -16,6 +16,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::router::grpc;
+
 /// Replies with the request: once, or three times at the path /stream.
 class echo_exchange final : public http_exchange {
 public:
@@ -45,7 +47,7 @@ private:
 
 struct connection_world final : http_service {
   struct made_call {
-    std::shared_ptr<grpc_call> call;
+    std::shared_ptr<grpc::call> call;
     std::vector<std::string> messages{};
     int endings = 0;
   };
@@ -59,14 +61,14 @@ struct connection_world final : http_service {
   }
 
   void start_call() {
-    auto& x = calls.emplace_back(made_call{std::make_shared<grpc_call>()});
+    auto& x = calls.emplace_back(made_call{std::make_shared<grpc::call>()});
     x.call->streams = random.below(3) == 0;
     x.call->path = x.call->streams ? "/stream" : "/unary";
     append_grpc_message(
       std::to_string(calls.size())
         + std::string(random.below(40) == 0 ? 300'000 : 0, 'x'),
       x.call->body);
-    x.call->changed = [&x](const grpc_call& y) { x.endings += y.is_open() ? 0 : 1; };
+    x.call->changed = [&x](const grpc::call& y) { x.endings += y.is_open() ? 0 : 1; };
     client->start(x.call, now);
   }
 

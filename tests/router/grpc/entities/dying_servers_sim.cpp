@@ -1,5 +1,5 @@
 /// Whole nodes, each with a simulated server for the entity notes.Pad.
-#include "actors/parts/troubles.hpp"
+#include "actors/parts/alerts.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
 #include "router/calls/external_calls_actor.hpp"
@@ -19,6 +19,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::router::grpc;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -233,8 +235,8 @@ TEST_CASE("remote entities: a server that would misread the state gets no turn")
   cluster.check_counts();
   CHECK(cluster.turn_counts[0] == 0);
   REQUIRE(node.up());
-  const auto troubles = node.find<std::shared_ptr<parts::troubles>>()->list();
-  CHECK(std::ranges::count(troubles, "notes.Pad at 0", &parts::trouble::subject) == 1);
+  const auto troubles = node.find<std::shared_ptr<parts::alerts>>()->list();
+  CHECK(std::ranges::count(troubles, "notes.Pad at 0", &parts::alert::subject) == 1);
 }
 
 } // namespace troupe::router::test

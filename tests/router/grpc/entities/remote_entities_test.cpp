@@ -22,6 +22,8 @@
 #include <google/protobuf/text_format.h>
 
 namespace troupe::router::test {
+using namespace troupe::router::grpc;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -110,7 +112,7 @@ struct pad {
   std::vector<outgoing_message> outbox() const {
     auto result = std::vector<outgoing_message>{};
     rows.scan(
-      {key_slot("a"), storage::space::outbox}, {},
+      {storage::key_slot("a"), storage::space::outbox}, {},
       [&](std::string_view key, const auto& x) {
         result.push_back(
           decode_message(x.bytes.substr(key.starts_with(timer_mark) ? 1 : 0)).value());

@@ -8,6 +8,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::router::grpc;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -159,7 +161,7 @@ TEST_CASE_FIXTURE(
   send(framed(""));
   node.orders.at(0).tell({.head = "h: 1\r\n"});
   CHECK(client.head.ends_with("\r\nh: 1\r\n"));
-  node.orders.at(0).tell({"", grpc_ending{.head = "h: 1\r\n"}});
+  node.orders.at(0).tell({"", grpc::ending{.head = "h: 1\r\n"}});
   CHECK(client.trailers == "grpc-status: 0\r\n");
 }
 
@@ -182,7 +184,7 @@ TEST_CASE_FIXTURE(
   send("", "", "proto");
   // The details have the type x/a.D and the value 1.
   node.orders.at(0).tell(
-    {.ending = grpc_ending{
+    {.ending = grpc::ending{
        {grpc_code::aborted, "a\"b"},
        "h: 1\r\n",
        "t: 2\r\ngrpc-status-details-bin: GgoKBXgvYS5EEgEx\r\n"}});

@@ -11,6 +11,8 @@
 #include <string>
 
 namespace troupe::router::test {
+using namespace troupe::router::grpc;
+
 namespace {
 
 using namespace std::literals;
@@ -90,7 +92,7 @@ struct fuzzed_service final : http_service {
     auto event = rpc_event{std::string(random.below(2) * 40'000, 'x')};
     if (
       order.what.dialect.protocol == rpc_protocol::connect_unary || random.below(2) == 0)
-      event.ending = grpc_ending_of(with_metadata(
+      event.ending = ending_of(with_metadata(
         fail(ec::busy, ""),
         damaged("a: b\r\n\r\ngrpc-status: 5\r\ngrpc-message: %C3%BC\r\n", bits, random)));
     order.tell(std::move(event));

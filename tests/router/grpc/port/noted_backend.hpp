@@ -10,6 +10,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::router::grpc;
+
 struct noted_backend final : rpc_backend {
   noted_backend() { message_bytes_max = 1'000'000; }
 

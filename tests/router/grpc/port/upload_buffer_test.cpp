@@ -5,6 +5,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::router::grpc;
+
 namespace {
 
 /// The bytes that leave, with a point for the end.

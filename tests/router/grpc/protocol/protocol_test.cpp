@@ -12,6 +12,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::grpc;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -19,10 +21,10 @@ using namespace std::chrono_literals;
 TEST_CASE("grpc_message_reader: a body may be cut anywhere") {
   auto body = std::string{};
   append_grpc_message("one", body);
-  append_grpc_message(to_gzip("t") + to_gzip("wo"), body, grpc_compressed_flag);
+  append_grpc_message(to_gzip("t") + to_gzip("wo"), body, compressed_flag);
   append_grpc_message("", body);
   for (auto cut = std::size_t{0}; cut < body.size(); ++cut) {
-    auto reader = grpc_message_reader{100, true};
+    auto reader = message_reader{100, true};
     auto found = std::vector<std::string>{};
     for (auto part :
          {std::string_view{body}.substr(0, cut), std::string_view{body}.substr(cut)})
@@ -49,8 +51,8 @@ TEST_CASE("grpc-timeout: it has a unit, and never overflows") {
   CHECK(parse_grpc_timeout("99999999H") == duration{24h * 365});
   for (const auto* wrong : {"", "m", "5", "-5m", "5s", "1.5S"})
     CHECK_FALSE(parse_grpc_timeout(wrong));
-  CHECK(grpc_timeout_text(1'001us) == "2m");
-  CHECK(grpc_timeout_text(duration::max()) == "31536000S");
+  CHECK(timeout_text(1'001us) == "2m");
+  CHECK(timeout_text(duration::max()) == "31536000S");
 }
 
 TEST_CASE("grpc_status: only a call that was not executed is unavailable") {
@@ -63,7 +65,7 @@ TEST_CASE("grpc_status: only a call that was not executed is unavailable") {
 }
 
 TEST_CASE("grpc_ending: a server can set each cookie but that of the console") {
-  auto x = grpc_ending{};
+  auto x = grpc::ending{};
   for (const auto* value :
        {"troupe-key=a", " troupe-key =a", "=troupe-key=a", "troupe-keys=a"})
     x.take("set-cookie", value, false);
@@ -72,7 +74,7 @@ TEST_CASE("grpc_ending: a server can set each cookie but that of the console") {
 
 TEST_CASE("grpc_ending: the status and the fields of a server pass unchanged") {
   for (auto code = 1; code <= 16; ++code) {
-    auto sent = grpc_ending{};
+    auto sent = grpc::ending{};
     sent.take("a", "1", false);
     sent.take("content-length", "7", false);
     sent.take("b", "2\r\nc: 3", true);
@@ -81,8 +83,8 @@ TEST_CASE("grpc_ending: the status and the fields of a server pass unchanged") {
     sent.take("grpc-message", "%20%C3%BC%FF%4", true);
     const auto why = with_metadata(error_of(sent.status), sent.encode());
     CHECK_FALSE(says_not_executed(why));
-    const auto got = grpc_ending_of(why);
-    CHECK(got.status == grpc_status{static_cast<grpc_code>(code), " ü?%4"});
+    const auto got = ending_of(why);
+    CHECK(got.status == grpc::status{static_cast<grpc_code>(code), " ü?%4"});
     CHECK(got.head == "a: 1\r\n");
     CHECK(got.trailers == "d: 4\r\n");
   }

@@ -13,6 +13,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::grpc;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -74,7 +76,7 @@ TEST_CASE("server list: the stored form stays readable, and has equal descriptor
   const auto all = std::vector<server_spec>{
     {.address = "a:1", .tags = {"k=\"ü\""}, .weight = 0, .descriptors = "x"},
     {.address = "b:1", .descriptors = "x"}};
-  const auto stored = *apps::read_text(
+  const auto stored = *actors::read_text(
     "the sample", troupe::test::source_path("tests/data/provider-servers.txt"));
   CHECK(*parse_server_list(stored) == all);
   CHECK("#by ann\n" + server_list_text(all) == stored);
@@ -145,9 +147,9 @@ TEST_CASE(
 TEST_CASE("grpc_fields_of: marks of entities and keys of troupe reach no server") {
   auto x = invocation{};
   x.attachments = {{"caller", "ann"}, {"entity sender", "1"}, {"k", "troupe-key:a"}};
-  CHECK(grpc_fields_of(x) == "caller: ann\r\n");
+  CHECK(fields_of(x) == "caller: ann\r\n");
   x.metadata = "a: 1\r\n";
-  CHECK(grpc_fields_of(x) == "a: 1\r\ncaller: ann\r\n");
+  CHECK(fields_of(x) == "a: 1\r\ncaller: ann\r\n");
 }
 
 TEST_CASE("grpc_fields_of: an attachment cannot become another field") {
@@ -160,8 +162,7 @@ TEST_CASE("grpc_fields_of: an attachment cannot become another field") {
     {"k-bin", "?"},
     {"l-bin", "AA"}};
   CHECK(
-    grpc_fields_of(x)
-    == "troupe-from: shop.Cart\r\nlane: a%0D%0Ab: %C3%BC\r\nl-bin: AA\r\n");
+    fields_of(x) == "troupe-from: shop.Cart\r\nlane: a%0D%0Ab: %C3%BC\r\nl-bin: AA\r\n");
 }
 
 } // namespace

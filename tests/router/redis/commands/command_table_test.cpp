@@ -9,12 +9,13 @@
 #include <doctest/doctest.h>
 
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 namespace {
 
 using words = std::vector<std::string_view>;
 
-std::string trouble_of(const words& request) { return look_up_command(request).trouble; }
+std::string trouble_of(const words& request) { return look_up_command(request).failure; }
 
 std::vector<std::string> keys_of(const words& request) {
   auto found = look_up_command(request);

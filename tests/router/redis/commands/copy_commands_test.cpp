@@ -6,6 +6,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 namespace {
 
@@ -167,7 +168,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(copy_fixture, "import: a value appears with its last piece") {
   write("SET {k}l old");
-  CHECK(key_slot(staging_key(in)) == in);
+  CHECK(storage::key_slot(staging_key(in)) == in);
   CHECK(is_staging_key(staging_key(in)));
   CHECK(batch(1, {{1, false, piece("z", false, true)}}).starts_with("-STEP 0"));
   batch(1, {{1, false, piece("abandoned", true, false)}});

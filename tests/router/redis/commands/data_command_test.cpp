@@ -10,6 +10,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 namespace {
 
@@ -179,8 +180,8 @@ TEST_CASE("data_command: EXPIRE's conditions are checked before its number") {
 
 TEST_CASE("data_command: its slot is that of all keys, or none") {
   auto slot_of = [](const words& request) { return common_slot(understood(request)); };
-  CHECK(slot_of({"GET", "k"}) == key_slot("k"));
-  CHECK(slot_of({"MSET", "{k}1", "v", "{k}2", "{other}"}) == key_slot("k"));
+  CHECK(slot_of({"GET", "k"}) == storage::key_slot("k"));
+  CHECK(slot_of({"MSET", "{k}1", "v", "{k}2", "{other}"}) == storage::key_slot("k"));
   CHECK_FALSE(slot_of({"MGET", "k", "l", "k"}));
 }
 

@@ -14,6 +14,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 constexpr auto database_ok = "+OK\r\n";
@@ -138,7 +140,7 @@ TEST_CASE(
     REQUIRE(database_in(slot_of_database(id)) == id);
   }
   CHECK(slots.size() == database_id_end - 1);
-  CHECK(database_in(key_slot(database_row_prefix)) == 0);
+  CHECK(database_in(storage::key_slot(database_row_prefix)) == 0);
   auto quarters = std::set<int>{};
   for (const auto id : {1U, 2U, 3U, 4U})
     quarters.insert(slot_of_database(id).value() / 4'096);
@@ -161,7 +163,7 @@ TEST_CASE_FIXTURE(
   CHECK(reply_to("SET a 1").starts_with("-TRYAGAIN"));
   CHECK(reply_to("FLUSHDB") == database_ok);
   select(0);
-  in = key_slot("{k}");
+  in = storage::key_slot("{k}");
   CHECK(reply_to("LPUSH {k} 1").starts_with("-TRYAGAIN"));
   CHECK(rows.all().empty());
   CHECK(reply_to("HSET {k} a 1") == ":1\r\n");

@@ -29,6 +29,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 using storage::row;
 
 inline constexpr auto noon = std::uint64_t{1'795'785'762'104};
@@ -164,7 +166,7 @@ struct string_evaluator_fixture {
   noted_in_memory notes;
   string_evaluator commands;
   rows_in_memory rows;
-  slot in = key_slot("{k}");
+  slot in = storage::key_slot("{k}");
   std::uint64_t now = noon;
   std::uint32_t format = 1; ///< From level 3 on, rows have versions and patches.
   std::uint64_t version = 0;
@@ -226,7 +228,7 @@ struct string_evaluator_fixture {
   std::string reply_to_request(request_arguments request) {
     auto found = look_up_command(request);
     if (found.spec == nullptr)
-      return error_reply(found.trouble);
+      return error_reply(found.failure);
     auto parsed = data_command{};
     parsed.origin = origin;
     if (auto wrong = parse_data_command(*found.spec, request, parsed); !wrong.empty())
@@ -294,7 +296,7 @@ struct redis_fixture : string_evaluator_fixture {
   /// In a database other than 0, keys may have any name.
   void select(std::uint32_t id) {
     origin.database.id = id;
-    in = id == 0 ? key_slot("{k}") : slot_of_database(id);
+    in = id == 0 ? storage::key_slot("{k}") : slot_of_database(id);
     origin.lane = id == 0 ? 0 : 1;
   }
 };

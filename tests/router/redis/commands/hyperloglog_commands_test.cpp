@@ -8,6 +8,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace std::string_literals;
 
 namespace {

@@ -16,6 +16,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace troupe::router::test;
 using namespace std::literals;
 

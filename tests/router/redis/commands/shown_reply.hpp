@@ -11,6 +11,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 /// Removes one reply from `rest`, and appends its line to `out`.
 inline void show_next_reply(std::string_view& rest, std::string& out) {
   const auto end = rest.find("\r\n");

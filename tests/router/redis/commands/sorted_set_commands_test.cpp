@@ -15,6 +15,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 struct sorted_set_fixture : shown_reply_fixture {

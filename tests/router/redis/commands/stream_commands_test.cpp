@@ -11,6 +11,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 struct stream_fixture : shown_reply_fixture {

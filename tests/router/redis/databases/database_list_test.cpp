@@ -8,6 +8,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 TEST_CASE("database_list: the common set needs no text") {
   const auto list = database_list::parse("");
   REQUIRE(list);

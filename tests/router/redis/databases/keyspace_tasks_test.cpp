@@ -15,6 +15,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 using scanned_names = std::multiset<std::string>;
@@ -29,13 +31,13 @@ struct keyspace_fixture {
   bool changes_node = false; ///< Each command goes to a node that has seen no cursor.
   int round_count = 0;
   std::uint64_t seed = 0;
-  error trouble;
+  error failure;
 
   keyspace_fixture() { shard.rows.allows_scans = true; }
 
   void set(const std::string& key, std::uint32_t database = 0) {
     shard.select(database);
-    shard.in = database == 0 ? key_slot(key) : slot_of_database(database);
+    shard.in = database == 0 ? storage::key_slot(key) : slot_of_database(database);
     REQUIRE(shard.reply_to_words({"SET", key, "1"}) == "+OK\r\n");
   }
 
@@ -78,8 +80,8 @@ struct keyspace_fixture {
       auto answers = std::vector<std::string>{};
       for (const auto& x : asked.front().first)
         answers.push_back(answer(x));
-      if (trouble)
-        asked.front().second(trouble);
+      if (failure)
+        asked.front().second(failure);
       else
         asked.front().second(std::move(answers));
     }
@@ -113,7 +115,7 @@ struct keyspace_fixture {
 /// Returns a hash tag of that slot.
 std::string tag_of_slot(slot in) {
   for (auto i = 0;; ++i)
-    if (auto tag = fmt::format("{{{}}}", i); key_slot(tag) == in)
+    if (auto tag = fmt::format("{{{}}}", i); storage::key_slot(tag) == in)
       return tag;
 }
 
@@ -140,7 +142,7 @@ TEST_CASE_FIXTURE(
   auto seen = scanned_names{};
   auto cursor = scan(0, seen, " COUNT 3");
   REQUIRE(seen.size() == 3);
-  shard.in = key_slot("{tag}");
+  shard.in = storage::key_slot("{tag}");
   shard.reply_to("DEL {tag}3");
   all.erase("{tag}3");
   while (cursor != 0)
@@ -237,7 +239,7 @@ TEST_CASE_FIXTURE(
   keyspace_fixture, "keyspace_tasks: limits and failures of shards are errors") {
   fill(std::string(1'000, 'k'), 101);
   CHECK(run("KEYS *").starts_with("-ERR the reply exceeds"));
-  trouble = fail(ec::unreachable, "shard 1 has no master");
+  failure = fail(ec::unreachable, "shard 1 has no master");
   for (const auto* line : {"SCAN 0", "KEYS *", "DBSIZE", "RANDOMKEY", "FLUSHALL"})
     CHECK(run(line) == "-CLUSTERDOWN NOQUORUM shard 1 has no master\r\n");
 }

@@ -7,6 +7,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 using namespace std::chrono_literals;
 
 TEST_CASE("recent_count: a slow count is neither awaited nor repeated soon") {
@@ -17,7 +19,7 @@ TEST_CASE("recent_count: a slow count is neither awaited nor repeated soon") {
   CHECK(count.ask(t0, note));
   CHECK_FALSE(count.ask(t0 + 1ms, note));
   CHECK(answers.empty());
-  count.tick(t0 + recent_count::patience);
+  count.tick(t0 + recent_count::timeout);
   CHECK(answers == std::vector<std::size_t>{0, 0});
 
   count.counted(t0 + 1s, database_sizes{{0, {5, 0, 0}}});

@@ -9,6 +9,8 @@
 #include <vector>
 
 namespace troupe::router::test {
+using namespace troupe::router::redis;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -207,7 +209,7 @@ TEST_CASE("resp_port: a port in use is refused, naming it and the remedy") {
     t.listening->where(), {},
     {.loop = &t.loops.of_node(),
      .clock = &t.clock,
-     .board = &t.board,
+     .locator = &t.locator,
      .sessions = &t.sessions,
      .metrics = &t.metrics,
      .forward_to = [](const forward&) {},

@@ -7,6 +7,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace troupe::test;
 
 namespace {

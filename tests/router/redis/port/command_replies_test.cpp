@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 namespace {
 

@@ -21,6 +21,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::router::redis;
+
 /// What it holds, and how it behaves. Thread-safe.
 class fake_rows final : public storage::row_view {
 public:

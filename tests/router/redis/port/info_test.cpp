@@ -10,12 +10,13 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace std::chrono_literals;
 
 namespace {
 
 struct port_info_fixture {
-  port_facts facts{
+  port_info info{
     .version = "0.1.0",
     .process_id = 42,
     .port = 7'501,
@@ -26,7 +27,7 @@ struct port_info_fixture {
   info_statistics statistics;
 
   [[nodiscard]] std::string info(const std::vector<std::string_view>& sections) const {
-    return info_reply(sections, facts, client, statistics);
+    return info_reply(sections, info, client, statistics);
   }
 
   [[nodiscard]] bool

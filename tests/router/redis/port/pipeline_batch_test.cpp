@@ -14,6 +14,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using troupe::test::pipeline_fixture;
 
 namespace {
@@ -120,8 +121,8 @@ TEST_CASE_FIXTURE(batch_fixture, "command_batch: connections can share one") {
   CHECK_FALSE(look_ahead(other, gets_of("c") + "GET d\r\n"));
   CHECK(traced.trace.empty());
   traced.prefetch(std::array{pipeline.ahead(), other.ahead()});
-  pipeline.take_ahead({view, facts, rows}, out);
-  other.take_ahead({view, facts, rows}, out);
+  pipeline.take_ahead({view, info, rows}, out);
+  other.take_ahead({view, info, rows}, out);
   CHECK(traced.trace == "(abc)abc(d)d");
   CHECK(pipeline.take_replies() == "ab");
   CHECK(other.take_replies() == "cd");
@@ -130,9 +131,9 @@ TEST_CASE_FIXTURE(batch_fixture, "command_batch: connections can share one") {
 TEST_CASE_FIXTURE(batch_fixture, "command_batch: another event executes nothing twice") {
   CHECK(look_ahead(pipeline, gets_of("ab")));
   pipeline.stop();
-  pipeline.resume({view, facts, rows}, out);
+  pipeline.resume({view, info, rows}, out);
   CHECK(pipeline.ahead().empty());
-  pipeline.take_ahead({view, facts, rows}, out);
+  pipeline.take_ahead({view, info, rows}, out);
   CHECK(pipeline.take_replies() == "ab");
   CHECK(pipeline.finished());
 }
@@ -151,7 +152,7 @@ TEST_CASE_FIXTURE(batch_fixture, "command_batch: the limit for replies holds wit
   receive(get + get + get);
   CHECK(pipeline.take_replies().size() == 1'200);
   CHECK_FALSE(pipeline.is_drained());
-  pipeline.resume({view, facts, rows}, out);
+  pipeline.resume({view, info, rows}, out);
   CHECK(pipeline.take_replies().size() == 600);
   CHECK(pipeline.is_drained());
 }
@@ -165,11 +166,11 @@ TEST_CASE_FIXTURE(batch_fixture, "command_batch: a revoked key ends the reads at
       return actors::client_identity{actors::key_role::app, "x", nullptr};
     }};
   static_cast<void>(look_ahead(pipeline, array_of({"AUTH", "secret"})));
-  pipeline.take_ahead({view, facts, rows, &keys, 1}, out);
+  pipeline.take_ahead({view, info, rows, &keys, 1}, out);
   CHECK(pipeline.take_replies() == "+OK\r\n");
   CHECK(look_ahead(pipeline, gets_of("ab")));
   is_valid = false;
-  pipeline.take_ahead({view, facts, rows, &keys, 2}, out);
+  pipeline.take_ahead({view, info, rows, &keys, 2}, out);
   const auto refusal = error_reply("NOAUTH Authentication required.");
   CHECK(pipeline.take_replies() == refusal + refusal);
 }

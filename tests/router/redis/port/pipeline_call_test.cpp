@@ -4,6 +4,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 using test::pipeline_fixture;
 
 TEST_CASE_FIXTURE(pipeline_fixture, "resp_pipeline: CALL asks for a call of a service") {

@@ -16,27 +16,27 @@
 namespace troupe::test {
 
 struct pipeline_fixture : cluster_fixture {
-  router::resp_pipeline_config config;
-  router::resp_pipeline pipeline{config, 17, "127.0.0.1:50000"};
-  router::cluster_view view = seen_by(1);
-  router::port_facts facts;
-  router::near_rows* rows = nullptr;
-  router::resp_pipeline::output out; ///< Of all events so far.
+  router::redis::resp_pipeline_config config;
+  router::redis::resp_pipeline pipeline{config, 17, "127.0.0.1:50000"};
+  router::redis::cluster_view view = seen_by(1);
+  router::redis::port_info info;
+  router::redis::near_rows* rows = nullptr;
+  router::redis::resp_pipeline::output out; ///< Of all events so far.
 
-  router::feature_table features;
-  router::database_directory* databases = nullptr;
-  const router::key_check* login = nullptr;
+  router::redis::feature_table features;
+  router::redis::database_directory* databases = nullptr;
+  const router::redis::key_check* login = nullptr;
   std::function<wall_point()> wall_time
     = [] { return wall_point{std::chrono::microseconds{1'700'000'000'000'042}}; };
 
-  void restart(router::connection_terms terms = {}) {
+  void restart(router::redis::connection_terms terms = {}) {
     pipeline = {config, 17, "127.0.0.1:50000", std::move(terms)};
   }
 
-  [[nodiscard]] router::port_environment environment() const {
+  [[nodiscard]] router::redis::port_environment environment() const {
     return {
       .cluster = view,
-      .facts = facts,
+      .info = info,
       .rows = rows,
       .keys = login,
       .features = &features,

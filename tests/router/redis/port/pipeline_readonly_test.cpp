@@ -9,6 +9,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using troupe::test::pipeline_fixture;
 
 namespace {

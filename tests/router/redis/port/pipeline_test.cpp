@@ -14,6 +14,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace troupe::test;
 
 namespace {
@@ -243,7 +244,7 @@ TEST_CASE_FIXTURE(
   CHECK(out.command_count == 2);
   CHECK_FALSE(pipeline.wants_input());
   CHECK(pipeline.take_replies().size() == 2 * 608);
-  pipeline.resume({view, facts}, out);
+  pipeline.resume({view, info}, out);
   CHECK(out.command_count == 4);
 }
 
@@ -272,7 +273,7 @@ TEST_CASE_FIXTURE(
     auto sent = request_count();
     for (auto ticket = sent - pipeline.in_flight_count() + 1; ticket <= sent; ++ticket)
       pipeline.ended(ticket, {data_status::done, shard_id{1}, reply, {}, {}}, out);
-    pipeline.resume({view, facts}, out);
+    pipeline.resume({view, info}, out);
   };
   auto many = std::string{};
   for (auto i = 0; i < 2'000; ++i)
@@ -289,13 +290,13 @@ TEST_CASE_FIXTURE(
     {data_status::done, shard_id{1}, large, {}, {}});
   (void)pipeline.take_replies();
   auto before = request_count();
-  pipeline.resume({view, facts}, out);
+  pipeline.resume({view, info}, out);
   CHECK(request_count() == before);
   answer_all(large);
   CHECK(pipeline.in_flight_count() == 0); // The client has to take what there is.
   CHECK_FALSE(pipeline.wants_input());
   (void)pipeline.take_replies();
-  pipeline.resume({view, facts}, out);
+  pipeline.resume({view, info}, out);
   CHECK(pipeline.in_flight_count() == 4);
 }
 
@@ -428,7 +429,7 @@ TEST_CASE("resp_pipeline: answers in any order and chunks of any size give the s
         open.pop_back();
       }
       written += f.pipeline.take_replies();
-      f.pipeline.resume({f.view, f.facts}, f.out);
+      f.pipeline.resume({f.view, f.info}, f.out);
     }
     CAPTURE(seed);
     REQUIRE(written + f.pipeline.take_replies() == told.replies);

@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(
   "resp_pipeline: one that is stopped answers what has come, and ends") {
   receive("GET b\r\nPING\r\n");
   pipeline.stop();
-  pipeline.resume({view, facts}, out);
+  pipeline.resume({view, info}, out);
   CHECK_FALSE(pipeline.wants_input());
   CHECK_FALSE(pipeline.finished());
   answer(1, ":1\r\n");
@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(
   "resp_pipeline: one that is stopped executes the command begun, no more") {
   receive("PING\r\nECHO begun");
   pipeline.stop();
-  pipeline.resume({view, facts}, out);
+  pipeline.resume({view, info}, out);
   CHECK(pipeline.wants_input());
   receive("\r\nPING\r\nPING\r\n");
   CHECK(pipeline.take_replies() == "+PONG\r\n$5\r\nbegun\r\n");

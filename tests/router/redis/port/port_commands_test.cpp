@@ -7,6 +7,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace troupe::test;
 
 TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: PING and ECHO give back what came") {

@@ -9,6 +9,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::redis;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -31,9 +33,9 @@ TEST_CASE("resp_port_config: names the key whose value is out of range") {
   for (const auto& [key, apply] : changes) {
     auto config = resp_port_config{};
     apply(config);
-    const auto trouble = config.validate();
-    REQUIRE(trouble);
-    CHECK(sentence_of(trouble).find(key) != std::string::npos);
+    const auto failure = config.validate();
+    REQUIRE(failure);
+    CHECK(sentence_of(failure).find(key) != std::string::npos);
   }
 }
 

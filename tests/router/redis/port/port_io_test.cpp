@@ -7,6 +7,8 @@
 #include <vector>
 
 namespace troupe::router::test {
+using namespace troupe::router::redis;
+
 namespace {
 
 using namespace std::chrono_literals;

@@ -4,6 +4,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 TEST_CASE("resp_tally: the metrics get each command and each latency once") {
   auto registry = metrics_registry{};

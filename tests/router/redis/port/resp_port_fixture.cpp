@@ -4,6 +4,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 constexpr auto shard_here = shard_id{1};
@@ -27,7 +29,7 @@ resp_port_fixture::resp_port_fixture(
     {.loop = &loops.of_node(),
      .more_loops = more_loops,
      .clock = &clock,
-     .board = &board,
+     .locator = &locator,
      .sessions = &sessions,
      .metrics = &metrics,
      .forward_to = [this](forward x) { forward_to(std::move(x)); },
@@ -40,7 +42,7 @@ resp_port_fixture::resp_port_fixture(
 
 resp_port_fixture::~resp_port_fixture() {
   listening.reset();
-  board.clear();
+  locator.clear();
   caf::anon_send_exit(replica, caf::exit_reason::user_shutdown);
   replica = nullptr;
 }
@@ -62,7 +64,7 @@ void resp_port_fixture::publish(
     {other, node_called("n2", "127.0.0.1:7502")}};
   next->map = std::make_shared<data_map>(
     version_, std::move(slots), std::move(shards), std::move(nodes));
-  board.publish(std::move(next));
+  locator.publish(std::move(next));
   for (std::size_t i = 0; i < loops.data_count(); ++i)
     loops.of_data(i).run_and_settle([] {}); // Behind the function that takes the map.
 }

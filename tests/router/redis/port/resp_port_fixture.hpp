@@ -25,6 +25,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::router::redis;
+
 /// Keys of slots below 8192, which this node's shard owns, and above.
 inline constexpr auto key_here = "b";      // Slot 3300.
 inline constexpr auto key_elsewhere = "a"; // Slot 15495.
@@ -100,8 +102,8 @@ public:
   caf::actor_system engine{engine_config};
   actors::boottime_clock clock{engine};
   metrics_registry metrics;
-  data_board board;
-  session_book sessions{self, incarnation{1}};
+  snapshot_cell locator;
+  session_table sessions{self, incarnation{1}};
   std::shared_ptr<fake_rows> here = std::make_shared<fake_rows>();
   std::shared_ptr<fake_rows> there = std::make_shared<fake_rows>();
   storage::replica_actor replica = spawn_fake_shard(engine, here);

@@ -8,6 +8,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace troupe::test;
 
 namespace {
@@ -15,7 +16,7 @@ namespace {
 /// Only n1 and n4 have a port for the set `shop`.
 struct sentinel_fixture : pipeline_fixture {
   sentinel_fixture() {
-    facts.sentinel = &sentinel;
+    info.sentinel = &sentinel;
     starts(1, "resp:=:7501 resp:shop=shop.example:6380");
     starts(2, "resp:=:7502");
     starts(3, "resp:=:7503");
@@ -55,7 +56,7 @@ struct sentinel_fixture : pipeline_fixture {
   }
 
   peer_ports peers;
-  sentinel_facts sentinel{peers, {"mymaster", "jobs"}};
+  sentinel_info sentinel{peers, {"mymaster", "jobs"}};
   master_watch watch;
 };
 

@@ -11,49 +11,51 @@
 namespace troupe::test {
 
 /// Serves the commands in `names`, and has the setting `colour`.
-class noting_feature final : public router::port_feature {
+class noting_feature final : public router::redis::port_feature {
 public:
   explicit noting_feature(std::set<std::string_view> served) : names{std::move(served)} {}
 
-  bool serves(const router::command_spec& spec) const override {
+  bool serves(const router::redis::command_spec& spec) const override {
     return names.contains(spec.name);
   }
-  void run(router::port_task task, router::task_done done) override {
+  void run(router::redis::port_task task, router::redis::task_done done) override {
     tasks.push_back(std::move(task));
     done("+DONE\r\n");
   }
-  router::preparation prepare(
-    router::data_command&, const router::port_client&,
+  router::redis::preparation prepare(
+    router::redis::data_command&, const router::redis::port_client&,
     std::forward_list<std::string>&) override {
-    return tasks.empty() ? router::preparation{"-NOSCRIPT x\r\n", true} : after_task;
+    return tasks.empty() ? router::redis::preparation{"-NOSCRIPT x\r\n", true}
+                         : after_task;
   }
-  void add_config(const router::port_client&, router::config_values& out) const override {
+  void add_config(
+    const router::redis::port_client&, router::redis::config_values& out) const override {
     out.emplace_back("colour", colour);
   }
   void set_config(
-    const router::port_client&, const std::string&, const std::string& value,
-    router::task_done done) override {
+    const router::redis::port_client&, const std::string&, const std::string& value,
+    router::redis::task_done done) override {
     colour = value;
     done("+OK\r\n");
   }
 
   std::set<std::string_view> names;
-  std::vector<router::port_task> tasks;
-  router::preparation after_task;
+  std::vector<router::redis::port_task> tasks;
+  router::redis::preparation after_task;
   std::string colour = "red";
 };
 
 struct served_fixture : pipeline_fixture {
-  router::redis_fixture shard{router::string_evaluator_config{}};
+  router::redis_fixture shard{router::redis::string_evaluator_config{}};
   std::size_t served_count = 0; ///< Of `out.requests`.
 
-  router::database_directory directory;
-  std::vector<router::port_task> keyspace_tasks;
+  router::redis::database_directory directory;
+  std::vector<router::redis::port_task> keyspace_tasks;
 
   /// Lets the directory serve commands such as FLUSHALL. They answer DONE.
   void serve_keyspace() {
-    directory.work_goes_to([this](router::database_work x) {
-      const auto& command = std::get<router::keyspace_command>(x);
+    directory.work_goes_to([this](router::redis::database_work x) {
+      const auto& command = std::get<router::redis::keyspace_command>(x);
       keyspace_tasks.push_back(command.task);
       command.done("+DONE\r\n");
     });
@@ -86,7 +88,7 @@ struct served_fixture : pipeline_fixture {
   /// Executes a command of another client of the same database.
   void interfere(const std::string& line) {
     shard.origin = pipeline.client().origin();
-    shard.in = pipeline.client().database.home.value_or(router::key_slot("{k}"));
+    shard.in = pipeline.client().database.home.value_or(storage::key_slot("{k}"));
     REQUIRE_FALSE(shard.reply_to(line).starts_with('-'));
   }
 };

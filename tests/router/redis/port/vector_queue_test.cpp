@@ -9,6 +9,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 TEST_CASE("vector_queue: it behaves like a deque") {
   auto random = random_source{1};

@@ -10,6 +10,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 namespace {
 
@@ -18,7 +19,7 @@ using outcome = resp_parser::outcome;
 
 struct parsed {
   std::vector<request> requests;
-  std::string trouble;
+  std::string failure;
 
   friend bool operator==(const parsed&, const parsed&) = default;
 };
@@ -42,7 +43,7 @@ bool drain(resp_parser& parser, parsed& into) {
       case outcome::more:
         return true;
       case outcome::broken:
-        into.trouble = parser.trouble();
+        into.failure = parser.trouble();
         return false;
     }
   }
@@ -75,7 +76,7 @@ parsed parse_in_chunks(
 std::vector<request> requests_of(std::string_view bytes) { return parse(bytes).requests; }
 
 std::string trouble_of(std::string_view bytes, resp_limits limits = {}) {
-  return parse(bytes, limits).trouble;
+  return parse(bytes, limits).failure;
 }
 
 /// A request, now and then a wrong one.
@@ -276,7 +277,7 @@ TEST_CASE("resp_parser: finds the same in chunks of any size as in one piece") {
     REQUIRE(parse_in_chunks(bytes, random, 1, limits) == whole);
     REQUIRE(parse_in_chunks(bytes, random, 7, limits) == whole);
     REQUIRE(parse_in_chunks(bytes, random, 200, limits) == whole);
-    broken_count += whole.trouble.empty() ? 0 : 1;
+    broken_count += whole.failure.empty() ? 0 : 1;
     request_count += whole.requests.size();
   }
   CHECK(broken_count > 100);

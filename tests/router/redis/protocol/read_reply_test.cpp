@@ -5,6 +5,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::router::redis;
+
 namespace {
 
 TEST_CASE("read_reply: reads each kind of reply") {

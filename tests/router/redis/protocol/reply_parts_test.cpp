@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 TEST_CASE("reply_parts: a reply ends where its last element does, and no earlier") {
   for (const std::string reply :

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 TEST_CASE("resp_reply: each kind is written as RESP2 has it") {
   CHECK(simple_reply("OK") == "+OK\r\n");

@@ -9,6 +9,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 using namespace std::chrono_literals;

@@ -4,6 +4,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 struct channels_fixture : hub_fixture {

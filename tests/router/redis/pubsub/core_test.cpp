@@ -16,6 +16,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -96,8 +98,8 @@ struct core_network {
 
   std::int64_t publish(std::size_t node, const std::string& channel, std::string text) {
     return at(node).publish(
-      std::make_shared<const pubsub_letter>(
-        pubsub_letter{channel_named(channel), std::move(text)}),
+      std::make_shared<const pubsub_message>(
+        pubsub_message{channel_named(channel), std::move(text)}),
       now, out);
   }
 

@@ -4,6 +4,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 std::string shown_after_setting(std::string_view text) {

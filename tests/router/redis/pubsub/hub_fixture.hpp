@@ -15,6 +15,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 class hand_set_clock final : public actors::node_clock {
 public:
   [[nodiscard]] time_point now() const override { return time_point{passed}; }

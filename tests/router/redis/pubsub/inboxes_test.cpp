@@ -4,6 +4,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 struct inboxes_fixture {
@@ -19,8 +21,8 @@ struct inboxes_fixture {
   }
 
   std::size_t add(std::size_t bytes, const std::vector<listener_id>& receivers) {
-    const auto letter
-      = std::make_shared<const pubsub_letter>(pubsub_letter{{}, std::string(bytes, 'x')});
+    const auto letter = std::make_shared<const pubsub_message>(
+      pubsub_message{{}, std::string(bytes, 'x')});
     auto all = std::vector<pubsub_core::delivery>{};
     for (const auto to : receivers)
       all.push_back({to, letter});

@@ -5,6 +5,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 namespace {
 
 expected<pubsub_packet> sent_over_link(pubsub_batch batch, session_mark from = {1, 2}) {
@@ -24,7 +26,8 @@ TEST_CASE("pubsub_wire: a packet keeps all its fields") {
      .settings = {{1, 64, 9}},
      .interests = {{key, {2, 77}}},
      .is_complete = true,
-     .letters = {std::make_shared<const pubsub_letter>(pubsub_letter{key, "\xfe", true})},
+     .letters
+     = {std::make_shared<const pubsub_message>(pubsub_message{key, "\xfe", true})},
      .lost = {pattern},
      .has_lost_any = true,
      .has_more = true});

@@ -6,6 +6,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::router::redis;
 using namespace std::string_literals;
 
 namespace {
@@ -13,7 +14,7 @@ namespace {
 struct file_content {
   std::multiset<std::string> lines;
   std::multiset<std::string> refusals;
-  std::string trouble;
+  std::string failure;
 };
 
 file_content content_of(
@@ -32,7 +33,7 @@ file_content content_of(
       result.refusals.insert(key->description() + ": " + file.refusal());
   }
   if (const auto why = file.trouble())
-    result.trouble = sentence_of(why);
+    result.failure = sentence_of(why);
   return result;
 }
 
@@ -52,7 +53,7 @@ TEST_CASE("rdb file: it has what its server had, in chunks of any size") {
     for (const auto chunk : {1U, 7U, 1U << 20}) {
       CAPTURE(version);
       const auto found = content_of(sample(version + ".rdb"), chunk);
-      CHECK(found.trouble == "");
+      CHECK(found.failure == "");
       CHECK(found.refusals.empty());
       CHECK(joined_lines(found.lines) == sample(version + ".txt"));
     }
@@ -64,7 +65,7 @@ TEST_CASE(
     CAPTURE(version);
     const auto found = content_of(sample(version + "-unsupported.rdb"));
     const auto fields = ": it is a hash whose fields expire, which troupe does not have"s;
-    CHECK(found.trouble == "");
+    CHECK(found.failure == "");
     CHECK(
       found.refusals
       == std::multiset<std::string>{
@@ -77,7 +78,7 @@ TEST_CASE(
 
 TEST_CASE("rdb file: what only Redis 8 has is refused by name, and reading goes on") {
   const auto found = content_of(sample("8.8.0-unsupported.rdb"));
-  CHECK(found.trouble == "");
+  CHECK(found.failure == "");
   CHECK(found.refusals.size() == 6);
   for (const auto* text :
        {"\"array\" of database 0: it is an array",
@@ -90,7 +91,7 @@ TEST_CASE("rdb file: what only Redis 8 has is refused by name, and reading goes 
 TEST_CASE("rdb file: a later version is read up to a code that its dialect lacks") {
   const auto rest = "\0\1k\1v\xff"s + std::string(8, '\0');
   for (const auto* head : {"REDIS0099", "VALKEY099"}) {
-    CHECK(content_of(head + rest).trouble == "");
+    CHECK(content_of(head + rest).failure == "");
     CHECK(joined_lines(content_of(head + rest).lines) == "0 k 0 text v\n");
   }
   const auto cases = std::vector<std::array<std::string, 2>>{
@@ -100,15 +101,15 @@ TEST_CASE("rdb file: a later version is read up to a code that its dialect lacks
     {"REDIS0014\xf3", "has metadata"},
     {"VALKEY080\xf3", "an import of slots"}};
   for (const auto& x : cases)
-    CHECK(content_of(x[0] + rest).trouble.find(x[1]) != std::string::npos);
+    CHECK(content_of(x[0] + rest).failure.find(x[1]) != std::string::npos);
 }
 
 TEST_CASE("rdb file: the base of an append-only file is refused before its first key") {
   for (const auto& mark : {"\372\10aof-base\xc0"s, "\372\14aof-preamble\xc0"s}) {
     const auto found = content_of(file_with(mark + "\1\0\1k\1v"s));
-    CHECK(found.trouble.ends_with(aof_remedy));
+    CHECK(found.failure.ends_with(aof_remedy));
     CHECK(found.lines.empty());
-    CHECK(content_of(file_with(mark + "\0\0\1k\1v"s)).trouble == "");
+    CHECK(content_of(file_with(mark + "\0\0\1k\1v"s)).failure == "");
   }
 }
 
@@ -118,7 +119,7 @@ TEST_CASE(
   const auto parts = "\2\5\5\2hi\3....\4........\0"s;
   const auto found = content_of(
     file_with("\xf7" + id + "\2\1" + parts + "\7\1j" + id + parts + "\0\1k\1v"s));
-  CHECK(found.trouble == "");
+  CHECK(found.failure == "");
   CHECK(
     joined_lines(found.refusals)
     == "the key \"j\" of database 0: its type ReJSON-RL belongs to a module, and troupe has no "
@@ -129,7 +130,7 @@ TEST_CASE(
 TEST_CASE(
   "rdb file: expiries in seconds, sizes of slots and files without a checksum are read") {
   const auto found = content_of("REDIS0004\xf4\1\2\3\xfd\x10\0\0\0\0\1k\1v\0\1l\1w\xff"s);
-  CHECK(found.trouble == "");
+  CHECK(found.failure == "");
   CHECK(joined_lines(found.lines) == "0 k 16000 text v\n0 l 0 text w\n");
 }
 
@@ -148,13 +149,13 @@ TEST_CASE("rdb file: each truncation is refused with its offset") {
 
 TEST_CASE("rdb file: damage names the key, and a changed value fails the checksum") {
   CHECK(
-    content_of(file_with("\0\1k\1v\x10\2a\n\3bad"s)).trouble
+    content_of(file_with("\0\1k\1v\x10\2a\n\3bad"s)).failure
     == "a packed collection is malformed, and ends at offset 22, in the key \"a\\x0a\" of "
        "database 0, which begins at offset 14");
   auto bytes = sample("7.0.15.rdb");
   bytes[bytes.find("database")] = 'D';
   CHECK(
-    content_of(bytes).trouble
+    content_of(bytes).failure
     == fmt::format(
       "the checksum at offset {} does not match the bytes before it", bytes.size() - 8));
 }
@@ -172,7 +173,7 @@ TEST_CASE("rdb file: other kinds of files are named") {
     {"VALKEY0", "the data ends too early"},
     {"<html>\x1b[0m", "it is no RDB file: it begins with \"<html>\\x1b[0\""}};
   for (const auto& x : cases)
-    CHECK(content_of(x[0]).trouble.substr(0, x[1].size()) == x[1]);
+    CHECK(content_of(x[0]).failure.substr(0, x[1].size()) == x[1]);
 }
 
 TEST_CASE("rdb file: lengths that the input only claims cost neither memory nor time") {
@@ -180,12 +181,12 @@ TEST_CASE("rdb file: lengths that the input only claims cost neither memory nor 
   for (const auto& entry :
        {"\0\1k"s + huge, "\0\1k\xc3"s + huge + huge, "\1\1k" + huge, "\4\1k" + huge,
         "\x0f\1k" + huge, "\x12\1k" + huge, "\x0f\1k\0\0\0\0"s + huge})
-    CHECK(content_of("REDIS0009" + entry).trouble.find("at offset") != std::string::npos);
+    CHECK(content_of("REDIS0009" + entry).failure.find("at offset") != std::string::npos);
 }
 
 TEST_CASE("rdb file: a string above the limit is refused, and the other keys are read") {
   const auto found = content_of(sample("7.0.15.rdb"), 4'096, {.text_bytes_max = 10'000});
-  CHECK(found.trouble == "");
+  CHECK(found.failure == "");
   CHECK(found.refusals.contains(
     "the key \"string:19\" of database 0: it has a string of 18000 bytes, and the limit is "
     "10000"));

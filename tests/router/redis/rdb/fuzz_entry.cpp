@@ -10,6 +10,7 @@
 namespace {
 
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 void demand(bool holds, const char* what) {
   if (holds)

@@ -9,6 +9,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 
 using namespace troupe::router;
+using namespace troupe::router::redis;
 
 namespace {
 

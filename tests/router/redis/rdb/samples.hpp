@@ -17,6 +17,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::router::redis;
+
 inline constexpr auto sample_versions
   = std::array{"6.2.6", "7.0.15", "7.2.11", "7.4.7", "8.6.2", "8.8.0", "valkey-9.1.0"};
 

@@ -1,4 +1,4 @@
 troupe_test(RING unit
   SOURCES
-    keeper_test.cpp
+    manager_test.cpp
   DEPS troupe::router_redis_scripts)

@@ -1,4 +1,4 @@
 troupe_test(RING unit
   SOURCES
-    count_book_test.cpp
+    keyspace_totals_test.cpp
   DEPS troupe::router_redis_statistics)

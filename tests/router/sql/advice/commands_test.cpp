@@ -11,15 +11,17 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using sql::v1::SqlBasisQuery;
 
 /// As a node without servers answers.
 SqlBasisQuery::Reply basis_for(const parts::invocation& x) {
-  const auto question = sql_log_question(x);
+  const auto question = log_query(x);
   REQUIRE(question);
-  auto map = sql_map{};
+  auto map = sharding_map{};
   auto result = SqlBasisQuery::Reply{};
   for (const auto& note : lay_sql_tables(map, question->overlay(), {}))
     result.mutable_overlay()->add_notes(note);
@@ -56,7 +58,7 @@ TEST_CASE("sql check: logs that servers have written") {
 }
 
 TEST_CASE("sql check: the flags name tables in several ways") {
-  const auto question = sql_log_question(
+  const auto question = log_query(
     {{"check", "log", "shop", "b=y:text", "c,shop.d"},
      {{"--key", "a=x"}, {"--global", ""}, {"--slots", "7"}}});
   REQUIRE(question);
@@ -76,17 +78,17 @@ TEST_CASE("sql check: the flags name tables in several ways") {
          {"--slots", "257"},
          {"--slots", "4x"},
          {"--group", "g1"}})
-    CHECK(!sql_log_question({{"check", "log", "shop"}, {flag}}));
-  CHECK(!sql_log_question({{"check", "log", "shop", "countries"}, {}}));
+    CHECK(!log_query({{"check", "log", "shop"}, {flag}}));
+  CHECK(!log_query({{"check", "log", "shop", "countries"}, {}}));
   CHECK(!is_sql_log_check({{"check", "shop"}, {}}));
 }
 
 TEST_CASE("sql check: a definition that cannot be split is named") {
-  auto question = sql_log_question(check_of("log"))->overlay();
-  auto orders = sql_definition{.columns = {{{"user_id"}}, {{"mail"}}}};
-  auto map = sql_map{};
+  auto question = log_query(check_of("log"))->overlay();
+  auto orders = sql::definition{.columns = {{{"user_id"}}, {{"mail"}}}};
+  auto map = sharding_map{};
   CHECK(has(lay_sql_tables(map, question, {{"orders", orders}}).at(0), "Use an integer"));
-  orders.columns[0].routed.what = sql_table_column::kind::integer;
+  orders.columns[0].routed.what = table_column::kind::integer;
   CHECK(lay_sql_tables(map, question, {{"orders", orders}}).empty());
   orders.unique_indexes["by_mail"] = {"mail"};
   CHECK(has(lay_sql_tables(map, question, {{"orders", orders}}).at(0), "'by_mail'"));
@@ -113,8 +115,8 @@ TEST_CASE("sql explain: the table shows a few pieces, and the JSON all") {
 }
 
 TEST_CASE("sql advice: any bytes become one line of UTF-8") {
-  CHECK(sql_shown_line(" é\n\x1b\xff ") == "é  ?");
-  CHECK(sql_shown_line("ééé", 2) == "éé...");
+  CHECK(shown_line(" é\n\x1b\xff ") == "é  ?");
+  CHECK(shown_line("ééé", 2) == "éé...");
 }
 
 } // namespace

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_view_literals;
@@ -23,7 +25,7 @@ lines entries_of(
   constexpr auto kinds
     = std::array{"connect", "use", "quit", "query", "prepare", "execute"};
   auto result = lines{};
-  auto reader = sql_log_reader{[&](const sql_log_entry& x) {
+  auto reader = log_reader{[&](const log_entry& x) {
     const auto from = std::min(x.text.find_first_not_of("# \n"), x.text.size());
     result.push_back(fmt::format(
       "{} {} {} {}", x.line, x.connection, kinds.at(static_cast<std::size_t>(x.what)),
@@ -115,7 +117,7 @@ TEST_CASE("sql log: a script is split as the client splits it") {
 }
 
 TEST_CASE("sql log: a statement beyond the limit is cut, and the next one is read") {
-  const auto values = std::string(sql_logged_bytes_max, '1');
+  const auto values = std::string(logged_bytes_max, '1');
   CHECK(
     entries_of("do '" + values + ";';\ndo 2")
     == lines{"1 0 query cut at 16777216", "2 0 query do 2"});

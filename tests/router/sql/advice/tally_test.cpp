@@ -8,26 +8,27 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
-sql_advice_basis shop_basis() {
-  auto result = sql_advice_basis{.database = "shop"};
+advice_basis shop_basis() {
+  auto result = advice_basis{.database = "shop"};
   result.map.groups = {{"shop", "g1"}, {"wiki", "g1"}, {"blog", "g2"}};
   auto& shop = result.map.sharded["shop"];
   shop.slots = 4;
-  const auto id
-    = sql_table_column{"id", sql_table_column::kind::integer, 64, false, true};
-  const auto user = sql_table_column{"user", sql_table_column::kind::integer, 32};
+  const auto id = table_column{"id", table_column::kind::integer, 64, false, true};
+  const auto user = table_column{"user", table_column::kind::integer, 32};
   shop.tables["orders"] = {.key = "user", .columns = {id, user, {"note"}}};
   shop.tables["users"] = {.key = "id", .columns = {id, {"name"}}};
-  shop.tables["countries"] = {.what = sql_table_layout::kind::global, .columns = {id}};
+  shop.tables["countries"] = {.what = table_layout::kind::global, .columns = {id}};
   return result;
 }
 
 /// The verdict on the last statement.
 std::string_view verdict_after(const std::vector<std::string_view>& statements) {
   const auto basis = shop_basis();
-  auto client = sql_client_model{"shop"};
+  auto client = client_model{"shop"};
   auto result = std::string_view{};
   for (const auto x : statements)
     result = to_string(client.execute(x, true, basis).verdict);
@@ -86,7 +87,7 @@ TEST_CASE("sql advice: the write after a new key is taken to use that key") {
 }
 
 TEST_CASE("sql advice: a form has no values") {
-  const auto form = [](std::string_view x) { return sql_form_of(x, {}); };
+  const auto form = [](std::string_view x) { return form_of(x, {}); };
   CHECK(
     form("select /* x */ a.b,\n count(*) from t where c='secret';")
     == "select a.b, count(*) from t where c=?");
@@ -97,10 +98,10 @@ TEST_CASE("sql advice: a form has no values") {
 }
 
 TEST_CASE("sql advice: each connection has its database and its transaction") {
-  using enum sql_log_entry::kind;
+  using enum log_entry::kind;
   const auto basis = shop_basis();
-  auto tally = sql_tally{basis};
-  for (const auto& x : std::vector<sql_log_entry>{
+  auto tally = sql::tally{basis};
+  for (const auto& x : std::vector<log_entry>{
          {connect, 1, 1, "blog"},
          {query, 1, 2, write_1},
          {query, 2, 3, "begin"},
@@ -125,16 +126,16 @@ TEST_CASE("sql advice: each connection has its database and its transaction") {
 
 TEST_CASE("sql advice: rare forms make room, and the frequent ones stay") {
   const auto basis = shop_basis();
-  auto tally = sql_tally{basis};
-  for (std::size_t i = 0; i < sql_tally::forms_max + 100; ++i)
+  auto tally = sql::tally{basis};
+  for (std::size_t i = 0; i < sql::tally::forms_max + 100; ++i)
     tally.take(
       {.line = i,
        .text = fmt::format(
          "select c{} from orders where user = 1", i % 1'000 == 999 ? 999 : i)});
   const auto forms = tally.forms(sql_verdict::one_slot);
   CHECK(tally.has_dropped_forms());
-  CHECK(tally.count(sql_verdict::one_slot) == sql_tally::forms_max + 100);
-  CHECK(forms.size() < sql_tally::forms_max);
+  CHECK(tally.count(sql_verdict::one_slot) == sql::tally::forms_max + 100);
+  CHECK(forms.size() < sql::tally::forms_max);
   CHECK(forms.at(0).count == 10);
 }
 

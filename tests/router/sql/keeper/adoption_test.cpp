@@ -11,24 +11,26 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
 /// After `backup`, the table `bills` was declared, and `shop__01` has moved to g2.
 struct adoption_fixture {
   world_model world;
-  sql_job_keeper jobs;
-  sql_mark_watch watch;
+  job_scheduler jobs;
+  mark_watch watch;
   std::string backup;
-  sql_map wanted;
+  sharding_map wanted;
 
   adoption_fixture() {
     shard_sql_database(world, jobs, "shop", 2, {"g1"});
-    backup = print_sql_map(sql_current_map(world));
+    backup = print_sql_map(current_map(world));
     world.servers["g1"]["shop"]["bills"] = {{"k"}};
-    order_sql_table(world, jobs, {"shop", "bills", sql_table_layout::kind::split, "k"});
+    order_sql_table(world, jobs, {"shop", "bills", table_layout::kind::split, "k"});
     world.servers["g1"].erase("shop__01");
     world.servers["g2"]["shop__01"]["bills"] = {{"k"}, true};
-    wanted = sql_change_map(world, [](sql_map& x) {
+    wanted = sql_change_map(world, [](sharding_map& x) {
                x.groups["shop__01"] = "g2";
              }).part_of("shop");
     watch.tick(world);
@@ -36,23 +38,23 @@ struct adoption_fixture {
   }
 
   void set_map(std::optional<std::string> x) {
-    sql_set_entry(world, std::string{sql_map_key}, std::move(x));
+    set_entry(world, std::string{map_key}, std::move(x));
   }
 
   void restore() {
     set_map(std::nullopt);
-    sql_set_entry(world, sql_restored_entry_key, backup);
+    set_entry(world, sql_restored_entry_key, backup);
   }
 
-  void check_refused(std::string_view part, const sql_adoption_hints& hints = {}) {
+  void check_refused(std::string_view part, const adoption_hints& hints = {}) {
     const auto why = sql_attempt([&] { adopt_sql_databases(world, hints); });
     REQUIRE(why);
     CHECK_MESSAGE(sentence_of(why).find(part) != std::string::npos, sentence_of(why));
-    CHECK(sql_current_map(world).groups.empty());
+    CHECK(current_map(world).groups.empty());
   }
 
   void check_adopted() {
-    CHECK(sql_current_map(world).part_of("shop") == wanted);
+    CHECK(current_map(world).part_of("shop") == wanted);
     CHECK(take_sql_ids(world, "shop", "bills", 1, 0) == 70);
   }
 };
@@ -68,12 +70,12 @@ TEST_CASE("sql adoption: a restore gets the map of the servers, whichever step f
     for (auto step = 0, has_failed = 1; has_failed != 0; ++step) {
       x.world.copy(start.world);
       x.world.plan(step, what);
-      static_cast<void>(sql_attempt([&x] { sql_mark_watch{}.tick(x.world); }));
+      static_cast<void>(sql_attempt([&x] { mark_watch{}.tick(x.world); }));
       has_failed = x.world.has_failed() ? 1 : 0;
       x.world.plan(-1, what);
-      if (!sql_current_map(x.world).groups.empty())
+      if (!current_map(x.world).groups.empty())
         CHECK(take_sql_ids(x.world, "shop", "bills", 0, 0) == 70);
-      sql_mark_watch{}.tick(x.world);
+      mark_watch{}.tick(x.world);
       x.check_adopted();
       CHECK(x.world.read(sql_restored_entry_key).version == 0);
     }
@@ -85,7 +87,7 @@ TEST_CASE_FIXTURE(
   CHECK(
     sql_attempt([this] { check_sql_marks(world, *world.connect("g2"), "shop__01"); }));
   watch.tick(world);
-  CHECK(sql_current_map(world).groups.empty());
+  CHECK(current_map(world).groups.empty());
   CHECK(world.alerts.contains("sql_map_outdated"));
   CHECK(sql_attempt([this] { place_sql_database(world, "shop", "g1"); }));
   CHECK(adopt_sql_databases(world, {}) == "adopted: shop");
@@ -96,23 +98,23 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   adoption_fixture, "sql adoption: the former cluster finds its map outdated") {
-  auto former = sql_current_map(world);
+  auto former = current_map(world);
   former.version += 1'000;
   restore();
   watch.tick(world);
   set_map(print_sql_map(former));
   watch.tick(world);
-  CHECK(sql_current_map(world).groups.empty());
+  CHECK(current_map(world).groups.empty());
 }
 
 TEST_CASE_FIXTURE(adoption_fixture, "sql adoption: a new keeper raises the counters") {
-  sql_mark_watch{}.tick(world);
+  mark_watch{}.tick(world);
   check_adopted();
 }
 
 TEST_CASE_FIXTURE(adoption_fixture, "sql adoption: what is unsure is refused") {
   restore();
-  auto hints = sql_adoption_hints{};
+  auto hints = adoption_hints{};
   SUBCASE("a group is down") {
     world.down = {"g2"};
     check_refused("g2 has no master");
@@ -138,8 +140,7 @@ TEST_CASE_FIXTURE(adoption_fixture, "sql adoption: what is unsure is refused") {
   }
   SUBCASE("neither a mark nor the backup has the slots") {
     world.marks.clear();
-    sql_set_entry(
-      world, sql_restored_entry_key, print_sql_map({.groups = {{"shop", "g1"}}}));
+    set_entry(world, sql_restored_entry_key, print_sql_map({.groups = {{"shop", "g1"}}}));
     check_refused("--slots");
     hints = {{{"shop", "g1"}, {"shop.bills", "k"}}, 1};
     check_refused("none of its slots", hints);
@@ -151,12 +152,12 @@ TEST_CASE_FIXTURE(adoption_fixture, "sql adoption: what is unsure is refused") {
 
 TEST_CASE_FIXTURE(adoption_fixture, "sql adoption: a refused mark raises an alert") {
   world.marks.erase("g2");
-  world.intercept = [](const auto&, const std::string& x) -> std::optional<sql_result> {
+  world.intercept = [](const auto&, const std::string& x) -> std::optional<query_result> {
     if (!x.starts_with("REPLACE"))
       return std::nullopt;
-    return sql_result{.failure = sql_error{1114, "HY000", "The table is full"}};
+    return query_result{.failure = sql_error{1114, "HY000", "The table is full"}};
   };
-  sql_mark_watch{}.tick(world);
+  mark_watch{}.tick(world);
   CHECK(world.alerts.contains("sql_marks_missing"));
 }
 

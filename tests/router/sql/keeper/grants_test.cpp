@@ -1,5 +1,5 @@
 #include "router/sql/keeper/grants.hpp"
-#include "router/sql/protocol/words.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <string>
 #include <vector>
@@ -8,20 +8,22 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
-using grant_level = sql_grant_target::kind;
+using grant_level = grant_target::kind;
 using statements = std::vector<std::string>;
 
 struct grants_fixture {
-  sql_grants home{true, {{"app", {"native", "A"}}}};
-  sql_grants target = home;
+  sql::grants home{true, {{"app", {"native", "A"}}}};
+  sql::grants target = home;
   sql_holder& at_home = home.holders["app"];
   sql_holder& at_target = target.holders["app"];
   sql_objects objects;
 
   statements plan(const std::string& schema = "shop__00") {
-    return sql_schema_grants(home, "shop", target, schema, objects, schema == "shop");
+    return schema_grants(home, "shop", target, schema, objects, schema == "shop");
   }
 };
 
@@ -29,9 +31,9 @@ struct grants_fixture {
 
 TEST_CASE("sql grants: patterns match as in a server") {
   for (const auto* x : {"my_shop", R"(my\_shop)", "%", "m%p", "my%%", "_______", "%o_"})
-    CHECK(sql_pattern_matches(x, "my_shop"));
+    CHECK(pattern_matches(x, "my_shop"));
   for (const auto* x : {"", "my", R"(m\__shop)", R"(my\%)", "%x%", "my_shop_"})
-    CHECK_FALSE(sql_pattern_matches(x, "my_shop"));
+    CHECK_FALSE(pattern_matches(x, "my_shop"));
 }
 
 TEST_CASE_FIXTURE(grants_fixture, "sql grants: a slot gets the most specific right") {
@@ -68,16 +70,14 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE("sql grants: roles bring their members, and members their roles") {
-  auto home = sql_grants{};
+  auto home = sql::grants{};
   home.holders["reader"].rights[{grant_level::schema, "shop"}] = {{"SELECT", ""}};
   home.holders["ann"].rights[{grant_level::role, {}, "reader"}] = {{"USE", ""}};
   home.holders["ann"].rights[{grant_level::role, {}, "staff"}] = {{"USE", ""}};
   home.holders["bob"].rights[{grant_level::role, {}, "staff"}] = {{"USE", ""}};
   home.holders["admin"].rights[{}] = {{"SUPER", ""}};
-  CHECK(
-    sql_holders_for(home, "shop", false)
-    == std::set<sql_grantee>{"ann", "reader", "staff"});
-  CHECK(sql_holders_for(home, "blog", true) == std::set<sql_grantee>{"admin"});
+  CHECK(holders_for(home, "shop", false) == std::set<grantee>{"ann", "reader", "staff"});
+  CHECK(holders_for(home, "blog", true) == std::set<grantee>{"admin"});
 }
 
 TEST_CASE_FIXTURE(grants_fixture, "sql grants: a pattern for slots alone is overridden") {
@@ -91,16 +91,16 @@ TEST_CASE_FIXTURE(grants_fixture, "sql grants: a pattern for slots alone is over
   exact = {{"SHOW VIEW", ""}};
   CHECK(plan().empty());
   CHECK(
-    sql_schema_grants({}, {}, target, "shop__00", {}, false)
+    schema_grants({}, {}, target, "shop__00", {}, false)
     == statements{R"(REVOKE SHOW VIEW ON `shop\_\_00`.* FROM app)"});
 }
 
 TEST_CASE_FIXTURE(grants_fixture, "sql grants: unrelated roles of one name stay apart") {
-  const auto member = sql_grant_target{grant_level::role, {}, "reader"};
+  const auto member = grant_target{grant_level::role, {}, "reader"};
   home.holders["reader"].rights[{grant_level::schema, "shop"}] = {{"SELECT", ""}};
   at_home.rights[member] = {{"USE", ""}};
   auto& role = target.holders["reader"];
-  auto former = sql_grants{};
+  auto former = sql::grants{};
   const auto is_namesake = [&] {
     mark_sql_namesakes(home, former, "shop", target);
     return role.is_namesake;
@@ -129,18 +129,16 @@ TEST_CASE_FIXTURE(
   auto& rights = home.holders["staff"].rights;
   at_home.rights[{grant_level::role, {}, "staff"}] = {{"USE", ""}};
   rights[{grant_level::schema, R"(shop\_%)"}] = {{"DROP", ""}};
-  CHECK(sql_role_with_wider_pattern(home, "shop", "shop__try") == "staff");
+  CHECK(role_with_wider_pattern(home, "shop", "shop__try") == "staff");
   rights[{grant_level::schema, "shop"}] = {{"DROP", ""}};
-  CHECK(sql_role_with_wider_pattern(home, "shop", "shop__try").empty());
+  CHECK(role_with_wider_pattern(home, "shop", "shop__try").empty());
 }
 
 TEST_CASE("sql grants: only hashes without salt prove another password") {
-  CHECK(
-    sql_passwords_differ({"mysql_native_password", "A"}, {"mysql_native_password", "B"}));
-  CHECK(
-    sql_passwords_differ({"caching_sha2_password", "A"}, {"caching_sha2_password", ""}));
+  CHECK(passwords_differ({"mysql_native_password", "A"}, {"mysql_native_password", "B"}));
+  CHECK(passwords_differ({"caching_sha2_password", "A"}, {"caching_sha2_password", ""}));
   CHECK_FALSE(
-    sql_passwords_differ({"caching_sha2_password", "A"}, {"caching_sha2_password", "B"}));
+    passwords_differ({"caching_sha2_password", "A"}, {"caching_sha2_password", "B"}));
 }
 
 } // namespace troupe::router::test

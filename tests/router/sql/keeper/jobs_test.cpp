@@ -13,12 +13,14 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
 using fault = world_model::fault;
 using names = std::vector<std::string>;
-using interception = std::optional<sql_result>;
+using interception = std::optional<query_result>;
 
 const auto duplicate = sql_error{1062, "23000", "Duplicate entry"};
 const auto schemas_with_orders
@@ -27,13 +29,13 @@ const auto schemas_with_orders
 /// `shop` with its home and two slots in g1, and two slots in g2.
 struct shop_fixture {
   world_model world;
-  sql_job_keeper jobs;
+  job_scheduler jobs;
   std::uint64_t last_ticket = 0;
 
   void shard() { shard_sql_database(world, jobs, "shop", 4, {}); }
 
   void declare() {
-    order_sql_table(world, jobs, {"shop", "orders", sql_table_layout::kind::split, "k"});
+    order_sql_table(world, jobs, {"shop", "orders", table_layout::kind::split, "k"});
   }
 
   void create() {
@@ -72,9 +74,9 @@ struct shop_fixture {
     REQUIRE(is_done);
   }
 
-  sql_opened_job open(const std::string& statement, sql_table_job::kind what = {}) {
-    auto result = sql_opened_job{};
-    const auto wanted = sql_table_job{
+  opened_job open(const std::string& statement, table_job::kind what = {}) {
+    auto result = opened_job{};
+    const auto wanted = table_job{
       .what = what,
       .ticket = ++last_ticket,
       .tables = {"orders"},
@@ -86,28 +88,28 @@ struct shop_fixture {
     return result;
   }
 
-  sql_job_outcome finish(std::uint64_t job, bool gives_up = false) {
-    auto result = std::optional<sql_job_outcome>{};
+  job_outcome finish(std::uint64_t job, bool gives_up = false) {
+    auto result = std::optional<job_outcome>{};
     repeat([&] { return jobs.start(world, "shop", job, gives_up), true; });
     repeat([&] { return (result = jobs.await(world, "shop", job)).has_value(); });
     return *result;
   }
 
   /// As a port does it.
-  sql_job_outcome execute(const std::string& statement) {
+  job_outcome execute(const std::string& statement) {
     const auto opened = open(statement);
     if (opened.failure)
       return {0, opened.failure};
     const auto why = world_model::define(schema("shop__try"), statement);
     const auto outcome = finish(opened.job, why.has_value());
-    return why ? sql_job_outcome{opened.job, why} : outcome;
+    return why ? job_outcome{opened.job, why} : outcome;
   }
 
   void check_columns(const names& wanted) {
     for (const auto& x : schemas_with_orders)
       CHECK(schema(x).at("orders").columns == wanted);
     pass_a_second();
-    const auto map = sql_current_map(world);
+    const auto map = current_map(world);
     CHECK(map.find("shop", "orders")->columns.size() == wanted.size());
     CHECK(map.find("shop")->job == 0);
     CHECK(world.alerts.empty());
@@ -205,7 +207,7 @@ TEST_CASE("sql jobs: sharding, declaring and unsharding can be repeated after an
     [](shop_fixture& x) {
       CHECK(x.world.servers["g1"].size() == 1);
       CHECK(x.world.servers["g2"].empty());
-      CHECK(sql_current_map(x.world).groups.size() == 1);
+      CHECK(current_map(x.world).groups.size() == 1);
       x.create();
     });
 }
@@ -219,10 +221,9 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a failure in the first slot changes n
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a later failure stops the job") {
   stop_halfway();
-  CHECK(
-    sql_schemas_left(jobs.stopped().at("shop")) == names{"shop", "shop__02", "shop__03"});
+  CHECK(schemas_left(jobs.stopped().at("shop")) == names{"shop", "shop__02", "shop__03"});
   CHECK(world.alerts.contains("sql_job_stopped"));
-  CHECK(sql_current_map(world).find("shop")->job != 0);
+  CHECK(current_map(world).find("shop")->job != 0);
   SUBCASE("the same statement goes on") {
     CHECK(execute("ALTER orders ADD c").failure);
     world.refusing.clear();
@@ -241,17 +242,17 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a later failure stops the job") {
     check_columns({"k"});
   }
   SUBCASE("rights are copied meanwhile") {
-    CHECK_FALSE(finish(open({}, sql_table_job::kind::rights).job).failure);
+    CHECK_FALSE(finish(open({}, table_job::kind::rights).job).failure);
     CHECK(jobs.stopped().contains("shop"));
   }
   SUBCASE("a person abandons it") {
     jobs.resume(world, "shop", true);
-    CHECK(sql_current_map(world).find("shop")->job == 0);
+    CHECK(current_map(world).find("shop")->job == 0);
     CHECK(world.alerts.empty());
   }
   SUBCASE("the database is dropped") {
     world.servers["g1"].erase("shop");
-    CHECK_FALSE(finish(open({}, sql_table_job::kind::drop).job).failure);
+    CHECK_FALSE(finish(open({}, table_job::kind::drop).job).failure);
     CHECK(schema("shop__03").empty());
     CHECK(jobs.stopped().empty());
   }
@@ -282,15 +283,14 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: nothing begins while a group has no m
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a job and a move exclude each other") {
   create();
-  const auto begun = sql_current_map(world).find("shop")->jobs_begun;
-  sql_change_map(world, [](sql_map& x) { x.held = {"shop__01"}; });
+  const auto begun = current_map(world).find("shop")->jobs_begun;
+  sql_change_map(world, [](sharding_map& x) { x.held = {"shop__01"}; });
   CHECK(
-    jobs.open(world, "shop", {.what = sql_table_job::kind::rights, .ticket = 9}).job
-    == 0);
-  sql_change_map(world, [](sql_map& x) { x.held.clear(); });
+    jobs.open(world, "shop", {.what = table_job::kind::rights, .ticket = 9}).job == 0);
+  sql_change_map(world, [](sharding_map& x) { x.held.clear(); });
   const auto job = open("TRUNCATE orders").job;
-  CHECK(sql_current_map(world).find("shop")->job == job);
-  CHECK(sql_current_map(world).find("shop")->jobs_begun > begun);
+  CHECK(current_map(world).find("shop")->job == job);
+  CHECK(current_map(world).find("shop")->jobs_begun > begun);
 }
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a reservation ends after 30 seconds") {
@@ -305,7 +305,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a reservation ends after 30 seconds")
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a former keeper cannot go on") {
   create();
-  auto former = sql_job_work{world, "shop"};
+  auto former = job_work{world, "shop"};
   ++world.term;
   CHECK(open("TRUNCATE orders").job != 0);
   --world.term;
@@ -330,12 +330,12 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: the rows of a dropped model do not re
 TEST_CASE_FIXTURE(
   shop_fixture, "sql jobs: DROP empties the slots only if the home is gone") {
   create();
-  CHECK(finish(open({}, sql_table_job::kind::drop).job).failure);
+  CHECK(finish(open({}, table_job::kind::drop).job).failure);
   check_columns({"k"});
   world.servers["g1"].erase("shop");
-  CHECK_FALSE(finish(open({}, sql_table_job::kind::drop).job).failure);
+  CHECK_FALSE(finish(open({}, table_job::kind::drop).job).failure);
   CHECK(schema("shop__02").empty());
-  CHECK(sql_current_map(world).find("shop", "orders")->columns.empty());
+  CHECK(current_map(world).find("shop", "orders")->columns.empty());
 }
 
 TEST_CASE_FIXTURE(shop_fixture, "sql orders: what is in the way is named") {
@@ -361,18 +361,17 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: what is in the way is named") {
     world.servers["g1"]["shop"];
     CHECK_REFUSED(place_sql_database(world, "shop", "g2"), "sql move shop g2");
   }
-  CHECK(sql_current_map(world).version == 0);
+  CHECK(current_map(world).version == 0);
 }
 
 TEST_CASE_FIXTURE(
   shop_fixture, "sql orders: a declaration changes only without a table") {
   shard();
-  order_sql_table(
-    world, jobs, {"shop", "orders", sql_table_layout::kind::apart, {}, "g2"});
-  CHECK(sql_current_map(world).group_of("shop__t1") == "g2");
+  order_sql_table(world, jobs, {"shop", "orders", table_layout::kind::apart, {}, "g2"});
+  CHECK(current_map(world).group_of("shop__t1") == "g2");
   order_sql_table(world, jobs, {"shop", "orders"});
-  CHECK(sql_current_map(world).find("shop", "orders") == nullptr);
-  CHECK(sql_current_map(world).group_of("shop__t1").empty());
+  CHECK(current_map(world).find("shop", "orders") == nullptr);
+  CHECK(current_map(world).group_of("shop__t1").empty());
   CHECK_FALSE(world.servers["g2"].contains("shop__t1"));
   schema("shop")["orders"] = {{"k"}, true};
   CHECK_REFUSED(declare(), "load the dump through the port");
@@ -410,11 +409,11 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: the map gets the columns before the r
   create();
   world.intercept = [this](const auto&, const std::string& text) -> interception {
     if (text.ends_with("mysql.user") && schema("shop").at("orders").columns.size() == 2)
-      return sql_result{.failure = duplicate};
+      return query_result{.failure = duplicate};
     return std::nullopt;
   };
   CHECK(execute("ALTER orders ADD c").failure);
-  CHECK(sql_current_map(world).find("shop", "orders")->columns.size() == 2);
+  CHECK(current_map(world).find("shop", "orders")->columns.size() == 2);
 }
 
 TEST_CASE_FIXTURE(shop_fixture, "sql jobs: rights are copied beside a definition") {
@@ -430,7 +429,7 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: rights are copied beside a definition
     return interception{};
   };
   const auto rights
-    = jobs.open(world, "shop", {.what = sql_table_job::kind::rights, .ticket = 99});
+    = jobs.open(world, "shop", {.what = table_job::kind::rights, .ticket = 99});
   world.intercept = nullptr;
   CHECK(visited.size() == 2);
   CHECK_FALSE(finish(rights.job).failure);
@@ -445,15 +444,16 @@ TEST_CASE_FIXTURE(shop_fixture, "sql jobs: a copy is committed only under the lo
   world.intercept = [&](const auto&, const std::string& text) -> interception {
     seen.push_back(text);
     if (text.starts_with("SELECT COLUMN_NAME"))
-      return sql_result{.rows = {sql_values{"k", "int"}}};
+      return query_result{.rows = {sql_values{"k", "int"}}};
     if (text.starts_with("SELECT COUNT"))
-      return sql_result{.rows = {sql_values{text.find("__03") == text.npos ? "0" : "1"}}};
+      return query_result{
+        .rows = {sql_values{text.find("__03") == text.npos ? "0" : "1"}}};
     has_lock = has_lock && !text.starts_with("DELETE");
     if (text == "SELECT 1" && !has_lock)
       sql_throw(ec::link_lost, "the home has another master");
-    return text.starts_with("SELECT GET_LOCK") ? interception{} : sql_result{};
+    return text.starts_with("SELECT GET_LOCK") ? interception{} : query_result{};
   };
-  const auto shop = sql_spread{sql_current_map(world), "shop"};
+  const auto shop = spread{current_map(world), "shop"};
   CHECK_REFUSED(compare_sql_copies(world, shop, "orders", true), "another master");
   CHECK(std::ranges::count(seen, "COMMIT") == 0);
   CHECK(std::ranges::count(seen, "SET SESSION wait_timeout = 60") == 2);
@@ -470,13 +470,13 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table changes while it is declare
     world.down.clear();
     model.has_rows = true;
     CHECK_REFUSED(jobs.resume(world, "shop", false), "has rows");
-    CHECK(sql_current_map(world).find("shop", "orders") == nullptr);
-    CHECK(sql_current_map(world).find("shop")->job == 0);
+    CHECK(current_map(world).find("shop", "orders") == nullptr);
+    CHECK(current_map(world).find("shop")->job == 0);
     CHECK(schema("shop__00").empty());
   }
   SUBCASE("the server gives ids until the ports follow") {
     world.intercept = [&](const auto&, const auto&) {
-      if (sql_current_map(world).find("shop", "orders") != nullptr)
+      if (current_map(world).find("shop", "orders") != nullptr)
         model.next_id = 8;
       return interception{};
     };
@@ -490,10 +490,10 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: a table with a view cannot become g
   world.intercept = [](const auto&, const std::string& text) -> interception {
     if (text.find(".VIEWS") == text.npos)
       return std::nullopt;
-    return sql_result{.rows = {sql_values{"shop", "v", "select k from `lands`", ""}}};
+    return query_result{.rows = {sql_values{"shop", "v", "select k from `lands`", ""}}};
   };
   CHECK_REFUSED(
-    order_sql_table(world, jobs, {"shop", "lands", sql_table_layout::kind::global}),
+    order_sql_table(world, jobs, {"shop", "lands", table_layout::kind::global}),
     "the view shop.v");
 }
 
@@ -503,13 +503,13 @@ TEST_CASE_FIXTURE(shop_fixture, "sql orders: only utf8mb4 makes a text a key") {
     world.intercept = [&set](const auto&, const std::string& text) -> interception {
       if (!text.starts_with("SELECT TABLE_NAME, COLUMN_NAME"))
         return std::nullopt;
-      return sql_result{
+      return query_result{
         .rows
         = {sql_values{"t", "k", "varchar", "", "9", set, set + "_nopad_bin", "", ""}}};
     };
     const auto all = read_sql_definitions(*world.connect("g1"), "shop");
     CHECK(
-      (all.at("t").columns.at(0).routed.what == sql_table_column::kind::text)
+      (all.at("t").columns.at(0).routed.what == table_column::kind::text)
       == (set == "utf8mb4"));
   }
 }

@@ -7,17 +7,19 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
-using column_kind = sql_table_column::kind;
-using table_kind = sql_table_layout::kind;
+using column_kind = table_column::kind;
+using table_kind = table_layout::kind;
 
-sql_defined_column integer_column(std::string name, std::uint32_t bits = 32) {
+defined_column integer_column(std::string name, std::uint32_t bits = 32) {
   return {{std::move(name), column_kind::integer, bits}};
 }
 
 struct rules_fixture {
-  sql_sharded_database database{
+  sharded_database database{
     4,
     {{"orders", {table_kind::split, "k"}},
      {"users", {table_kind::split, "id"}},
@@ -29,7 +31,7 @@ struct rules_fixture {
   sql_definitions before{
     {"orders", {.columns = {integer_column("k"), integer_column("n")}}}};
   sql_definitions after = before;
-  sql_definition& orders = after["orders"];
+  sql::definition& orders = after["orders"];
   bool has_rows = true;
 
   /// The text of the refusal.
@@ -135,10 +137,10 @@ TEST_CASE_FIXTURE(rules_fixture, "sql rules: copies get no varying default") {
   has_rows = false;
   CHECK(verdict() == "");
   for (const auto* x : {"uuid()", "(rand() * 2)", "concat('a',sysdate())", "@x"})
-    CHECK(sql_is_varying(x));
+    CHECK(is_varying(x));
   for (const auto* x :
        {"", "NULL", "'uuid()'", "current_timestamp(6)", "CURRENT_TIMESTAMP(3)"})
-    CHECK_FALSE(sql_is_varying(x));
+    CHECK_FALSE(is_varying(x));
 }
 
 TEST_CASE_FIXTURE(

@@ -8,10 +8,12 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 TEST_CASE("sql tasks: a task goes on when it is woken, or at its deadline") {
   const auto start = time_point{};
   const auto later = start + std::chrono::seconds{1};
-  auto tasks = sql_tasks{};
+  auto tasks = sql::tasks{};
   auto trace = std::string{};
   tasks.add([&] {
     trace += "a";
@@ -31,7 +33,7 @@ TEST_CASE("sql tasks: a task goes on when it is woken, or at its deadline") {
 }
 
 TEST_CASE("sql tasks: stacks are unwound, the newest first") {
-  auto tasks = sql_tasks{};
+  auto tasks = sql::tasks{};
   auto trace = std::string{};
   for (const auto name : {'a', 'b'})
     tasks.add([&, name] {

@@ -9,6 +9,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
 /// The parts of a statement between pairs of `quote`.
@@ -21,21 +23,21 @@ std::vector<std::string> quoted_in(const std::string& text, char quote) {
   return result;
 }
 
-sql_result no_such_table() { return {.failure = sql_error{1146, "42S02", "no table"}}; }
+query_result no_such_table() { return {.failure = sql_error{1146, "42S02", "no table"}}; }
 
 } // namespace
 
-class world_model::link final : public sql_link {
+class world_model::link final : public server_link {
 public:
   link(world_model& world, const std::string& group)
       : world_{world}, schemas_{world.servers.at(group)}, server_{group} {}
 
-  [[nodiscard]] const sql_linked_server& server() const override { return server_; }
+  [[nodiscard]] const linked_server& server() const override { return server_; }
 
-  sql_result execute(std::string_view statement, duration) override {
+  query_result execute(std::string_view statement, duration) override {
     if (std::exchange(is_lost_, true))
       sql_throw(ec::link_lost, "lost before");
-    auto result = sql_result{};
+    auto result = query_result{};
     const auto text = std::string{statement};
     // SELECT, SET and USE change nothing, so it suffices that the next step fails.
     if (text.starts_with("SE") || text.starts_with("USE "))
@@ -54,7 +56,7 @@ private:
              : &schema->second.at(names[1]);
   }
 
-  sql_result answer(const std::string& text) {
+  query_result answer(const std::string& text) {
     if (world_.intercept)
       if (auto result = world_.intercept(server_.group, text))
         return std::move(*result);
@@ -76,8 +78,8 @@ private:
     return {};
   }
 
-  sql_result use_marks(const std::string& text) {
-    auto result = sql_result{};
+  query_result use_marks(const std::string& text) {
+    auto result = query_result{};
     auto& rows = world_.marks[server_.group];
     if (text.starts_with("SELECT"))
       result.rows = rows;
@@ -93,7 +95,7 @@ private:
     return result;
   }
 
-  sql_result execute_of_client(const std::string& text) {
+  query_result execute_of_client(const std::string& text) {
     if (world_.locked[current_] > 0) {
       --world_.locked[current_];
       world_.sleep(std::chrono::seconds{1});
@@ -104,8 +106,8 @@ private:
     return {.failure = define(schemas_.at(current_), text), .affected = 1};
   }
 
-  sql_result query(const std::string& text, const std::vector<std::string>& names) {
-    auto result = sql_result{};
+  query_result query(const std::string& text, const std::vector<std::string>& names) {
+    auto result = query_result{};
     if (text.starts_with("SHOW CREATE TABLE") || text.starts_with("SELECT 1 FROM")) {
       const auto* table = find(names);
       if (table == nullptr)
@@ -142,7 +144,7 @@ private:
 
   world_model& world_;
   std::map<std::string, model_schema>& schemas_;
-  sql_linked_server server_;
+  linked_server server_;
   std::string current_;
   bool is_lost_ = false;
 };
@@ -216,7 +218,7 @@ std::vector<error> world_model::side_by_side(std::vector<std::function<void()>> 
   return result;
 }
 
-std::unique_ptr<sql_link> world_model::connect(const std::string& group) {
+std::unique_ptr<server_link> world_model::connect(const std::string& group) {
   if (down.contains(group)) {
     sleep(std::chrono::seconds{5});
     sql_throw(ec::unreachable, group + " has no master");
@@ -251,7 +253,7 @@ bool world_model::write(
 }
 
 void world_model::alert(
-  const sql_alert_kind& kind, const std::string&, const std::string& text) {
+  const alert_kind& kind, const std::string&, const std::string& text) {
   if (text.empty())
     alerts.erase(kind.condition);
   else

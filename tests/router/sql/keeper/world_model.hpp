@@ -14,6 +14,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 /// Is thrown through the tasks of a keeper that dies.
 struct keeper_death {};
 
@@ -26,7 +28,7 @@ struct model_table {
 
 using model_schema = std::map<std::string, model_table>;
 
-class world_model final : public sql_world {
+class world_model final : public sql::world {
 public:
   enum class fault : std::uint8_t { death_before, death_after, loss_before, loss_after };
 
@@ -37,12 +39,12 @@ public:
   std::map<std::string, sql_error>
     refusing{};                        ///< Schemas that refuse clients' statements.
   std::map<std::string, int> locked{}; ///< How often they time out before.
-  std::vector<sql_node_state> nodes{{.name = "n1"}};
+  std::vector<node_state> nodes{{.name = "n1"}};
   std::map<std::string, std::string> alerts{}; ///< By their conditions.
   int term = 1;
 
   /// Sees each statement first, and may answer it.
-  std::function<std::optional<sql_result>(const std::string& group, const std::string&)>
+  std::function<std::optional<query_result>(const std::string& group, const std::string&)>
     intercept{};
 
   /// Takes the servers and the catalog of another one.
@@ -65,8 +67,8 @@ public:
   [[nodiscard]] std::string keeper() const override { return std::to_string(term); }
   void start(std::function<void()> task) override { started_.push_back(std::move(task)); }
   std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override;
-  [[nodiscard]] sql_all_roles groups() const override { return {{"g1", {}}, {"g2", {}}}; }
-  std::unique_ptr<sql_link> connect(const std::string& group) override;
+  [[nodiscard]] all_roles groups() const override { return {{"g1", {}}, {"g2", {}}}; }
+  std::unique_ptr<server_link> connect(const std::string& group) override;
   sql_stored read(const std::string& key) override;
   std::map<std::string, sql_stored> list(const std::string& prefix) override;
   bool write(
@@ -77,13 +79,10 @@ public:
   write_row(const std::string& key, std::string value, std::uint64_t version) override {
     return write(key, std::move(value), version);
   }
-  std::vector<sql_node_state> ask_nodes(duration, const sql_id_wish&) override {
-    return nodes;
-  }
+  std::vector<node_state> ask_nodes(duration, const id_wish&) override { return nodes; }
   [[nodiscard]] std::uint64_t departures() const override { return 0; }
   void alert(
-    const sql_alert_kind& kind, const std::string& subject,
-    const std::string& text) override;
+    const alert_kind& kind, const std::string& subject, const std::string& text) override;
   void tell(const std::string&, const std::string&) override {}
 
 private:

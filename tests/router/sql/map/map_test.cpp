@@ -9,13 +9,15 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_view_literals;
 
-sql_map shop_map() {
-  using enum sql_table_layout::kind;
-  auto result = sql_map{.version = 7};
+sharding_map shop_map() {
+  using enum table_layout::kind;
+  auto result = sharding_map{.version = 7};
   result.groups = {{"shop", "g1"}, {"shop__00", "g1"}, {"shop__01", "g2"}};
   result.held = {"shop__01"};
   auto& shop = result.sharded["shop"];
@@ -24,13 +26,13 @@ sql_map shop_map() {
     split,
     "user",
     "",
-    {{"id", sql_table_column::kind::integer, 64, true, true, false, false},
-     {"User", sql_table_column::kind::text, 20, false, false, true, false},
-     {"token", sql_table_column::kind::bytes, 16, false, false, false, true}}};
+    {{"id", table_column::kind::integer, 64, true, true, false, false},
+     {"User", table_column::kind::text, 20, false, false, true, false},
+     {"token", table_column::kind::bytes, 16, false, false, false, true}}};
   shop.tables["countries"] = {.what = global};
   shop.tables["log"] = {.what = apart, .schema = "shop__t1"};
   shop.tables["mail"] = shop.tables["log"];
-  result.sharded["a_"].slots = sql_slots_max;
+  result.sharded["a_"].slots = slots_max;
   return result;
 }
 
@@ -45,12 +47,12 @@ TEST_CASE("sql map: the slot of a key is what a server computes") {
 }
 
 TEST_CASE("sql map: names of schemas") {
-  CHECK(sql_slot_schema("shop", 7, 32) == "shop__07");
-  CHECK(sql_slot_schema("shop", 99, 100) == "shop__99");
-  CHECK(sql_slot_schema("shop", 7, 101) == "shop__007");
-  CHECK(sql_slot_schema("shop", 255, 256) == "shop__255");
-  CHECK(sql_trial_schema("shop") == "shop__try");
-  CHECK(sql_quoted_name("a`b") == "`a``b`");
+  CHECK(slot_schema("shop", 7, 32) == "shop__07");
+  CHECK(slot_schema("shop", 99, 100) == "shop__99");
+  CHECK(slot_schema("shop", 7, 101) == "shop__007");
+  CHECK(slot_schema("shop", 255, 256) == "shop__255");
+  CHECK(trial_schema("shop") == "shop__try");
+  CHECK(quoted_name("a`b") == "`a``b`");
 }
 
 TEST_CASE("sql map: finds databases, tables and columns") {
@@ -82,31 +84,31 @@ TEST_CASE("sql map: is read as it was written") {
   REQUIRE(read);
   CHECK(*read == shop_map());
   CHECK(print_sql_map(*read) == bytes);
-  CHECK(*read_sql_map("") == sql_map{});
+  CHECK(*read_sql_map("") == sharding_map{});
 }
 
 TEST_CASE("sql map: what cannot be routed is not read") {
   CHECK(!read_sql_map("\xff\xff"));
-  for (const auto slots : {0U, sql_slots_max + 1}) {
+  for (const auto slots : {0U, slots_max + 1}) {
     auto map = shop_map();
     map.sharded["shop"].slots = slots;
     CHECK(!read_sql_map(print_sql_map(map)));
   }
   auto map = shop_map();
-  map.sharded["shop"].tables["log"].what = sql_table_layout::kind{9};
+  map.sharded["shop"].tables["log"].what = table_layout::kind{9};
   CHECK(!read_sql_map(print_sql_map(map)));
   map = shop_map();
-  map.sharded["shop"].tables["orders"].columns[0].what = sql_table_column::kind{9};
+  map.sharded["shop"].tables["orders"].columns[0].what = table_column::kind{9};
   CHECK(!read_sql_map(print_sql_map(map)));
 }
 
 TEST_CASE("sql map: a statement changes its slot only where it names the schema") {
-  const auto text = sql_slot_text{
+  const auto text = slot_text{
     "SELECT '`s__00`.', `s__00` FROM `s__00`.a /* `s__00`.b */, `s__00` . c",
     "s__00",
     {}};
   CHECK(text.in("s") == "SELECT '`s__00`.', `s__00` FROM `s`.a /* `s__00`.b */, `s` . c");
-  CHECK(sql_slot_text{}.in("s").empty());
+  CHECK(slot_text{}.in("s").empty());
 }
 
 } // namespace

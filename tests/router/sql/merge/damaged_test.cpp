@@ -10,6 +10,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
 constexpr auto merged_statements = std::to_array<std::string_view>({
@@ -39,13 +41,13 @@ std::string with_other_words(std::string_view text, random_source& random) {
 }
 
 /// Mostly as wide as the outermost list of the query.
-sql_result some_result(std::string_view query, random_source& random) {
+query_result some_result(std::string_view query, random_source& random) {
   constexpr auto types
     = std::to_array<std::uint8_t>({8, 8, 8, 8, 246, 5, 7, 10, 16, 253});
-  auto result = sql_result{.columns = {int_column}};
-  auto words = sql_words{query, {}};
+  auto result = query_result{.columns = {int_column}};
+  auto words = lexer{query, {}};
   auto depth = 0;
-  for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next()) {
+  for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next()) {
     depth += x.is("(") ? 1 : x.is(")") ? -1 : 0;
     if (depth == 0 && x.is("from"))
       break;
@@ -63,13 +65,13 @@ sql_result some_result(std::string_view query, random_source& random) {
 }
 
 /// Returns whether there is an answer.
-bool merge_some_results(sql_merge& merge, random_source& random) {
+bool merge_some_results(sql::merge& merge, random_source& random) {
   auto rounds = 0;
   while (const auto round = merge.next()) {
     REQUIRE(++rounds <= 6);
-    for (auto i = round->at == sql_merge_round::where::slots ? 2 : 1; i > 0; --i)
+    for (auto i = round->at == sql::merge_round::where::slots ? 2 : 1; i > 0; --i)
       if (const auto failure = merge.take(some_result(round->text.in("s"), random))) {
-        REQUIRE(failure->code == sql_not_supported);
+        REQUIRE(failure->code == not_supported);
         return false;
       }
   }

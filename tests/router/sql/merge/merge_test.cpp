@@ -8,6 +8,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 using table_rows = merge_rounds::rows;
 
 TEST_CASE("sql merge: rows that nothing compares are appended") {
@@ -209,7 +211,7 @@ TEST_CASE("sql merge: ties exceed the count") {
 
 TEST_CASE("sql merge: the columns of stars come from a server") {
   const auto of = [](const char* table, const char* name) {
-    return sql_column_definition{.table = table, .name = name, .type = 8};
+    return column_definition{.table = table, .name = name, .type = 8};
   };
   const auto end = of("", "troupe_end_of_star");
   auto merge = merge_rounds{"SELECT u.*, 1, t.* FROM t, u ORDER BY 3, a"};
@@ -248,7 +250,7 @@ TEST_CASE("sql merge: too many rows, and results that do not fit, are refused") 
   };
   auto large = sorting();
   large.slots({int_column}, {table_rows(1000, {"1"})});
-  CHECK(large.failure == sql_merge_too_large(4995).text);
+  CHECK(large.failure == merge_too_large(4995).text);
 
   auto wider = sorting();
   wider.slots({int_column, int_column}, {{}});

@@ -16,11 +16,13 @@
 
 namespace troupe::router::test {
 
-inline const auto int_column = sql_column_definition{.name = "x", .type = 8};
-inline const auto text_column = sql_column_definition{.name = "x", .type = 253};
-inline const auto double_column = sql_column_definition{.type = 5, .decimals = 31};
+using namespace troupe::sql;
 
-inline sql_column_definition decimal_column(std::uint8_t scale) {
+inline const auto int_column = column_definition{.name = "x", .type = 8};
+inline const auto text_column = column_definition{.name = "x", .type = 253};
+inline const auto double_column = column_definition{.type = 5, .decimals = 31};
+
+inline column_definition decimal_column(std::uint8_t scale) {
   return {.type = 246, .decimals = scale};
 }
 
@@ -34,9 +36,9 @@ struct merge_session {
 };
 
 inline auto plan_merge(std::string_view text, const merge_session& session = {}) {
-  const auto layout = sql_table_layout{.key = "k", .columns = {{"k"}, {"a"}, {"b"}}};
-  const auto database = sql_sharded_database{.tables = {{"t", layout}, {"u", layout}}};
-  auto query = sql_merge_query{
+  const auto layout = table_layout{.key = "k", .columns = {{"k"}, {"a"}, {"b"}}};
+  const auto database = sharded_database{.tables = {{"t", layout}, {"u", layout}}};
+  auto query = merge_query{
     .text = text, .schema = "s", .database = database, .bytes_max = session.bytes_max};
   query.needs_all_bits = session.needs_all_bits;
   query.syntax.is_mysql = session.is_mysql;
@@ -50,7 +52,7 @@ inline auto plan_merge(std::string_view text, const merge_session& session = {})
 inline std::string outline_of(std::string_view text, const merge_session& session = {}) {
   const auto planned = plan_merge(text, session);
   if (const auto* failure = std::get_if<sql_error>(&planned)) {
-    CHECK(failure->code == sql_not_supported);
+    CHECK(failure->code == not_supported);
     return failure->text;
   }
   if (!std::get<1>(planned))
@@ -63,7 +65,7 @@ inline std::string outline_of(std::string_view text, const merge_session& sessio
 
 class merge_rounds {
 public:
-  using columns = std::vector<sql_column_definition>;
+  using columns = std::vector<column_definition>;
   using rows = std::vector<sql_values>;
 
   explicit merge_rounds(std::string_view text, const merge_session& session = {})
@@ -71,14 +73,14 @@ public:
 
   /// Answers the next round, which must be for one slot. Returns its text.
   std::string one(const columns& types, const rows& values = {}) {
-    return play(sql_merge_round::where::one_slot, types, {values});
+    return play(sql::merge_round::where::one_slot, types, {values});
   }
 
   std::string slots(const columns& types, const std::vector<rows>& values) {
-    return play(sql_merge_round::where::slots, types, values);
+    return play(sql::merge_round::where::slots, types, values);
   }
 
-  sql_result answer() {
+  query_result answer() {
     REQUIRE(failure == "");
     REQUIRE(!merge_->next());
     return merge_->answer();
@@ -89,8 +91,8 @@ public:
   std::string failure;
 
 private:
-  std::string
-  play(sql_merge_round::where at, const columns& types, const std::vector<rows>& values) {
+  std::string play(
+    sql::merge_round::where at, const columns& types, const std::vector<rows>& values) {
     REQUIRE(failure == "");
     const auto round = merge_->next();
     REQUIRE(round);
@@ -103,7 +105,7 @@ private:
     return round->text.in("s__01");
   }
 
-  std::unique_ptr<sql_merge> merge_;
+  std::unique_ptr<sql::merge> merge_;
 };
 
 #define CHECK_HAS(text, part)                                                            \

@@ -10,9 +10,11 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
-const auto enum_column = sql_column_definition{.type = 254, .flags = 0x100};
+const auto enum_column = column_definition{.type = 254, .flags = 0x100};
 
 /// Answers the round that asks for the types and collations of the operands.
 std::string tell_types(
@@ -128,7 +130,7 @@ TEST_CASE("sql merge values: some types are not sorted by what they show") {
     tell_types(merge, {x.first});
     CHECK_HAS(merge.slots({}, {}), x.second);
   }
-  const auto uuid = sql_column_definition{.type = 254, .flags = 0xa0};
+  const auto uuid = column_definition{.type = 254, .flags = 0xa0};
   auto merge = merge_rounds{"SELECT a FROM t ORDER BY a"};
   merge.one({uuid});
   merge.slots({uuid}, {{{"::1"}, {"a::"}}});
@@ -186,7 +188,7 @@ TEST_CASE("sql merge values: hidden digits of quotients count, or are refused") 
 }
 
 TEST_CASE("sql merge values: a sum of doubles keeps its fixed scale") {
-  const auto fixed = sql_column_definition{.type = 5, .decimals = 2};
+  const auto fixed = column_definition{.type = 5, .decimals = 2};
   auto merge = merge_rounds{"SELECT SUM(a) FROM t"};
   merge.one({fixed});
   CHECK_HAS(merge.slots({fixed, double_column}, {{{"0.10", "0.1"}}}), "(SUM(a)) + 0e0");
@@ -195,7 +197,7 @@ TEST_CASE("sql merge values: a sum of doubles keeps its fixed scale") {
 }
 
 TEST_CASE("sql merge values: a prepared statement gets all bits of a FLOAT") {
-  const auto single = sql_column_definition{.type = 4, .decimals = 31};
+  const auto single = column_definition{.type = 4, .decimals = 31};
   auto merge = merge_rounds{"SELECT a FROM t LIMIT 1", {.needs_all_bits = true}};
   merge.one({single});
   CHECK_HAS(
@@ -218,7 +220,7 @@ TEST_CASE("sql merge values: a prepared statement is refused if its bits are unc
 }
 
 TEST_CASE("sql merge values: a formula is refused if the final query lacks its types") {
-  const auto failure_of = [](const char* text, const sql_column_definition& type) {
+  const auto failure_of = [](const char* text, const column_definition& type) {
     auto merge = merge_rounds{text};
     merge.one({text_column});
     tell_types(merge, {type});

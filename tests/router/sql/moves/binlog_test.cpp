@@ -11,6 +11,8 @@
 #include <zlib.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_literals;
@@ -69,10 +71,10 @@ struct filtering {
       const auto bytes
         = cluster::from_any_base64(x.text.substr(8, x.text.size() - 9)).value();
       auto has_table = false;
-      for (auto in = sql_reader{bytes}; !in.rest().empty();) {
-        const auto event = in.bytes(sql_reader{in.rest().substr(9)}.integer(4) - 4);
+      for (auto in = sql::reader{bytes}; !in.rest().empty();) {
+        const auto event = in.bytes(sql::reader{in.rest().substr(9)}.integer(4) - 4);
         REQUIRE(in.integer(4) == crc_of(event));
-        CHECK(sql_reader{event}.integer(4) == 77);
+        CHECK(sql::reader{event}.integer(4) == 77);
         CHECK(event[4] == (has_table ? 23 : 19));
         has_table = !has_table;
         if (!has_table) {
@@ -101,7 +103,7 @@ TEST_CASE_FIXTURE(filtering, "sql binlog: the place follows ends, sizes and rota
   take({event_of(16, little(9, 8))});
   CHECK(filter.place().offset == 531);
   take({event_of(4, little(4, 8) + "a.b.000012", 600)});
-  CHECK((filter.place() == sql_log_place{12, 4}));
+  CHECK((filter.place() == log_place{12, 4}));
 }
 
 TEST_CASE_FIXTURE(filtering, "sql binlog: a format is passed on when it changes") {

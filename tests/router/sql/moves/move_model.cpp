@@ -10,6 +10,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -22,12 +24,12 @@ bool accepts_writes(const modelled_schema& x) { return x.exists && !x.is_fenced;
 
 // -- servers
 
-class move_model::connections final : public sql_move_servers {
+class move_model::connections final : public move_servers {
 public:
   connections(move_model& model, sql_move& move, std::function<void()> check_in)
       : model_{model}, from_{move.from}, to_{move.to}, check_in_{std::move(check_in)} {}
 
-  void check(const sql_map&) override {
+  void check(const sharding_map&) override {
     model_.step([] {});
     if (model_.obstacle)
       throw known_failure{model_.obstacle};
@@ -36,7 +38,7 @@ public:
   void take_source() override { take(from_); }
   void take_target() override { take(to_); }
 
-  void prepare(const sql_map&) override {
+  void prepare(const sharding_map&) override {
     change(to_, [](auto& x) { x = {.exists = true, .has_archive = x.has_archive}; });
   }
 
@@ -60,7 +62,7 @@ public:
   }
 
   void compare() override { give(snapshot_); }
-  void get_ready(const sql_map&) override { look(to_); }
+  void get_ready(const sharding_map&) override { look(to_); }
 
   bool fence(duration) override {
     if (model_.busy_fences > 0) {
@@ -76,7 +78,7 @@ public:
     change(from_, [](auto& x) { x.is_fenced = false; });
   }
 
-  void discard(const sql_map&) override {
+  void discard(const sharding_map&) override {
     change(to_, [](auto& x) { x = {.has_archive = x.has_archive}; });
   }
 
@@ -85,7 +87,7 @@ public:
     change(to_, [](auto& x) { x.runs_events = true; });
   }
 
-  void retire(const sql_map&) override {
+  void retire(const sharding_map&) override {
     change(from_, [](auto& x) { x = {.has_archive = true}; });
   }
 
@@ -144,7 +146,7 @@ private:
   std::uint64_t snapshot_ = 0;
 };
 
-sql_move_servers_maker move_model::servers() {
+move_servers_maker move_model::servers() {
   return [this](sql_move& move, std::function<void()> check_in) {
     return std::make_unique<connections>(*this, move, std::move(check_in));
   };
@@ -153,7 +155,8 @@ sql_move_servers_maker move_model::servers() {
 // -- running
 
 move_model::move_model(std::uint64_t seed) : random{seed} {
-  auto first = sql_map{.groups = {{"shop", "g1"}}, .sharded = {{"shop", {.slots = 4}}}};
+  auto first
+    = sharding_map{.groups = {{"shop", "g1"}}, .sharded = {{"shop", {.slots = 4}}}};
   for (const auto& x : first.schemas_of("shop"))
     first.groups[x] = "g1";
   set_map(first);
@@ -195,7 +198,7 @@ void move_model::start_mover() {
     try {
       for (sleep(random.between(0ms, 20ms));; sleep(1s))
         static_cast<void>(sql_attempt([this] {
-          sql_mover{*this, config, servers()}.run();
+          sql::mover{*this, config, servers()}.run();
         }));
     } catch (const mover_death&) {
       movers_.erase(tasks_.current());
@@ -241,7 +244,7 @@ void move_model::disturb(move_fault x) {
   } else if (x == move_fault::cancel) {
     for (auto each : moves()) {
       each.is_cancelled = true;
-      catalog_[sql_move_key(each.id)] = {print_sql_move(each), ++last_number_};
+      catalog_[move_key(each.id)] = {print_sql_move(each), ++last_number_};
     }
   }
 }
@@ -255,9 +258,9 @@ void move_model::reload_at(const std::string& group) {
   set_map(next);
 }
 
-void move_model::set_map(sql_map x) {
+void move_model::set_map(sharding_map x) {
   ++x.version;
-  catalog_[std::string{sql_map_key}] = {print_sql_map(x), ++last_number_};
+  catalog_[std::string{map_key}] = {print_sql_map(x), ++last_number_};
   map_ = std::move(x);
 }
 
@@ -315,7 +318,7 @@ std::string move_model::verdict() const {
 std::vector<sql_move> move_model::moves() const {
   auto result = std::vector<sql_move>{};
   for (const auto& x : catalog_)
-    if (x.first != sql_map_key)
+    if (x.first != map_key)
       result.push_back(read_sql_move(x.second.value).value());
   return result;
 }
@@ -335,9 +338,9 @@ std::vector<error> move_model::side_by_side(std::vector<std::function<void()>> t
   return result;
 }
 
-sql_all_roles move_model::groups() const { return {{"g1", {}}, {"g2", {}}}; }
+all_roles move_model::groups() const { return {{"g1", {}}, {"g2", {}}}; }
 
-std::unique_ptr<sql_link> move_model::connect(const std::string&) {
+std::unique_ptr<server_link> move_model::connect(const std::string&) {
   sql_throw(ec::unreachable, "the model has no SQL");
 }
 
@@ -366,7 +369,7 @@ bool move_model::write(
       catalog_[key] = {*value, ++last_number_};
     else
       catalog_.erase(key);
-    if (key == sql_map_key)
+    if (key == map_key)
       map_ = *read_sql_map(value.value());
     else
       have_all_ended_ = std::ranges::all_of(moves(), &sql_move::has_ended);
@@ -374,13 +377,13 @@ bool move_model::write(
   return *is_written;
 }
 
-std::vector<sql_node_state> move_model::ask_nodes(duration, const sql_id_wish&) {
+std::vector<node_state> move_model::ask_nodes(duration, const id_wish&) {
   step([] {});
   return nodes;
 }
 
 void move_model::alert(
-  const sql_alert_kind&, const std::string& subject, const std::string& text) {
+  const alert_kind&, const std::string& subject, const std::string& text) {
   if (text.empty())
     alerts.erase(subject);
   else

@@ -20,6 +20,8 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 enum class move_fault : std::uint8_t {
   none,
   fails_before,
@@ -51,7 +53,7 @@ struct modelled_group {
   std::uint64_t owner = 0; ///< The connection with the mover's lock.
 };
 
-class move_model final : public sql_world {
+class move_model final : public sql::world {
 public:
   static constexpr auto schema = "shop__01";
 
@@ -68,21 +70,21 @@ public:
   /// As a dump, `DROP DATABASE`, `sql place` and a reload.
   void reload_at(const std::string& group);
 
-  [[nodiscard]] sql_move_servers_maker servers();
-  [[nodiscard]] const sql_map& map() const { return map_; }
+  [[nodiscard]] move_servers_maker servers();
+  [[nodiscard]] const sharding_map& map() const { return map_; }
   [[nodiscard]] std::vector<sql_move> moves() const;
 
   /// What is wrong, if a move should have ended by now. Or empty.
   [[nodiscard]] std::string verdict() const;
 
   std::function<move_fault(int step)> fault_at = [](int) { return move_fault::none; };
-  sql_move_config config;
+  move_config config;
   random_source random;
   bool locks_for_snapshots = false;
   error obstacle;        ///< What the check of the servers finds.
   int busy_fences = 0;   ///< So many find the tables in use.
   duration round_time{}; ///< That the target needs to catch up.
-  std::vector<sql_node_state> nodes{{.name = "n1"}};
+  std::vector<node_state> nodes{{.name = "n1"}};
   std::map<std::string, modelled_group> at;
   std::map<std::string, std::string> alerts; ///< By their subjects.
   int steps = 0;
@@ -95,8 +97,8 @@ public:
   [[nodiscard]] std::string keeper() const override { return "n1"; }
   void start(std::function<void()> task) override { tasks_.add(std::move(task)); }
   std::vector<error> side_by_side(std::vector<std::function<void()>> tasks) override;
-  [[nodiscard]] sql_all_roles groups() const override;
-  [[nodiscard]] std::unique_ptr<sql_link> connect(const std::string& group) override;
+  [[nodiscard]] all_roles groups() const override;
+  [[nodiscard]] std::unique_ptr<server_link> connect(const std::string& group) override;
   [[nodiscard]] sql_stored read(const std::string& key) override;
   [[nodiscard]] std::map<std::string, sql_stored>
   list(const std::string& prefix) override;
@@ -108,12 +110,11 @@ public:
   write_row(const std::string& key, std::string value, std::uint64_t version) override {
     return write(key, std::move(value), version);
   }
-  [[nodiscard]] std::vector<sql_node_state>
-  ask_nodes(duration deadline, const sql_id_wish& ids) override;
+  [[nodiscard]] std::vector<node_state>
+  ask_nodes(duration deadline, const id_wish& ids) override;
   [[nodiscard]] std::uint64_t departures() const override { return 0; }
   void alert(
-    const sql_alert_kind& kind, const std::string& subject,
-    const std::string& text) override;
+    const alert_kind& kind, const std::string& subject, const std::string& text) override;
   void tell(const std::string&, const std::string&) override {}
 
 private:
@@ -123,13 +124,13 @@ private:
   void step(const std::function<void()>& effect);
   void disturb(move_fault x);
   void start_mover();
-  void set_map(sql_map x);
+  void set_map(sharding_map x);
   void let_clients_write();
   void check();
 
   time_point now_{};
   std::map<std::string, sql_stored> catalog_;
-  sql_map map_;
+  sharding_map map_;
   std::uint64_t last_number_ = 0; // Of versions and connections.
   std::uint64_t acknowledged_ = 0;
   std::string first_owner_ = "g1"; // When the present move began.
@@ -139,7 +140,7 @@ private:
     movers_; // By task: number, steps left.
   bool has_faults_ = false;
   bool have_all_ended_ = false;
-  sql_tasks tasks_;
+  sql::tasks tasks_;
 };
 
 } // namespace troupe::router::test

@@ -12,6 +12,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -22,7 +24,7 @@ error ask_move(
   const std::vector<std::string>& dead = {}) {
   return model.perform([&] {
     static_cast<void>(
-      sql_move_requests{model, model.servers(), dead}.move(move_model::schema, group));
+      move_requests{model, model.servers(), dead}.move(move_model::schema, group));
   });
 }
 
@@ -134,7 +136,7 @@ TEST_CASE("sql mover: a clean-up that has failed precedes the next move") {
   auto model = move_model{1};
   REQUIRE_FALSE(ask_move(model, "g2"));
   REQUIRE_FALSE(model.perform([&] {
-    static_cast<void>(sql_move_requests{model, model.servers()}.move("shop__02", "g2"));
+    static_cast<void>(move_requests{model, model.servers()}.move("shop__02", "g2"));
   }));
   auto is_overtaken = false;
   model.fault_at = [&](int) {
@@ -239,7 +241,7 @@ TEST_CASE("sql mover: requests that cannot succeed are refused at once") {
   auto model = move_model{1};
   CHECK(ask_move(model, "g9") == ec::not_found);
   CHECK_FALSE(ask_move(model, "g1"));
-  model.nodes.push_back({.name = "n2", .trouble = "unknown question", .is_old = true});
+  model.nodes.push_back({.name = "n2", .failure = "unknown question", .is_old = true});
   CHECK(ask_move(model, "g2") == ec::version_mismatch);
   model.nodes.pop_back();
   model.obstacle = fail(ec::invalid_argument, "no");
@@ -253,7 +255,7 @@ TEST_CASE("sql mover: requests that cannot succeed are refused at once") {
 
 TEST_CASE("sql mover: a rebalance is cancelled as a whole") {
   auto model = move_model{1};
-  const auto requests = sql_move_requests{model, model.servers()};
+  const auto requests = move_requests{model, model.servers()};
   auto text = std::string{};
   REQUIRE_FALSE(model.perform([&] { text = requests.rebalance("shop", {"g2"}); }));
   CHECK(text.starts_with("4 of the 4 slots of shop will move"));
@@ -286,7 +288,7 @@ TEST_CASE("sql mover: no plan evens the groups out with fewer moves") {
         fewest = differences;
     }
     auto after = before;
-    const auto plan = sql_even_out(before, wanted);
+    const auto plan = even_out(before, wanted);
     for (const auto& x : plan)
       after[x.first] = x.second;
     REQUIRE(is_even(after));
@@ -300,7 +302,7 @@ TEST_CASE("sql mover: the entry of a move keeps all its fields") {
     4, 5,     6,    7ms,  wall_point{8s},       {"e", "f"}};
   CHECK((read_sql_move(print_sql_move(x)) == x));
   CHECK_FALSE(read_sql_move("\xff"));
-  CHECK(sql_move_key(9) < sql_move_key(10));
+  CHECK(move_key(9) < move_key(10));
 }
 
 } // namespace

@@ -15,6 +15,7 @@
 
 using namespace troupe;
 using namespace troupe::router;
+using namespace troupe::sql;
 using namespace troupe::router::test;
 using namespace std::literals;
 
@@ -48,18 +49,18 @@ constexpr auto merged_statements = std::array{
   "SET @a = FOUND_ROWS(), SESSION sql_mode = 'ANSI'; SELECT CONNECTION_ID(), ROW_COUNT()"sv};
 
 /// Has a column for each item of the query, and numbers in it.
-sql_result rows_for(std::string_view query, random_source& random) {
+query_result rows_for(std::string_view query, random_source& random) {
   constexpr auto types = std::array<std::uint8_t, 8>{8, 8, 8, 246, 5, 7, 16, 253};
   auto count = std::size_t{1};
   auto depth = 0;
-  auto words = sql_words{query, {}};
-  for (auto x = words.next();
-       x.what != sql_word::kind::end && (depth > 0 || !x.is("from")); x = words.next()) {
+  auto words = lexer{query, {}};
+  for (auto x = words.next(); x.what != lexeme::kind::end && (depth > 0 || !x.is("from"));
+       x = words.next()) {
     depth += x.is("(") ? 1 : x.is(")") ? -1 : 0;
     count += depth == 0 && x.is(",") ? 1U : 0U;
   }
   const auto asks_for_types = query.starts_with("SELECT operands.*") && count > 1;
-  auto result = sql_result{};
+  auto result = query_result{};
   while (result.columns.size() < (asks_for_types ? 2 * count - 3 : count))
     result.columns.push_back({.name = "a", .type = types.at(random.below(types.size()))});
   for (auto i = asks_for_types ? 1 : 3; i > 0; --i)
@@ -79,7 +80,7 @@ void fuzz_statement(random_source& random) {
   if (!merge)
     return;
   while (const auto round = merge->next())
-    for (auto i = round->at == sql_merge_round::where::slots ? 2 : 1; i > 0; --i) {
+    for (auto i = round->at == sql::merge_round::where::slots ? 2 : 1; i > 0; --i) {
       auto same = random; // All slots have the same types.
       if (merge->take(rows_for(round->text.in("s"), same)))
         return;
@@ -95,7 +96,7 @@ void fuzz_login(random_source& random) {
   static_cast<void>(wants_sql_tls(text));
   static_cast<void>(read_sql_greeting("\x0a" + text));
   if (const auto x = read_sql_login(text)) {
-    static_cast<void>(sql_login_payload(*x));
+    static_cast<void>(login_payload(*x));
     static_cast<void>(read_sql_change_of_user(text.substr(31), *x));
   }
 }
@@ -104,9 +105,8 @@ void fuzz_parameters(random_source& random) {
   const auto text = damaged(
     "\1\0\0\0\0\1\0\0\0\0\1\3\0\xfd\0\x0c\0\7\0\0\0\2xy\7\xe8\7\1\2\3\4\5"s, sql_bits,
     random);
-  auto state = sql_parameter_state{3};
-  static_cast<void>(
-    sql_with_parameters("SELECT ?, ?, ?", {}, "\x17" + text, state, 65'536));
+  auto state = parameter_state{3};
+  static_cast<void>(with_parameters("SELECT ?, ?, ?", {}, "\x17" + text, state, 65'536));
 }
 
 void fuzz_binlog(random_source& random) {
@@ -138,7 +138,7 @@ void fuzz_query_log(random_source& random) {
     "# Query_time: 1\nSET timestamp=1;\nSELECT 1;\n"sv,
     "USE shop;\nDELIMITER //\nSELECT ';' /* ; */ //\n"sv};
   const auto sample = any_of(logs, random);
-  auto reader = sql_log_reader{[](const sql_log_entry&) {}};
+  auto reader = log_reader{[](const log_entry&) {}};
   if (!reader.read(damaged(std::string{sample}, sql_bits, random)))
     static_cast<void>(reader.finish());
 }

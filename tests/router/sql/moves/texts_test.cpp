@@ -10,12 +10,14 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 TEST_CASE("sql move texts: values stay values in an insert") {
-  const auto table = sql_moved_table{
+  const auto table = moved_table{
     "t", false, {{"a`", "blob"}, {"b", "enum"}, {"g", "int", "", true}, {"c", "inet6"}}};
-  auto inserts = sql_insert_builder{table, "`t`"};
+  auto inserts = insert_builder{table, "`t`"};
   CHECK(inserts.add("\x02'\\\x01"
                     "7\x03::1"));
   CHECK(inserts.add("\xfb\xfb\xfb"));
@@ -30,23 +32,22 @@ TEST_CASE("sql move texts: only the status of an event is changed") {
     return "CREATE EVENT `a PRESERVE ENABLE` ON SCHEDULE EVERY 1 DAY ON COMPLETION PRESERVE "
            + status + " DO SELECT ' PRESERVE ENABLE'";
   };
-  CHECK(sql_disabled_event(with("ENABLE")) == with("DISABLE"));
-  CHECK(sql_disabled_event(with("DISABLE")) == with("DISABLE"));
-  CHECK_FALSE(sql_disabled_event("CREATE EVENT e"));
+  CHECK(disabled_event(with("ENABLE")) == with("DISABLE"));
+  CHECK(disabled_event(with("DISABLE")) == with("DISABLE"));
+  CHECK_FALSE(disabled_event("CREATE EVENT e"));
 }
 
 TEST_CASE("sql move texts: names with dots are found outside literals") {
-  const auto found
-    = sql_dotted_names(R"(select `a``b`.`t`.c, 'x.y\'z.w' from d.u where e.)");
+  const auto found = dotted_names(R"(select `a``b`.`t`.c, 'x.y\'z.w' from d.u where e.)");
   CHECK(
     (found == std::set<std::pair<std::string, std::string>>{{"a`b", "t"}, {"d", "u"}}));
 }
 
 TEST_CASE("sql move texts: one statement fences all tables") {
   CHECK(
-    sql_fence_statement("s", {{"a"}, {"b`"}})
+    fence_statement("s", {{"a"}, {"b`"}})
     == "RENAME TABLE `s`.`a` TO `s`.`troupe_fence_0`, `s`.`b``` TO `s`.`troupe_fence_1`");
-  CHECK(sql_fence_statement("s", {}).empty());
+  CHECK(fence_statement("s", {}).empty());
 }
 
 } // namespace

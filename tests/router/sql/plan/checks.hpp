@@ -12,12 +12,14 @@
 
 namespace troupe::router::test {
 
+using namespace troupe::sql;
+
 using plan_cases = std::initializer_list<std::pair<std::string, std::string>>;
 
 /// @param outline as `outline_of`.
 inline void check_all(
   const std::string& outline, std::initializer_list<std::string> texts,
-  const sql_plan_context& context = shop_context()) {
+  const plan_context& context = shop_context()) {
   for (const auto& text : texts) {
     const auto plan = plan_sql(text, context);
     INFO(text, " -> ", plan.why.text);
@@ -25,15 +27,13 @@ inline void check_all(
   }
 }
 
-inline void
-check_outlines(plan_cases all, const sql_plan_context& context = shop_context()) {
+inline void check_outlines(plan_cases all, const plan_context& context = shop_context()) {
   for (const auto& x : all)
     check_all(x.second, {x.first}, context);
 }
 
 /// The second of each pair is a part of the error.
-inline void
-check_refusals(plan_cases all, const sql_plan_context& context = shop_context()) {
+inline void check_refusals(plan_cases all, const plan_context& context = shop_context()) {
   for (const auto& x : all) {
     const auto plan = plan_sql(x.first, context);
     INFO(x.first, " -> ", outline_of(plan), ": ", plan.why.text);
@@ -43,8 +43,7 @@ check_refusals(plan_cases all, const sql_plan_context& context = shop_context())
 }
 
 /// The second of each pair has the texts of the pieces, with " | " between them.
-inline void
-check_pieces(plan_cases all, const sql_plan_context& context = shop_context()) {
+inline void check_pieces(plan_cases all, const plan_context& context = shop_context()) {
   for (const auto& x : all) {
     const auto plan = plan_sql(x.first, context);
     auto texts = std::string{};

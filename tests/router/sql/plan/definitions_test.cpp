@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::sql;
+
 namespace {
 
 TEST_CASE("sql plan: a definition of a table of the map is a job") {

@@ -6,9 +6,11 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::sql;
+
 namespace {
 
-sql_plan_context
+plan_context
 with_ids(std::uint64_t first, std::string_view mode = "STRICT_TRANS_TABLES") {
   auto result = shop_context(mode);
   result.first_id = first;

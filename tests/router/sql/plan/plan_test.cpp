@@ -6,9 +6,11 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::sql;
+
 namespace {
 
-sql_plan in_shop(const std::string& text) { return plan_sql(text, shop_context()); }
+sql::plan in_shop(const std::string& text) { return plan_sql(text, shop_context()); }
 
 std::string repeated_text(std::string_view part, std::size_t count) {
   auto result = std::string{};
@@ -172,7 +174,7 @@ TEST_CASE("sql plan: the syntax of the session decides what is a table") {
     {newer, R"(select * from "logs" for update of logs skip locked)", "table logs"},
     context);
   check_all("plain", {"select 1 /*M! from logs */"}, context);
-  context.syntax = {.charset = sql_syntax::pairs::gbk};
+  context.syntax = {.charset = sql::syntax::pairs::gbk};
   check_all("one t1", {"select '\xbf\\' from logs -- '"}, context);
   context.syntax = {};
   context.settings.set("character_set_client", "latin1");

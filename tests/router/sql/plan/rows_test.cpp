@@ -5,13 +5,15 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router::test {
+using namespace troupe::sql;
+
 namespace {
 
 const auto all_appended = std::string{"append 00 01 02 03"};
 
 void check_conditions(
   const std::string& outline, std::initializer_list<std::string> conditions,
-  const std::string& table = "orders", const sql_plan_context& context = shop_context()) {
+  const std::string& table = "orders", const plan_context& context = shop_context()) {
   const auto head = "select * from " + table + " where ";
   for (const auto& x : conditions)
     check_all(outline, {head + x}, context);
@@ -120,13 +122,12 @@ TEST_CASE("sql plan: a literal binds a text key if its bytes are certain") {
         "'\xff'", "_utf16'a'"})
     check_conditions(all_appended, {std::string{"tag = "} + x}, "tags");
   const auto slot
-    = [](const std::string& condition, const sql_plan_context& context = shop_context()) {
+    = [](const std::string& condition, const plan_context& context = shop_context()) {
         const auto plan = plan_sql("delete from " + condition, context);
         return plan.pieces.size() == 1 ? plan.pieces[0].schema : "all";
       };
-  const auto slot_of = [](std::string_view key) {
-    return sql_slot_schema("shop", sql_slot_of(key, 4), 4);
-  };
+  const auto slot_of
+    = [](std::string_view key) { return slot_schema("shop", sql_slot_of(key, 4), 4); };
   CHECK(slot(R"(tags where tag = 'a''\n\%\\')") == slot_of("a'\n\\%\\"));
   CHECK(slot("tags where tag = '\xc3\xa9'") == slot_of("\xc3\xa9"));
   CHECK(slot("blobs where k = '\xff'") == slot_of("\xff"));

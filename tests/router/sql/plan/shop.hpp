@@ -16,16 +16,17 @@
 
 namespace troupe::router::test {
 
-inline const sql_map& shop_map() {
+using namespace troupe::sql;
+
+inline const sharding_map& shop_map() {
   static const auto result = [] {
-    using enum sql_table_column::kind;
-    using enum sql_table_layout::kind;
+    using enum table_column::kind;
+    using enum table_layout::kind;
     const auto id
-      = sql_table_column{.name = "id", .what = integer, .size = 32, .is_id = true};
-    const auto user = sql_table_column{.name = "user_id", .what = integer, .size = 64};
-    const auto other_column
-      = [](const char* name) { return sql_table_column{.name = name}; };
-    auto shop = sql_sharded_database{.slots = 4};
+      = table_column{.name = "id", .what = integer, .size = 32, .is_id = true};
+    const auto user = table_column{.name = "user_id", .what = integer, .size = 64};
+    const auto other_column = [](const char* name) { return table_column{.name = name}; };
+    auto shop = sharded_database{.slots = 4};
     shop.tables = {
       {"users", {split, "id", "", {id, other_column("name")}}},
       {"orders", {split, "user_id", "", {id, user, other_column("total")}}},
@@ -45,15 +46,15 @@ inline const sql_map& shop_map() {
         "",
         {other_column("code"), {.name = "token", .has_varying_default = true}}}},
       {"logs", {apart, "", "shop__t1", {id, other_column("line")}}}};
-    auto map = sql_map{};
+    auto map = sharding_map{};
     map.sharded.emplace("shop", shop);
     return map;
   }();
   return result;
 }
 
-inline sql_plan_context shop_context(std::string_view mode = "STRICT_TRANS_TABLES") {
-  auto result = sql_plan_context{.map = &shop_map(), .database = "shop"};
+inline plan_context shop_context(std::string_view mode = "STRICT_TRANS_TABLES") {
+  auto result = plan_context{.map = &shop_map(), .database = "shop"};
   result.settings.set("sql_mode", mode);
   result.settings.set("character_set_client", "utf8mb4");
   result.settings.set("collation_connection", "utf8mb4_general_ci");
@@ -61,7 +62,7 @@ inline sql_plan_context shop_context(std::string_view mode = "STRICT_TRANS_TABLE
 }
 
 /// Its kind, and then its databases, its name, or its schemas without "shop__": "write 00 02".
-inline std::string outline_of(const sql_plan& x) {
+inline std::string outline_of(const sql::plan& x) {
   constexpr auto kinds = std::to_array<std::string_view>(
     {"plain",
      "refused",

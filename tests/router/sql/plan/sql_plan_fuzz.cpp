@@ -9,6 +9,8 @@
 #include <vector>
 
 namespace troupe::router::test {
+using namespace troupe::sql;
+
 namespace {
 
 constexpr auto statements = std::to_array<std::string_view>({
@@ -103,12 +105,12 @@ std::string shuffled(std::string_view text, random_source& random) {
 
 /// Whether it is a read or write in which a split table of the home schema follows FROM, JOIN,
 /// INTO or UPDATE, where a server would take it for a table.
-bool uses_model(std::string_view text, const sql_syntax& syntax) {
-  auto all = std::vector<sql_word>{};
-  auto words = sql_words{text, syntax};
+bool uses_model(std::string_view text, const sql::syntax& syntax) {
+  auto all = std::vector<lexeme>{};
+  auto words = lexer{text, syntax};
   do
     all.push_back(words.next());
-  while (all.back().what != sql_word::kind::end);
+  while (all.back().what != lexeme::kind::end);
   if (
     !all[0].is("select") && !all[0].is("insert") && !all[0].is("update")
     && !all[0].is("delete"))
@@ -133,7 +135,7 @@ bool uses_model(std::string_view text, const sql_syntax& syntax) {
     const auto* table
       = all[i + 1].is_name() ? shop_map().find("shop", all[i + 1].inner) : nullptr;
     result = result
-             || (announces && table && table->what == sql_table_layout::kind::split
+             || (announces && table && table->what == table_layout::kind::split
                  && !table->columns.empty() && !all[i + 2].is("."));
   }
   return result && all[all.size() - 2].inner != "later";
@@ -150,7 +152,7 @@ bool plan_one(random_source& random) {
   context.syntax.has_escapes = random.below(8) > 0;
   context.syntax.has_ansi_quotes = random.below(8) == 0;
   context.syntax.charset
-    = random.below(8) == 0 ? sql_syntax::pairs::gbk : sql_syntax::pairs::none;
+    = random.below(8) == 0 ? sql::syntax::pairs::gbk : sql::syntax::pairs::none;
   context.takes_many = random.below(2) == 0;
   context.is_whole = random.below(20) > 0;
   context.has_parameters = random.below(4) == 0;
@@ -164,14 +166,14 @@ bool plan_one(random_source& random) {
   expect(plan.length <= text.size(), text, "the length is beyond the text");
   expect(plan.length > 0 || text.empty(), text, "the length is 0");
   expect(context.takes_many || plan.length == text.size(), text, "the text was split");
-  const auto is_plain = plan.what == sql_plan::kind::plain;
+  const auto is_plain = plan.what == sql::plan::kind::plain;
   expect(
     !is_plain || !uses_model(text.substr(0, plan.length), context.syntax), text,
     "it is plain");
   for (const auto& x : plan.pieces)
     expect(!uses_model(x.text, context.syntax), text, "a piece uses a model: " + x.text);
   expect(
-    (plan.what == sql_plan::kind::refused) == !plan.why.text.empty(), text, "no reason");
+    (plan.what == sql::plan::kind::refused) == !plan.why.text.empty(), text, "no reason");
   return !plan.pieces.empty();
 }
 

@@ -5,6 +5,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 const auto rolled_back = sql_error{1213, "40001", "lost"};

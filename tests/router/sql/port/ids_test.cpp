@@ -5,12 +5,14 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 const auto ids_start = time_point{} + std::chrono::hours{1};
 
 TEST_CASE("sql ids: a block gives consecutive ids until it has too few") {
-  auto block = sql_id_block{};
+  auto block = id_block{};
   CHECK(!block.take(1, 0, ids_start));
   block.granted(100, 10, 2, ids_start);
   CHECK(block.take(3, 0, ids_start) == 102);
@@ -20,43 +22,43 @@ TEST_CASE("sql ids: a block gives consecutive ids until it has too few") {
 }
 
 TEST_CASE("sql ids: a block ends after its life") {
-  auto block = sql_id_block{};
+  auto block = id_block{};
   block.granted(1, 10, 1, ids_start);
-  CHECK(!block.take(1, 0, ids_start + sql_id_block::life));
+  CHECK(!block.take(1, 0, ids_start + id_block::life));
 }
 
 TEST_CASE("sql ids: a block skips an id that a client has given") {
-  auto block = sql_id_block{};
+  auto block = id_block{};
   block.granted(1, 10, 1, ids_start);
   CHECK(block.take(0, 6, ids_start));
   CHECK(block.take(1, 0, ids_start) == 7);
 }
 
 TEST_CASE("sql ids: only an id that the counter may not have passed needs the keeper") {
-  auto block = sql_id_block{};
+  auto block = id_block{};
   block.granted(51, 0, 0, ids_start);
-  const auto later = ids_start + 10 * sql_id_block::life;
+  const auto later = ids_start + 10 * id_block::life;
   CHECK(block.take(0, 50, later));
   CHECK(!block.take(0, 51, later));
 }
 
 TEST_CASE("sql ids: a late answer does not replace a newer block") {
-  auto block = sql_id_block{};
+  auto block = id_block{};
   block.granted(20, 10, 1, ids_start);
   block.granted(10, 10, 1, ids_start);
   CHECK(block.take(1, 0, ids_start) == 21);
 }
 
 TEST_CASE("sql ids: blocks grow under load, and rare inserts leave no gaps") {
-  auto block = sql_id_block{};
+  auto block = id_block{};
   CHECK(block.wanted(3, ids_start) == 3);
   block.granted(1, 3, 3, ids_start);
   CHECK(block.wanted(1, ids_start) == 6);
-  CHECK(block.wanted(1, ids_start + 2 * sql_id_block::life) == 1);
+  CHECK(block.wanted(1, ids_start + 2 * id_block::life) == 1);
 }
 
 TEST_CASE("sql ids: a claim contests its ids for other slots, until its statement ends") {
-  auto ids = sql_table_ids{};
+  auto ids = table_ids{};
   auto claim = ids.add_claim();
   *claim = {{{5, 0}}, {{12, 10}}};
   const auto later = ids.add_claim();
@@ -68,7 +70,7 @@ TEST_CASE("sql ids: a claim contests its ids for other slots, until its statemen
 }
 
 TEST_CASE("sql ids: the history finds the statement that has generated a value") {
-  auto history = sql_id_history{};
+  auto history = id_history{};
   history.add(5, 1);
   history.add(77, 3); // Given by the client, so LAST_INSERT_ID() is still 5.
   CHECK(history.newest() == 3);
@@ -80,7 +82,7 @@ TEST_CASE("sql ids: the history finds the statement that has generated a value")
 }
 
 TEST_CASE("sql ids: a value that the history has forgotten is older than all others") {
-  auto history = sql_id_history{};
+  auto history = id_history{};
   for (std::uint64_t i = 1; i <= 100; ++i)
     history.add(1'000 + i, i);
   CHECK(history.stamp_of(1'001) > 0);

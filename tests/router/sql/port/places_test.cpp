@@ -8,17 +8,19 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
-std::shared_ptr<const sql_map> map_with_shop(std::uint64_t version = 1) {
-  return std::make_shared<const sql_map>(sql_map{
+std::shared_ptr<const sharding_map> map_with_shop(std::uint64_t version = 1) {
+  return std::make_shared<const sharding_map>(sharding_map{
     .version = version,
     .groups = {{"shop", "g1"}, {"shop__00", "g1"}, {"shop__01", "g2"}, {"moved", "g2"}},
     .sharded = {{"shop", {.slots = 2}}}});
 }
 
-sql_places three_groups() {
-  auto result = sql_places{std::nullopt};
+sql::places three_groups() {
+  auto result = sql::places{std::nullopt};
   result.follow(map_with_shop());
   result.listed("g1", {"mysql", "shop", "shop__00", "blog", "twice", "moved"});
   result.listed("g2", {"mysql", "shop", "shop__01", "twice", "moved"});
@@ -47,7 +49,7 @@ TEST_CASE("sql places: a database waits while its servers have a newer map") {
 }
 
 TEST_CASE("sql places: slots that the map lacks are noticed without marks") {
-  auto places = sql_places{"g1"};
+  auto places = sql::places{"g1"};
   places.add("g1");
   CHECK(places.doubt("blog"));
   places.listed("g1", {"blog", "blog__try", "shop", "shop__02", "shop__try"});
@@ -58,12 +60,12 @@ TEST_CASE("sql places: slots that the map lacks are noticed without marks") {
 TEST_CASE("sql places: a name in two groups is refused with both") {
   const auto why = three_groups().find("twice").why;
   REQUIRE(why);
-  CHECK(why->code == sql_not_supported);
+  CHECK(why->code == not_supported);
   CHECK(why->text.starts_with("The groups 'g1' and 'g2' both have a database 'twice'"));
 }
 
 TEST_CASE("sql places: a port for one group refuses what the map gives to another") {
-  auto places = sql_places{"g1"};
+  auto places = sql::places{"g1"};
   places.follow(map_with_shop());
   CHECK(places.find("twice").group == "g1");
   CHECK(places.find("shop__00").group == "g1");
@@ -97,7 +99,7 @@ TEST_CASE("sql places: a group that has never answered gets no new database") {
 }
 
 TEST_CASE("sql places: an older map does not replace a newer one") {
-  auto places = sql_places{std::nullopt};
+  auto places = sql::places{std::nullopt};
   places.follow(map_with_shop(7));
   places.follow(map_with_shop(6));
   CHECK(places.map()->version == 7);

@@ -5,6 +5,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_literals;
@@ -16,7 +18,7 @@ struct with_long_data {
     all.keep_long_data(x, data, data.size());
   }
 
-  std::string execute(const sql_syntax& syntax = {}) {
+  std::string execute(const sql::syntax& syntax = {}) {
     const auto result
       = all.bind(x, statement, "\x17\1\0\0\0\0\1\0\0\0\0\1\xfe\0"s, syntax);
     const auto* why = std::get_if<sql_error>(&result);
@@ -24,9 +26,9 @@ struct with_long_data {
   }
 
   std::string data = "\x18\1\0\0\0\0\0xyz"s;
-  sql_prepared statement;
-  sql_prepared_statements all;
-  sql_prepared_statements::entry& x = all.add(1, {"g1", "shop", {1}});
+  sql::prepared statement;
+  prepared_statements all;
+  prepared_statements::entry& x = all.add(1, {"g1", "shop", {1}});
 };
 
 TEST_CASE_FIXTURE(
@@ -47,7 +49,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   with_long_data, "sql prepared statements: too much data fails one execution") {
   all.keep_long_data(x, data, std::size_t{15} << 20);
-  CHECK(execute() == sql_too_many_values().text);
+  CHECK(execute() == too_many_values().text);
   all.keep_long_data(x, data, data.size());
   CHECK(execute().find("'xyz'") != std::string::npos);
 }
@@ -57,14 +59,14 @@ TEST_CASE_FIXTURE(with_long_data, "sql prepared statements: other quoting is ref
 }
 
 TEST_CASE("sql prepared statements: the rows of a bulk become one write") {
-  auto row = sql_plan{
-    .what = sql_plan::kind::one, .pieces = {{"shop__00", "a"}}, .writes = true};
-  auto x = sql_bulk_write{};
+  auto row = sql::plan{
+    .what = sql::plan::kind::one, .pieces = {{"shop__00", "a"}}, .writes = true};
+  auto x = bulk_write{};
   CHECK(!x.add(row, std::nullopt));
   row.id_count = 1;
   CHECK(!x.add(row, 7));
   CHECK(!x.add(row, 8));
-  CHECK(x.plan.what == sql_plan::kind::write);
+  CHECK(x.plan.what == sql::plan::kind::write);
   CHECK(x.plan.pieces.size() == 3);
   CHECK(x.first_id == 7);
   row.writes = false;

@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 TEST_CASE("sql sums: the counts of an update are added, in the words of the server") {
@@ -37,17 +39,17 @@ TEST_CASE("sql sums: pieces with a single row count as records") {
 
 TEST_CASE("sql sums: an error that only a single row causes becomes a refusal") {
   const auto null = sql_error{1048, "23000", "Column 'a' cannot be null"};
-  CHECK(sql_failure_of_piece(null, "ANSI_QUOTES").code == 1235);
-  CHECK(sql_failure_of_piece(null, "ANSI_QUOTES,STRICT_ALL_TABLES").code == 1048);
-  CHECK(sql_failure_of_piece({1062, "23000", "Duplicate entry"}, "").code == 1062);
+  CHECK(failure_of_piece(null, "ANSI_QUOTES").code == 1235);
+  CHECK(failure_of_piece(null, "ANSI_QUOTES,STRICT_ALL_TABLES").code == 1048);
+  CHECK(failure_of_piece({1062, "23000", "Duplicate entry"}, "").code == 1062);
 }
 
 TEST_CASE("sql sums: a copy must not write more rows than its home") {
-  const auto plan = sql_plan{
-    .what = sql_plan::kind::copies,
+  const auto plan = sql::plan{
+    .what = sql::plan::kind::copies,
     .name = "shop",
     .pieces = {{"shop", ""}, {"shop__00", ""}}};
-  auto x = sql_write_results{.locks_gaps = false};
+  auto x = write_results{.locks_gaps = false};
   CHECK(!x.take(plan, 0, {}, ""));
   CHECK(x.skips(plan, 1));
   CHECK(!x.take(plan, 0, {.affected = 2}, ""));
@@ -58,11 +60,11 @@ TEST_CASE("sql sums: a copy must not write more rows than its home") {
 }
 
 TEST_CASE("sql sums: LIMIT is refused if two slots have the id") {
-  const auto plan = sql_plan{
-    .what = sql_plan::kind::write,
+  const auto plan = sql::plan{
+    .what = sql::plan::kind::write,
     .pieces = {{"a", ""}, {"b", ""}, {"c", ""}},
     .needs_one_slot = true};
-  auto x = sql_write_results{};
+  auto x = write_results{};
   CHECK(!x.take(plan, 0, {.affected = 1}, ""));
   CHECK(!x.take(plan, 1, {}, ""));
   CHECK(x.take(plan, 2, {.affected = 1}, ""));
@@ -70,13 +72,13 @@ TEST_CASE("sql sums: LIMIT is refused if two slots have the id") {
 
 TEST_CASE("sql sums: each dialect has its own way to fix the time") {
   CHECK(
-    sql_at_time("DELETE FROM t", "1.5", {})
+    at_time("DELETE FROM t", "1.5", {})
     == "SET STATEMENT timestamp=1.5 FOR DELETE FROM t");
   CHECK(
-    sql_at_time("/* a */ DELETE FROM t", "1.5", {.is_mysql = true})
+    at_time("/* a */ DELETE FROM t", "1.5", {.is_mysql = true})
     == "/* a */ DELETE /*+ SET_VAR(timestamp=1.5) */ FROM t");
   CHECK(
-    sql_at_time("WITH c AS (SELECT 1 FOR UPDATE) UPDATE t", "1", {.is_mysql = true})
+    at_time("WITH c AS (SELECT 1 FOR UPDATE) UPDATE t", "1", {.is_mysql = true})
     == "WITH c AS (SELECT 1 FOR UPDATE) UPDATE /*+ SET_VAR(timestamp=1) */ t");
 }
 

@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using texts = std::vector<std::string>;
@@ -126,7 +128,7 @@ TEST_CASE("sql transaction: it has ended in a group that has none, or another on
 
 TEST_CASE("sql transaction: it keeps the isolation level of its beginning") {
   auto x = sql_transaction{};
-  auto settings = sql_settings{};
+  auto settings = sql::settings{};
   CHECK(!x.locks_gaps(settings));
   settings.set("tx_isolation", "READ-COMMITTED");
   x.join("a", 1, nullptr, settings);

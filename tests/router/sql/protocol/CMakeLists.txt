@@ -15,5 +15,5 @@ troupe_test(RING unit
     roles_test.cpp
     session_test.cpp
     statement_test.cpp
-    words_test.cpp
+    lexer_test.cpp
   DEPS troupe::router_sql_protocol)

@@ -5,13 +5,15 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 TEST_CASE("sql compression: what is packed is unpacked, frame by frame") {
   const auto content = std::string(std::size_t{3} << 20, 'a') + "end";
-  const auto packed = sql_compressor{}.pack(content);
+  const auto packed = compressor{}.pack(content);
   CHECK(packed.size() < content.size() / 50);
-  auto x = sql_compressor{};
+  auto x = compressor{};
   auto out = std::string{};
   x.add(packed.substr(0, 10));
   CHECK_FALSE(x.unpack(out));
@@ -25,9 +27,9 @@ TEST_CASE("sql compression: what is packed is unpacked, frame by frame") {
 }
 
 TEST_CASE("sql compression: a frame with another length than it says is malformed") {
-  auto packed = sql_compressor{}.pack(std::string(100, 'a'));
+  auto packed = compressor{}.pack(std::string(100, 'a'));
   packed[4] = 99;
-  auto x = sql_compressor{};
+  auto x = compressor{};
   auto out = std::string{};
   x.add(packed);
   CHECK_FALSE(x.unpack(out));

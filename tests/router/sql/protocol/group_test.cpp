@@ -12,15 +12,17 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
 
 constexpr auto lag_max = 5s;
 
-sql_server_facts master(std::uint32_t id) { return {.version = "10.11", .id = id}; }
+server_info master(std::uint32_t id) { return {.version = "10.11", .id = id}; }
 
-sql_server_facts slave(
+server_info slave(
   std::uint32_t id, std::optional<duration> lag = 0s, const std::string& position = {}) {
   return {
     .version = "10.11",
@@ -28,8 +30,8 @@ sql_server_facts slave(
     .is_read_only = true,
     .is_slave = true,
     .lag = lag,
-    .trouble = "stopped",
-    .position = sql_position{position}};
+    .failure = "stopped",
+    .position = sql::position{position}};
 }
 
 struct three_servers {
@@ -41,22 +43,22 @@ struct three_servers {
   using numbers = std::vector<std::size_t>;
 
   time_point now{};
-  sql_group group{3, lag_max};
+  replica_group group{3, lag_max};
 };
 
 TEST_CASE_FIXTURE(three_servers, "sql group: the server that accepts writes is master") {
-  CHECK(group.roles() == sql_roles{1, 0, {1, 2}});
+  CHECK(group.roles() == sql::roles{1, 0, {1, 2}});
   group.failed(0, "refused", now);
-  CHECK(group.roles() == sql_roles{1, std::nullopt, {1, 2}});
+  CHECK(group.roles() == sql::roles{1, std::nullopt, {1, 2}});
   group.checked(1, master(2), now);
-  CHECK(group.roles() == sql_roles{2, 1, {2}});
+  CHECK(group.roles() == sql::roles{2, 1, {2}});
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql group: a former master that returns is not used") {
   group.failed(0, "refused", now);
   group.checked(1, master(2), now);
   group.checked(0, master(1), now);
-  CHECK(group.roles() == sql_roles{2, 1, {2}});
+  CHECK(group.roles() == sql::roles{2, 1, {2}});
   CHECK(group.row(0).state == sql_server_state::second_master);
 }
 
@@ -71,11 +73,11 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE("sql group: of two masters none is chosen") {
-  auto group = sql_group{2, lag_max};
+  auto group = replica_group{2, lag_max};
   group.checked(0, slave(1), {});
   group.checked(1, slave(2), {});
   CHECK_FALSE(group.roles().master);
-  auto other = sql_group{3, lag_max};
+  auto other = replica_group{3, lag_max};
   other.checked(0, slave(3), {});
   other.checked(1, master(1), {});
   CHECK(other.roles().master == 1);
@@ -89,21 +91,21 @@ TEST_CASE("sql group: of two masters none is chosen") {
 TEST_CASE_FIXTURE(three_servers, "sql group: a supervisor decides who is the master") {
   const auto all = numbers{0, 1, 2};
   group.follow({.epoch = 5, .readers = {1, 2}, .members = all}, now);
-  CHECK(group.roles() == sql_roles{5, std::nullopt, {1, 2}});
+  CHECK(group.roles() == sql::roles{5, std::nullopt, {1, 2}});
   group.checked(1, master(2), now); // Opened already, but not announced.
   CHECK_FALSE(group.roles().master);
   group.checked(1, slave(2), now);
 
   // No check has seen yet that it accepts writes.
   group.follow({.epoch = 5, .master = 1, .readers = {2}, .members = all}, now);
-  CHECK(group.roles() == sql_roles{5, 1, {2}});
+  CHECK(group.roles() == sql::roles{5, 1, {2}});
   group.checked(1, master(2), now);
   group.follow({.epoch = 4, .master = 0, .readers = {2}, .members = all}, now);
-  CHECK(group.roles() == sql_roles{5, 1, {2}});
+  CHECK(group.roles() == sql::roles{5, 1, {2}});
   CHECK(group.row(0).state == sql_server_state::excluded);
 
-  group.follow({.epoch = 6, .master = 1, .members = {1}, .trouble = "why"}, now);
-  CHECK(group.roles() == sql_roles{6, 1, {}});
+  group.follow({.epoch = 6, .master = 1, .members = {1}, .failure = "why"}, now);
+  CHECK(group.roles() == sql::roles{6, 1, {}});
   CHECK_FALSE(group.is_member(2));
   CHECK(group.trouble() == "why");
 }
@@ -118,9 +120,9 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE("sql group: the master of a restored record has to pass a check") {
-  auto group = sql_group{2, 5s};
+  auto group = replica_group{2, 5s};
   const auto restored
-    = sql_decision{.epoch = 5, .master = 0, .readers = {1}, .members = {0, 1}};
+    = sql::decision{.epoch = 5, .master = 0, .readers = {1}, .members = {0, 1}};
   group.follow(restored, {});
   CHECK_FALSE(group.roles().master);
   group.checked(0, slave(2), {});
@@ -136,7 +138,7 @@ TEST_CASE_FIXTURE(three_servers, "sql group: a planned switch shows no second ma
   CHECK(group.row(0).state == sql_server_state::excluded);
   CHECK_FALSE(group.is_set_aside(0));
   CHECK(group.is_set_aside(2));
-  group.follow({.epoch = 5, .members = {0, 1, 2}, .trouble = "lost"}, now);
+  group.follow({.epoch = 5, .members = {0, 1, 2}, .failure = "lost"}, now);
   CHECK_FALSE(group.is_switching());
 }
 
@@ -161,37 +163,37 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql group: slaves that accept writes are not used") {
-  auto facts = slave(2);
-  facts.is_read_only = false;
-  group.checked(1, facts, now);
-  CHECK(group.roles() == sql_roles{1, 0, {2}});
+  auto info = slave(2);
+  info.is_read_only = false;
+  group.checked(1, info, now);
+  CHECK(group.roles() == sql::roles{1, 0, {2}});
   CHECK(group.row(1).state == sql_server_state::writable);
   group.checked(2, slave(1), now);
   CHECK(group.row(2).state == sql_server_state::duplicate);
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql group: a slave of another group is not used") {
-  auto facts = slave(2);
-  facts.sources = {9};
-  group.checked(1, facts, now);
+  auto info = slave(2);
+  info.sources = {9};
+  group.checked(1, info, now);
   CHECK(group.row(1).state == sql_server_state::foreign);
   group.failed(0, "refused", now);
   CHECK(group.roles().readers == numbers{2});
-  facts.sources = {3}; // A slave of a slave.
-  group.checked(1, facts, now);
+  info.sources = {3}; // A slave of a slave.
+  group.checked(1, info, now);
   CHECK(group.roles().readers == numbers{1, 2});
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql group: reads go to the least used slave that may") {
   const auto used = std::array<std::size_t, 3>{0, 5, 4};
-  const auto own = sql_position{"0-1-7"};
+  const auto own = sql::position{"0-1-7"};
   CHECK(group.reader_for(own, used) == 2);
   group.is_slow(2);
   CHECK(group.reader_for(own, used) == 1);
   group.is_slow(1);
   CHECK(group.reader_for(own, used) == std::nullopt);
   CHECK(group.reader_for({}, used) == 2);
-  group.learned(1, sql_position{"0-1-8"});
+  group.learned(1, sql::position{"0-1-8"});
   CHECK(group.reader_for(own, used) == 1);
   group.checked(2, slave(3), now);
   CHECK(group.reader_for(own, used) == 2);
@@ -210,37 +212,37 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE("sql position: it covers what it has of each domain") {
-  const auto x = sql_position{"0-1-5,7-2-9"};
+  const auto x = sql::position{"0-1-5,7-2-9"};
   CHECK(to_string(x) == "0-1-5,7-2-9");
-  CHECK(x.covers(sql_position{"0-3-5"}));
-  CHECK(x.covers(sql_position{}));
-  CHECK_FALSE(x.covers(sql_position{"0-1-6"}));
-  CHECK_FALSE(x.covers(sql_position{"1-1-1"}));
-  CHECK(sql_position{"nonsense"}.empty());
+  CHECK(x.covers(sql::position{"0-3-5"}));
+  CHECK(x.covers(sql::position{}));
+  CHECK_FALSE(x.covers(sql::position{"0-1-6"}));
+  CHECK_FALSE(x.covers(sql::position{"1-1-1"}));
+  CHECK(sql::position{"nonsense"}.empty());
 }
 
 TEST_CASE("sql pool: a client gets a new connection while there is room") {
-  using enum sql_pool::advice;
-  auto pool = sql_pool{2};
-  CHECK(pool.choose("a", true) == sql_pool::choice{open, 0});
+  using enum sql::pool::advice;
+  auto pool = sql::pool{2};
+  CHECK(pool.choose("a", true) == sql::pool::choice{open, 0});
   pool.add(1, "a");
   pool.idle(1, true, true);
-  CHECK(pool.choose("a", true) == sql_pool::choice{open, 0});
+  CHECK(pool.choose("a", true) == sql::pool::choice{open, 0});
   pool.add(2, "b");
-  CHECK(pool.choose("a", true) == sql_pool::choice{use, 1});
-  CHECK(pool.choose("a", false) == sql_pool::choice{replace, 1});
-  CHECK(pool.choose("b", true) == sql_pool::choice{replace, 1});
+  CHECK(pool.choose("a", true) == sql::pool::choice{use, 1});
+  CHECK(pool.choose("a", false) == sql::pool::choice{replace, 1});
+  CHECK(pool.choose("b", true) == sql::pool::choice{replace, 1});
   CHECK_FALSE(pool.is_full());
   pool.busy(1);
-  CHECK(pool.choose("a", true) == sql_pool::choice{wait, 0});
+  CHECK(pool.choose("a", true) == sql::pool::choice{wait, 0});
   CHECK(pool.is_full());
   pool.remove(2);
   CHECK_FALSE(pool.is_full());
-  CHECK(pool.choose("a", true) == sql_pool::choice{open, 0});
+  CHECK(pool.choose("a", true) == sql::pool::choice{open, 0});
 }
 
 TEST_CASE("sql pool: an idle connection counts once, until it is removed") {
-  auto pool = sql_pool{1};
+  auto pool = sql::pool{1};
   pool.add(1, "a");
   pool.idle(1, true, true);
   pool.idle(1, false, true);
@@ -250,13 +252,13 @@ TEST_CASE("sql pool: an idle connection counts once, until it is removed") {
 }
 
 TEST_CASE("sql pool: connections without a client are used first") {
-  auto pool = sql_pool{9};
+  auto pool = sql::pool{9};
   for (const auto x : {1U, 2U, 3U})
     pool.add(x, "a");
   pool.idle(1, true, true);
   pool.idle(2, false, true);
   CHECK(pool.used() == 2);
-  CHECK(pool.choose("a", true) == sql_pool::choice{sql_pool::advice::use, 2});
+  CHECK(pool.choose("a", true) == sql::pool::choice{sql::pool::advice::use, 2});
   pool.busy(2);
   CHECK(pool.used() == 3);
   pool.remove(2);
@@ -265,16 +267,16 @@ TEST_CASE("sql pool: connections without a client are used first") {
 
 TEST_CASE("sql upload: it ends with a short or an empty packet") {
   const auto command = sql_packet(0, std::string(sql_payload_max + 5, 'a'));
-  auto upload = sql_upload{};
+  auto upload = sql::upload{};
   auto out = std::string{};
-  upload.begin(sql_upload::ending::short_packet, 0);
+  upload.begin(sql::upload::ending::short_packet, 0);
   auto taken = std::size_t{0};
   for (const auto rest = command + "next"; !upload.ended();)
     taken += upload.take(std::string_view{rest}.substr(taken, 100'003), out);
   CHECK(taken == command.size());
   CHECK(upload.last_number() == 1);
   const auto file = sql_packet(2, "abc") + sql_packet(3, "");
-  upload.begin(sql_upload::ending::empty_packet, 7);
+  upload.begin(sql::upload::ending::empty_packet, 7);
   out.clear();
   CHECK(upload.take(file + "next", out) == file.size());
   CHECK(out[3] == 7);

@@ -13,13 +13,15 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 const auto uuid_a = std::string{"3e11fa47-71ca-11e1-9e33-c80aa9429562"};
 const auto uuid_b = std::string{"f0000000-0000-0000-0000-00000000000b"};
 
 std::string rewritten_set(const std::string& text) {
-  return to_string(sql_position{text});
+  return to_string(sql::position{text});
 }
 
 TEST_CASE("sql gtid set: it is written as MySQL writes it") {
@@ -35,18 +37,18 @@ TEST_CASE("sql gtid set: a malformed part counts for nothing") {
   for (const auto* tail :
        {":1:0", ":5-3", ":1-", ":1:'", ":1::2", ":1-2-3", ":9223372036854775808"})
     CHECK(rewritten_set(fmt::format("{}{},{}:1", uuid_a, tail, uuid_b)) == uuid_b + ":1");
-  CHECK(sql_position{"3e11fa47:1"}.empty());
+  CHECK(sql::position{"3e11fa47:1"}.empty());
 }
 
 TEST_CASE("sql gtid set: a later transaction does not cover a gap or another tag") {
-  const auto x = sql_position{uuid_a + ":1-5:7-9:t:1"};
-  CHECK(x.covers(sql_position{uuid_a + ":2-4:9:t:1"}));
-  CHECK(x.covers(sql_position{}));
-  CHECK_FALSE(x.covers(sql_position{uuid_a + ":6"}));
-  CHECK_FALSE(x.covers(sql_position{uuid_a + ":t:2"}));
-  CHECK_FALSE(x.covers(sql_position{uuid_b + ":1"}));
-  CHECK_FALSE(x.covers(sql_position{"0-1-1"}));
-  CHECK_FALSE(sql_position{"0-1-1"}.covers(x));
+  const auto x = sql::position{uuid_a + ":1-5:7-9:t:1"};
+  CHECK(x.covers(sql::position{uuid_a + ":2-4:9:t:1"}));
+  CHECK(x.covers(sql::position{}));
+  CHECK_FALSE(x.covers(sql::position{uuid_a + ":6"}));
+  CHECK_FALSE(x.covers(sql::position{uuid_a + ":t:2"}));
+  CHECK_FALSE(x.covers(sql::position{uuid_b + ":1"}));
+  CHECK_FALSE(x.covers(sql::position{"0-1-1"}));
+  CHECK_FALSE(sql::position{"0-1-1"}.covers(x));
 }
 
 TEST_CASE("sql gtid set: it agrees with a set of single transactions") {
@@ -63,7 +65,7 @@ TEST_CASE("sql gtid set: it agrees with a set of single transactions") {
       for (auto n = first; n <= last; ++n)
         all.emplace(from, n);
     }
-    return sql_gtid_set{text};
+    return gtid_set{text};
   };
   for (auto round = 0; round < 500; ++round) {
     auto left = plain{};
@@ -73,27 +75,27 @@ TEST_CASE("sql gtid set: it agrees with a set of single transactions") {
     REQUIRE(x.covers(y) == std::ranges::includes(left, right));
     const auto before = x;
     x.add(y);
-    REQUIRE(x == sql_gtid_set{to_string(before) + ',' + to_string(y)});
+    REQUIRE(x == gtid_set{to_string(before) + ',' + to_string(y)});
     REQUIRE(x.covers(y));
   }
 }
 
 TEST_CASE("sql gtid set: the own writes of a session stay small") {
-  auto own = sql_position{};
+  auto own = sql::position{};
   for (auto i = 5; i < 1'000; i += 2)
-    own.demand(sql_position{fmt::format("{}:{}", uuid_a, i)});
+    own.demand(sql::position{fmt::format("{}:{}", uuid_a, i)});
   CHECK(to_string(own) == uuid_a + ":5-999");
 }
 
 TEST_CASE("sql dialect: the version says which server it is") {
   CHECK(sql_dialect_of("5.5.5-10.11.19-MariaDB-0+deb12u1") == sql_dialect::mariadb);
   CHECK(sql_dialect_of("8.4.2") == sql_dialect::mysql);
-  CHECK(sql_version_number("5.5.5-10.11.19-MariaDB") == 101119);
-  CHECK(sql_version_number("8.0.26-log") == 80026);
-  CHECK(sql_version_trouble(sql_dialect::mysql, "8.0.26").empty());
-  CHECK(sql_version_trouble(sql_dialect::mariadb, "anything").empty());
+  CHECK(version_number("5.5.5-10.11.19-MariaDB") == 101119);
+  CHECK(version_number("8.0.26-log") == 80026);
+  CHECK(version_failure(sql_dialect::mysql, "8.0.26").empty());
+  CHECK(version_failure(sql_dialect::mariadb, "anything").empty());
   CHECK(
-    sql_version_trouble(sql_dialect::mysql, "8.0.25")
+    version_failure(sql_dialect::mysql, "8.0.25")
     == "it is MySQL 8.0.25, and troupe needs 8.0.26 or newer; upgrade the server");
 }
 

@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 std::vector<sql_row> view_of(const std::string& definition) {
@@ -14,13 +16,13 @@ std::vector<sql_row> table_in(const std::string& engine) {
 }
 
 TEST_CASE("sql tables: a view is as safe as all that it uses") {
-  auto x = sql_known_tables{};
+  auto x = sql::known_tables{};
   const auto judge = [&x](const char* name) {
     return x.judge("app", "shop", {{"", name}});
   };
-  CHECK(judge("v").missing == sql_table_name{"shop", "v"});
+  CHECK(judge("v").missing == table_name{"shop", "v"});
   x.learn("app", {"shop", "v"}, view_of("select `a` from `shop`.`t`"));
-  CHECK(judge("v").missing == sql_table_name{"shop", "t"});
+  CHECK(judge("v").missing == table_name{"shop", "t"});
   x.learn("app", {"shop", "t"}, table_in("InnoDB"));
   CHECK(judge("v").is_safe);
   CHECK_FALSE(judge("v").missing);

@@ -11,36 +11,38 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 // PASSWORD('a') of MariaDB.
 constexpr auto stored = "*667F407DE7C6AD07358FA38DAED7828A72014B4E";
 
-const auto first_challenge = std::string(sql_challenge_bytes, 'x');
-const auto second_challenge = std::string(sql_challenge_bytes, 'y');
+const auto first_challenge = std::string(challenge_bytes, 'x');
+const auto second_challenge = std::string(challenge_bytes, 'y');
 
 TEST_CASE("sql login: a proof for one server gives the proof for another") {
-  const auto key = sql_key("a");
+  const auto key = planning::key("a");
   const auto proof = sql_proof(key, first_challenge);
-  const auto found = sql_proven_key(proof, first_challenge, stored);
+  const auto found = proven_key(proof, first_challenge, stored);
   REQUIRE(found);
   CHECK(sql_proof(*found, second_challenge) == sql_proof(key, second_challenge));
 }
 
 TEST_CASE("sql login: a wrong proof gives nothing") {
-  const auto proof = sql_proof(sql_key("b"), first_challenge);
-  CHECK_FALSE(sql_proven_key(proof, first_challenge, stored));
+  const auto proof = sql_proof(planning::key("b"), first_challenge);
+  CHECK_FALSE(proven_key(proof, first_challenge, stored));
   CHECK_FALSE(
-    sql_proven_key(sql_proof(sql_key("a"), first_challenge), second_challenge, stored));
-  CHECK_FALSE(sql_proven_key("", first_challenge, stored));
-  CHECK_FALSE(sql_proven_key("", first_challenge, "invalid"));
-  CHECK_FALSE(sql_proven_key(proof, first_challenge, ""));
-  CHECK(sql_proven_key("", first_challenge, "") == std::string{});
+    proven_key(sql_proof(planning::key("a"), first_challenge), second_challenge, stored));
+  CHECK_FALSE(proven_key("", first_challenge, stored));
+  CHECK_FALSE(proven_key("", first_challenge, "invalid"));
+  CHECK_FALSE(proven_key(proof, first_challenge, ""));
+  CHECK(proven_key("", first_challenge, "") == std::string{});
 }
 
 TEST_CASE("sql login: a greeting is read as it is written") {
   const auto greeting
-    = read_sql_greeting(sql_greeting_payload({"5.5.5-10.11", 77, first_challenge, 45}));
+    = read_sql_greeting(greeting_payload({"5.5.5-10.11", 77, first_challenge, 45}));
   REQUIRE(greeting);
   CHECK(greeting->version == "5.5.5-10.11");
   CHECK(greeting->connection == 77);
@@ -55,7 +57,7 @@ TEST_CASE("sql login: a client asks for TLS before it logs in") {
   put_sql_integer(request, sql_protocol_41 | sql_with_tls, 4);
   request.resize(32);
   request = sql_packet(1, request);
-  REQUIRE(request.size() == sql_tls_request_bytes);
+  REQUIRE(request.size() == tls_request_bytes);
   CHECK(wants_sql_tls(request + "TLS") == true);
   CHECK(wants_sql_tls(std::string_view{request}.substr(0, 35)) == std::nullopt);
   CHECK(wants_sql_tls(std::string_view{request}.substr(0, 7)) == std::nullopt);
@@ -66,7 +68,7 @@ TEST_CASE("sql login: a client asks for TLS before it logs in") {
     .proof = {},
     .database = {},
     .method = {}};
-  CHECK(wants_sql_tls(sql_packet(1, sql_login_payload(login))) == false);
+  CHECK(wants_sql_tls(sql_packet(1, login_payload(login))) == false);
 }
 
 TEST_CASE("sql login: a reply is read as it is written") {
@@ -77,12 +79,12 @@ TEST_CASE("sql login: a reply is read as it is written") {
     .proof = "0123",
     .database = "shop",
     .method = {}};
-  const auto read = read_sql_login(sql_login_payload(login));
+  const auto read = read_sql_login(login_payload(login));
   REQUIRE(read);
   CHECK(read->user == "app");
   CHECK(read->proof == "0123");
   CHECK(read->database == "shop");
-  CHECK(read->method == sql_login_method);
+  CHECK(read->method == login_method);
   CHECK((read->features & sql_found_rows) != 0);
   CHECK_FALSE(read_sql_login("abc"));
 }
@@ -111,7 +113,7 @@ TEST_CASE("sql login: another user keeps the features of the connection") {
 
 TEST_CASE("sql account: nobody logs in to a locked one") {
   auto random = random_source{1};
-  const auto login = sql_client_login{random}; // With the empty password.
+  const auto login = client_login{random}; // With the empty password.
   const auto check = [&login](const std::string& password, const std::string& is_locked) {
     const auto account
       = read_sql_account({sql_row{{"password", password}, {"is_locked", is_locked}}});
@@ -126,11 +128,11 @@ TEST_CASE("sql account: nobody logs in to a locked one") {
 
 TEST_CASE("sql account: after a change of rights, connections cannot be exchanged") {
   auto random = random_source{1};
-  const auto login = sql_client_login{random};
+  const auto login = client_login{random};
   const auto text = [&login](const std::string& rights) {
     const auto account
       = read_sql_account({sql_row{{"password", ""}, {"rights", rights}}});
-    return std::get<sql_credentials>(login.check(account, "10.0.0.9")).text();
+    return std::get<sql::credentials>(login.check(account, "10.0.0.9")).text();
   };
   CHECK(text("1") == text("1"));
   CHECK(text("1") != text("2"));
@@ -140,7 +142,7 @@ TEST_CASE("sql packet: a length takes as many bytes as it needs") {
   for (const auto x : {0ULL, 250ULL, 251ULL, 65'535ULL, 65'536ULL, 16'777'216ULL}) {
     auto bytes = std::string{};
     put_sql_length(bytes, x);
-    CHECK(sql_reader{bytes}.length() == x);
+    CHECK(sql::reader{bytes}.length() == x);
   }
 }
 

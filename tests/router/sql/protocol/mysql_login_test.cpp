@@ -15,6 +15,8 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 // -- troupe as a client
@@ -30,14 +32,14 @@ int replay_login(
   const auto greeting = read_sql_greeting(server.from_server());
   REQUIRE(greeting);
   CHECK(greeting->dialect == sql_dialect::mysql);
-  auto credentials = sql_credentials{.user = user, .key = {}, .features = sql_bulk};
+  auto credentials = sql::credentials{.user = user, .key = {}, .features = sql_bulk};
   credentials.set_password(password);
-  auto login = sql_server_login{credentials, *greeting, has_tls};
+  auto login = server_login{credentials, *greeting, has_tls};
   const auto first = read_sql_login(server.from_client());
   REQUIRE(first);
   CHECK(login.login().proof == first->proof);
   CHECK(login.login().method == first->method);
-  CHECK((login.login().features & ~sql_common_features) == 0);
+  CHECK((login.login().features & ~common_features) == 0);
   while (true) {
     const auto next = login.received(server.from_server());
     if (next.is_done || next.failure)
@@ -63,29 +65,29 @@ TEST_CASE("sql mysql: troupe logs in with each method") {
 }
 
 TEST_CASE("sql mysql: troupe gives up a login that it cannot finish") {
-  auto credentials = sql_credentials{.user = "app", .key = {}};
+  auto credentials = sql::credentials{.user = "app", .key = {}};
   credentials.set_password("a");
-  const auto greeting = sql_greeting{
+  const auto greeting = sql::greeting{
     .version = "8.4.2",
-    .challenge = std::string(sql_challenge_bytes, 'x'),
+    .challenge = std::string(challenge_bytes, 'x'),
     .dialect = sql_dialect::mysql,
-    .method = std::string{sql_sha2_method}};
+    .method = std::string{sha2_method}};
   const auto fails_after = [&](const std::vector<std::string>& payloads) {
-    auto login = sql_server_login{credentials, greeting, false};
-    auto last = sql_server_login::output{};
+    auto login = server_login{credentials, greeting, false};
+    auto last = server_login::output{};
     for (const auto& x : payloads)
       last = login.received(x);
     return last.failure && !last.payload;
   };
-  CHECK(fails_after({sql_login_request_payload("x", "mysql_clear_password")}));
-  CHECK(fails_after({std::string{sql_full_login_needed}, "\1no key"}));
+  CHECK(fails_after({login_request_payload("x", "mysql_clear_password")}));
+  CHECK(fails_after({std::string{full_login_needed}, "\1no key"}));
   CHECK(fails_after({"\2authentication_ldap_simple"}));
-  CHECK(fails_after(std::vector(9, std::string{sql_fast_login_done})));
+  CHECK(fails_after(std::vector(9, std::string{fast_login_done})));
 }
 
 // -- troupe as a server
 
-using mysql_accounts = std::map<std::string, sql_account>;
+using mysql_accounts = std::map<std::string, sql::account>;
 
 mysql_accounts recorded_accounts(const char* version = "8.4") {
   auto server = recorded_mysql{version, "accounts"};
@@ -94,7 +96,7 @@ mysql_accounts recorded_accounts(const char* version = "8.4") {
   for (const auto* user :
        {"app", "app ", "admin", "by_role", "old", "empty_one", "safe", "two",
         "by_socket"})
-    result[user] = read_sql_mysql_account(server.rows(sql_mysql_account_query(user)));
+    result[user] = read_sql_mysql_account(server.rows(mysql_account_query(user)));
   return result;
 }
 
@@ -119,23 +121,23 @@ TEST_CASE("sql mysql: accounts have their methods, hosts and rights") {
 /// A port whose servers accept the password "a", or the empty one of `empty_one`.
 struct mysql_door {
   mysql_accounts accounts = recorded_accounts();
-  sql_known_passwords known{};
+  known_passwords known{};
   random_source random{1};
   bool has_tls = false;
   bool may_guess = true;
   bool checks_hosts = false;
   int wrong_proofs = 0;
-  std::string first_method{sql_sha2_method};
+  std::string first_method{sha2_method};
 
   /// Returns the steps of a login, with blanks between them.
   std::string log_in(const std::string& user, const std::string& password) {
-    static const auto key = sql_rsa_key::make();
-    auto challenge = std::string(sql_challenge_bytes, 'x');
+    static const auto key = rsa_key::make();
+    auto challenge = std::string(challenge_bytes, 'x');
     const auto proof = [&](std::string_view method) {
-      return method == sql_sha2_method ? sql_sha2_proof(password, challenge)
-                                       : sql_proof(sql_key(password), challenge);
+      return method == sha2_method ? sha2_proof(password, challenge)
+                                   : sql_proof(planning::key(password), challenge);
     };
-    auto login = sql_mysql_login{
+    auto login = mysql_login{
       {{sql_plugin_login, 255, user, proof(first_method), {}, first_method},
        challenge,
        "10.0.0.9",
@@ -146,29 +148,29 @@ struct mysql_door {
     auto result = std::string{};
     auto is_new = false;
     while (result.size() < 100) {
-      const auto facts = sql_mysql_login::facts{
+      const auto info = mysql_login::info{
         account, is_new, known.of(user, account.stamp), may_guess, checks_hosts};
-      auto next = login.next(facts);
-      if (std::holds_alternative<sql_mysql_login::wrong_proof>(next)) {
+      auto next = login.next(info);
+      if (std::holds_alternative<mysql_login::wrong_proof>(next)) {
         ++wrong_proofs;
-        next = login.next(facts);
+        next = login.next(info);
       }
-      if (std::holds_alternative<sql_mysql_login::wait_for_turn>(next))
+      if (std::holds_alternative<mysql_login::wait_for_turn>(next))
         return result + "waits";
-      if (const auto* x = std::get_if<sql_mysql_login::ask_server>(&next)) {
-        if (x->credentials.key != sql_key(user == "empty_one" ? "" : "a"))
+      if (const auto* x = std::get_if<mysql_login::ask_server>(&next)) {
+        if (x->credentials.key != planning::key(user == "empty_one" ? "" : "a"))
           return result + "server refuses";
-        const auto entry = sql_known_password{
+        const auto entry = known_password{
           x->credentials.key, x->credentials.password, account.hosts.at(0).host};
-        next = login.admit(facts, entry);
+        next = login.admit(info, entry);
         known.add(user, account.stamp, entry);
         result += "server ";
       }
-      if (const auto* x = std::get_if<sql_mysql_login::admitted>(&next))
+      if (const auto* x = std::get_if<mysql_login::admitted>(&next))
         return result + (x->is_fast ? "fast" : "ok");
-      if (const auto* x = std::get_if<sql_mysql_login::refused>(&next))
+      if (const auto* x = std::get_if<mysql_login::refused>(&next))
         return result + std::to_string(x->why.code);
-      const auto* question = std::get_if<sql_mysql_login::ask_client>(&next);
+      const auto* question = std::get_if<mysql_login::ask_client>(&next);
       if (question == nullptr) {
         REQUIRE_FALSE(std::exchange(is_new, true));
       } else if (question->payload.starts_with('\xfe')) {
@@ -176,13 +178,12 @@ struct mysql_door {
         challenge = request.challenge;
         login.received(proof(request.method));
         result += "switch ";
-      } else if (question->payload == sql_full_login_needed) {
-        login.received(has_tls ? password + '\0' : std::string{sql_public_key_wanted});
+      } else if (question->payload == full_login_needed) {
+        login.received(has_tls ? password + '\0' : std::string{public_key_wanted});
         result += "full ";
       } else {
         login.received(
-          sql_encrypted_password(password, challenge, question->payload.substr(1))
-            .value());
+          encrypted_password(password, challenge, question->payload.substr(1)).value());
         result += "rsa ";
       }
     }
@@ -195,7 +196,7 @@ TEST_CASE("sql mysql: only the first login of a client needs the password and a 
   CHECK(x.log_in("app", "a") == "full rsa server ok");
   CHECK(x.log_in("app", "a") == "fast");
   CHECK(x.log_in("app", "b") == "full rsa server refuses");
-  x.first_method = sql_login_method;
+  x.first_method = login_method;
   CHECK(x.log_in("app", "a") == "switch fast");
   x.has_tls = true;
   CHECK(x.log_in("admin", "a") == "switch full server ok");
@@ -271,7 +272,7 @@ TEST_CASE("sql mysql: the name of a user is short and well-formed") {
 }
 
 TEST_CASE("sql mysql: after ten wrong passwords, one is checked each second") {
-  auto x = sql_known_passwords{};
+  auto x = known_passwords{};
   const auto now = time_point{} + std::chrono::hours{1};
   auto count = 0;
   for (; count < 100 && x.may_guess("app", "10.0.0.9", now); ++count)
@@ -285,21 +286,21 @@ TEST_CASE("sql mysql: after ten wrong passwords, one is checked each second") {
 TEST_CASE("sql mysql: the host of an account includes addresses") {
   for (const auto* host :
        {"", "%", "10.0.1.9", "10.0.%", "10._.%.9", "10.0.0.0/255.255.0.0", "10.0.1.8/30"})
-    CHECK(sql_host_includes(host, "10.0.1.9") == true);
+    CHECK(host_includes(host, "10.0.1.9") == true);
   for (const auto* host :
        {"localhost", "10.0.1.99", "10.0.1", "10.1.%", "10.0.0.0/24", "10.0.1.9/24",
         "::1"})
-    CHECK(sql_host_includes(host, "10.0.1.9") == false);
-  CHECK(sql_host_includes("%.example.com", "10.0.1.9") == std::nullopt);
+    CHECK(host_includes(host, "10.0.1.9") == false);
+  CHECK(host_includes("%.example.com", "10.0.1.9") == std::nullopt);
 }
 
 TEST_CASE(
   "sql mysql: a client is refused if it might have another account than the node") {
   const auto admits = [](const std::vector<std::string>& hosts) {
-    auto account = sql_account{};
+    auto account = sql::account{};
     for (const auto& x : hosts)
       account.hosts.push_back({x, {}});
-    return !sql_host_refusal("app", account, hosts.front(), "10.0.1.9");
+    return !host_refusal("app", account, hosts.front(), "10.0.1.9");
   };
   CHECK(admits({"%"}));
   CHECK(admits({"10.0.%", "%", "localhost", "10.1.%"}));

@@ -13,42 +13,43 @@
 #include <fmt/format.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
-constexpr auto mysql_syntax = sql_syntax{.version = 80'402, .is_mysql = true};
+constexpr auto mysql_syntax = sql::syntax{.version = 80'402, .is_mysql = true};
 
 // -- checks
 
-sql_server_facts recorded_check(recorded_mysql& server) {
+server_info recorded_check(recorded_mysql& server) {
   constexpr auto mysql = sql_dialect::mysql;
-  auto result = read_sql_facts(server.rows(sql_facts_query(mysql)).at(0), mysql, "8.4.2");
-  read_sql_replication(server.rows(sql_replication_query(mysql)), result);
+  auto result = read_sql_info(server.rows(info_query(mysql)).at(0), mysql, "8.4.2");
+  read_sql_replication(server.rows(replication_query(mysql)), result);
   return result;
 }
 
 TEST_CASE("sql mysql: checks find the master and its slave") {
   for (const auto* version : recorded_versions) {
     auto server = recorded_mysql{version, "checks"};
-    auto group = sql_group{2, std::chrono::hours{1}};
+    auto group = replica_group{2, std::chrono::hours{1}};
     server.log_in("0 troupe t");
     group.checked(0, recorded_check(server), {});
-    auto newest = sql_newest{};
+    auto newest = sql::newest{};
     const auto* position
-      = newest.read(server.ask(fmt::format("\3{}", sql_newest::mysql_query)), {});
+      = newest.read(server.ask(fmt::format("\3{}", sql::newest::mysql_query)), {});
     REQUIRE(position != nullptr);
     CHECK_FALSE(position->empty());
     CHECK(*position == group.position(0));
-    CHECK(server.rows(sql_mysql_definitions_query()).size() == 5);
+    CHECK(server.rows(mysql_definitions_query()).size() == 5);
     CHECK(
-      value_of(server.rows(sql_defaults_query(sql_dialect::mysql)).at(0), "gtids")
-      == "OFF");
+      value_of(server.rows(defaults_query(sql_dialect::mysql)).at(0), "gtids") == "OFF");
     server.log_in("1 troupe t");
     group.checked(1, recorded_check(server), {});
     CHECK(group.dialect() == sql_dialect::mysql);
-    CHECK(group.roles() == sql_roles{1, 0, {1}});
+    CHECK(group.roles() == sql::roles{1, 0, {1}});
     CHECK_FALSE(group.stops_administrators());
     const auto late = [&server](std::string_view x) {
-      const auto query = sql_wait_query(sql_dialect::mysql, sql_position{x}, duration{0});
+      const auto query = wait_query(sql_dialect::mysql, sql::position{x}, duration{0});
       return value_of(server.rows(query).at(0), "late");
     };
     CHECK(late("") == "0");
@@ -57,8 +58,8 @@ TEST_CASE("sql mysql: checks find the master and its slave") {
 }
 
 TEST_CASE("sql mysql: a server of the other kind, or without GTIDs, is not used") {
-  const auto facts = [](std::uint32_t id, sql_dialect dialect, const char* mode) {
-    auto result = read_sql_facts(
+  const auto info = [](std::uint32_t id, sql_dialect dialect, const char* mode) {
+    auto result = read_sql_info(
       {{"id", std::to_string(id)},
        {"read_only", id == 1 ? "0" : "1"},
        {"gtid_mode", mode}},
@@ -66,11 +67,11 @@ TEST_CASE("sql mysql: a server of the other kind, or without GTIDs, is not used"
     result.is_slave = id != 1;
     return result;
   };
-  auto group = sql_group{3, std::chrono::hours{1}};
-  group.checked(1, facts(2, sql_dialect::mariadb, ""), {});
-  group.checked(0, facts(1, sql_dialect::mysql, "ON"), {});
-  group.checked(1, facts(2, sql_dialect::mariadb, ""), {});
-  group.checked(2, facts(3, sql_dialect::mysql, "OFF"), {});
+  auto group = replica_group{3, std::chrono::hours{1}};
+  group.checked(1, info(2, sql_dialect::mariadb, ""), {});
+  group.checked(0, info(1, sql_dialect::mysql, "ON"), {});
+  group.checked(1, info(2, sql_dialect::mariadb, ""), {});
+  group.checked(2, info(3, sql_dialect::mysql, "OFF"), {});
   CHECK(group.version() == "MySQL");
   CHECK(group.roles().readers.empty());
   CHECK(group.row(1).state == sql_server_state::different);
@@ -83,7 +84,7 @@ TEST_CASE("sql mysql: troupe's account sees the variables and locks of a connect
     auto server = recorded_mysql{version, "hidden state"};
     const auto is_clean_after = [&server](std::string_view statement) {
       CHECK(server.rows(statement).empty());
-      return has_nothing_hidden(server.rows(sql_mysql_hidden_query(0)));
+      return has_nothing_hidden(server.rows(mysql_hidden_query(0)));
     };
     server.log_in("0 troupe t");
     CHECK(is_clean_after("SET @troupe_reads = 'own'"));
@@ -92,7 +93,7 @@ TEST_CASE("sql mysql: troupe's account sees the variables and locks of a connect
     CHECK_FALSE(is_clean_after("SELECT 1 INTO @a"));
     server.log_in("0 app a");
     CHECK_FALSE(
-      has_nothing_hidden(read_sql_rows(server.ask('\3' + sql_mysql_hidden_query(0)))));
+      has_nothing_hidden(read_sql_rows(server.ask('\3' + mysql_hidden_query(0)))));
   }
 }
 
@@ -113,12 +114,12 @@ TEST_CASE("sql mysql: views are judged by their definitions") {
   for (const auto* version : recorded_versions) {
     auto server = recorded_mysql{version, "views"};
     server.log_in("1 app a");
-    auto known = sql_known_tables{};
+    auto known = sql::known_tables{};
     const auto is_safe = [&](const std::string& name) {
-      const auto tables = std::vector{sql_table_name{"app", name}};
+      const auto tables = std::vector{table_name{"app", name}};
       while (const auto missing = known.judge("app", {}, tables).missing)
         known.learn(
-          "app", *missing, server.rows(sql_known_tables::query_for(*missing)), true);
+          "app", *missing, server.rows(sql::known_tables::query_for(*missing)), true);
       return known.judge("app", {}, tables).is_safe;
     };
     CHECK(is_safe("plain"));
@@ -127,9 +128,9 @@ TEST_CASE("sql mysql: views are judged by their definitions") {
 }
 
 TEST_CASE("sql mysql: the process list has the numbers of clients") {
-  const auto list = sql_process_list{
+  const auto list = process_list{
     .clients
-    = {{.number = sql_first_number, .user = "app", .host = "far", .thread = 99'999}}};
+    = {{.number = first_number, .user = "app", .host = "far", .thread = 99'999}}};
   const auto rewritten = [&list](std::string_view text) {
     return rewrite_sql(text, mysql_syntax, {.clients = &list});
   };
@@ -139,7 +140,7 @@ TEST_CASE("sql mysql: the process list has the numbers of clients") {
     const auto last = server.rows(rewritten("show processlist")).back();
     CHECK(value_of(last, "Id") == "1073741824");
     CHECK(value_of(last, "Host") == "far");
-    const auto [before, after] = sql_owner_expression(list, true);
+    const auto [before, after] = owner_expression(list, true);
     const auto owners = server.rows(fmt::format(
       "SELECT {0}99999{1} AS a, {0}9999{1} AS b, {0}NULL{1} AS c", before, after));
     CHECK(owners.at(0) == sql_row{{"a", "1073741824"}, {"b", "9999"}});
@@ -151,14 +152,14 @@ TEST_CASE("sql mysql: the process list has the numbers of clients") {
 
 TEST_CASE("sql mysql: an OK follows the parameters of a procedure unannounced") {
   const auto rows = sql_packet(1, "\1") + sql_packet(2, "\3def")
-                    + sql_eof_packet(3, sql_out_parameters | sql_more_results)
-                    + sql_packet(4, "\1a") + sql_eof_packet(5, sql_autocommit);
+                    + eof_packet(3, sql_out_parameters | sql_more_results)
+                    + sql_packet(4, "\1a") + eof_packet(5, sql_autocommit);
   auto answer = sql_answer{};
   auto out = std::string{};
-  answer.begin(sql_answer_kind::result);
+  answer.begin(answer_kind::result);
   answer.read(rows, out);
   CHECK_FALSE(answer.ended());
-  answer.read(sql_ok_packet(6, sql_autocommit), out);
+  answer.read(ok_packet(6, sql_autocommit), out);
   CHECK(answer.ended());
   CHECK_FALSE(answer.is_malformed());
 }
@@ -168,16 +169,16 @@ TEST_CASE("sql mysql: an OK follows the parameters of a procedure unannounced") 
 /// Sessions on one connection to the master.
 struct mysql_connection {
   recorded_mysql server;
-  sql_connection_state there{};
-  sql_session session = session_of(1);
+  connection_state there{};
+  client_session session = session_of(1);
 
   mysql_connection(const char* version, std::string_view title) : server{version, title} {
     server.log_in("0 app a");
     open();
   }
 
-  static sql_session session_of(std::uint32_t client) {
-    return sql_session{
+  static client_session session_of(std::uint32_t client) {
+    return client_session{
       {.client = client,
        .database = "app",
        .reads_reports = true,
@@ -192,17 +193,17 @@ struct mysql_connection {
     answer.begin(step.answer);
     answer.read(bytes, out);
     REQUIRE_MESSAGE(!answer.outcome().failure, bytes);
-    session.stepped(step, answer, bytes, there, sql_side::writer);
+    session.stepped(step, answer, bytes, there, sql::side::writer);
   }
 
-  void prepare(const sql_request& x) {
+  void prepare(const sql::request& x) {
     session.adopt(there);
-    while (const auto step = session.next_step(x, there, sql_side::writer))
+    while (const auto step = session.next_step(x, there, sql::side::writer))
       perform(*step);
   }
 
   void do_chores(bool saves = false) {
-    while (const auto step = session.next_chore(there, sql_side::writer, saves))
+    while (const auto step = session.next_chore(there, sql::side::writer, saves))
       perform(*step);
   }
 
@@ -223,7 +224,7 @@ struct mysql_connection {
     const auto sent = session.payload_there(x, payload, there).value_or(payload);
     answer.begin(x.answer, 0, 0, session.reports_for(there));
     answer.read(server.ask(sent), out);
-    session.answered(x, payload, answer, there, sql_side::writer);
+    session.answered(x, payload, answer, there, sql::side::writer);
     do_chores();
     return out;
   }
@@ -294,7 +295,7 @@ TEST_CASE("sql mysql: the clock runs again after a write with a given time") {
   for (const auto* version : recorded_versions) {
     auto x = mysql_connection{version, "a given time"};
     const auto write
-      = fmt::format("INSERT {}1000.5) */ INTO guarded VALUES (2)", sql_time_hint);
+      = fmt::format("INSERT {}1000.5) */ INTO guarded VALUES (2)", time_hint);
     x.run(write);
     CHECK(x.session.local_setting().empty());
     const auto first = x.value("NOW(6)");

@@ -10,6 +10,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 recorded_mysql::recorded_mysql(std::string_view version, std::string_view title)
     : title_{fmt::format("# {}", title)} {
   auto file = std::ifstream{troupe::test::source_path(

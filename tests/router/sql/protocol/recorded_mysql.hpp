@@ -11,6 +11,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 inline constexpr auto recorded_versions = std::array{"8.4", "8.0"};
 
 /// One section. Each function fails the test if the recording goes on differently.

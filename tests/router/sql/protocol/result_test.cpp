@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_literals;
@@ -13,23 +15,23 @@ using namespace std::string_literals;
 TEST_CASE("sql result: a definition of a column is read and written") {
   const auto names = "\3def\4shop\1o\6orders\1n\2id"s;
   const auto fixed = "\x0c\x3f\0\x0b\0\0\0\3\x20\1\2\0\0"s;
-  auto column = sql_column_definition{"shop", "o", "orders", "n",   "id", std::nullopt,
-                                      63,     11,  3,        0x120, 2};
+  auto column = column_definition{"shop", "o", "orders", "n",   "id", std::nullopt,
+                                  63,     11,  3,        0x120, 2};
   CHECK(read_sql_column(names + fixed) == column);
-  CHECK(sql_column_payload(column) == names + fixed);
+  CHECK(column_payload(column) == names + fixed);
   for (const auto& extended : {""s, "\1\4json"s}) {
     column.extended = extended;
     auto payload = names;
     put_sql_text(payload, extended);
     payload += fixed;
     CHECK(read_sql_column(payload) == column);
-    CHECK(sql_column_payload(column) == payload);
+    CHECK(column_payload(column) == payload);
   }
   CHECK(!read_sql_column(names));
 }
 
 TEST_CASE("sql result: rows are read as they were written, and only as a whole") {
-  const auto rows = sql_result{
+  const auto rows = query_result{
     .columns = {{.name = "a"}, {.name = "b"}},
     .rows = {{"", std::nullopt}, {"\xfe", "\xff"}},
     .status = sql_autocommit,
@@ -45,16 +47,16 @@ TEST_CASE("sql result: rows are read as they were written, and only as a whole")
     CHECK(!read_sql_result(bytes.substr(0, size)));
 
   const auto why = sql_error{1317, "70100", "interrupted"};
-  const auto cut = bytes.substr(0, bytes.size() - sql_eof_packet(0, 0).size());
-  CHECK(read_sql_result(cut + sql_error_packet(7, why))->failure == why);
-  CHECK(print_sql_result({.failure = why}) == sql_error_packet(1, why));
+  const auto cut = bytes.substr(0, bytes.size() - eof_packet(0, 0).size());
+  CHECK(read_sql_result(cut + error_packet(7, why))->failure == why);
+  CHECK(print_sql_result({.failure = why}) == error_packet(1, why));
 }
 
 TEST_CASE("sql result: a row may need several packets") {
-  const auto rows = sql_result{
+  const auto rows = query_result{
     .columns = {{.name = "a"}}, .rows = {{std::string(sql_payload_max + 1, 'x')}}};
   const auto bytes = print_sql_result(rows);
-  CHECK(bytes.ends_with(sql_eof_packet(6, 0)));
+  CHECK(bytes.ends_with(eof_packet(6, 0)));
   const auto is_same = read_sql_result(bytes)->rows == rows.rows;
   CHECK(is_same);
 }

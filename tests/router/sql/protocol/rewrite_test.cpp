@@ -6,6 +6,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 std::string with_values(std::string_view text) {
@@ -34,7 +36,7 @@ std::string times(std::size_t count, std::string_view text) {
 }
 
 TEST_CASE("sql rewrite: beyond its budget, the text becomes an error") {
-  const auto list = sql_process_list{.clients = {{.number = 71, .user = "a"}}};
+  const auto list = process_list{.clients = {{.number = 71, .user = "a"}}};
   const auto is_refused = [&list](const std::string& text) {
     return rewrite_sql(text, {}, {.own_number = 7, .clients = &list})
       .starts_with("SIGNAL");
@@ -47,7 +49,7 @@ TEST_CASE("sql rewrite: beyond its budget, the text becomes an error") {
 }
 
 TEST_CASE("sql rewrite: the second byte of a character does not end a text or an alias") {
-  using enum sql_syntax::pairs;
+  using enum sql::syntax::pairs;
   for (const auto charset : {big5, gbk, sjis})
     CHECK(
       rewrite_sql(
@@ -66,18 +68,18 @@ TEST_CASE("sql rewrite: a long alias ends with a whole character") {
   const auto start = "f(connection_id(),'" + std::string(235, 'x'); // 254 bytes
   CHECK(with_values("select " + start + "\xc3\xa4')").ends_with("xx`"));
   CHECK(rewrite_sql(
-          "select " + start + "\xe0`')", {.charset = sql_syntax::pairs::gbk},
+          "select " + start + "\xe0`')", {.charset = sql::syntax::pairs::gbk},
           {.own_number = 7})
           .ends_with("xx'"));
 }
 
 TEST_CASE("sql process list: a client sees others only with the right") {
-  auto list = sql_process_list{
-    .clients = {{.number = 71, .user = "a"}, {.number = 72, .user = "b"}}};
-  CHECK(sql_process_table(list).find("(72,") != std::string::npos);
+  auto list
+    = process_list{.clients = {{.number = 71, .user = "a"}, {.number = 72, .user = "b"}}};
+  CHECK(process_table(list).find("(72,") != std::string::npos);
   list.only_of = "a";
-  CHECK(sql_process_table(list).find("(71,") != std::string::npos);
-  CHECK(sql_process_table(list).find("(72,") == std::string::npos);
+  CHECK(process_table(list).find("(71,") != std::string::npos);
+  CHECK(process_table(list).find("(72,") == std::string::npos);
 }
 
 TEST_CASE("sql process list: only global rights count") {
@@ -93,10 +95,10 @@ TEST_CASE("sql process list: only global rights count") {
 }
 
 TEST_CASE("sql process list: nodes whose hashes collide get different ranges") {
-  const auto nodes = std::vector<std::uint64_t>{5 + sql_range_count, 9, 5};
-  CHECK(sql_range_of(5, nodes) == 5);
-  CHECK(sql_range_of(5 + sql_range_count, nodes) == 6);
-  CHECK(sql_range_of(9, nodes) == 9);
+  const auto nodes = std::vector<std::uint64_t>{5 + range_count, 9, 5};
+  CHECK(range_of(5, nodes) == 5);
+  CHECK(range_of(5 + range_count, nodes) == 6);
+  CHECK(range_of(9, nodes) == 9);
 }
 
 } // namespace

@@ -3,11 +3,13 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
-using state = sql_published_roles::state;
+using state = published_roles::state;
 
-sql_published_roles roles_of_three() {
+published_roles roles_of_three() {
   const auto a = actors::address{"10.0.0.1", 3306};
   const auto b = actors::address{"10.0.0.2", 3306};
   const auto c = actors::address{"10.0.0.3", 3306};

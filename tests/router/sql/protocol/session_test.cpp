@@ -10,18 +10,19 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_literals;
-using enum sql_side;
+using enum sql::side;
 using payloads = std::vector<std::string>;
 
 constexpr auto begun = std::uint16_t{sql_in_transaction | sql_autocommit};
 constexpr auto begun_read_only = std::uint16_t{begun | sql_in_read_only};
 
 std::string ok(std::uint16_t status = sql_autocommit, std::string_view changes = {}) {
-  return sql_ok_packet(
-    1, changes.empty() ? status : status | sql_session_changed, changes);
+  return ok_packet(1, changes.empty() ? status : status | sql_session_changed, changes);
 }
 
 std::string changed(std::string_view name, std::string_view value) {
@@ -37,15 +38,13 @@ std::string result_of(const sql_row& row, std::uint16_t status = sql_autocommit)
   auto result = sql_packet(1, std::string{static_cast<char>(row.size())});
   auto values = std::string{};
   for (const auto& [name, value] : row) {
-    result += sql_packet(2, sql_column_payload({.name = name}));
+    result += sql_packet(2, column_payload({.name = name}));
     put_sql_text(values, value);
   }
-  return result + sql_eof_packet(3, status) + sql_packet(4, values)
-         + sql_eof_packet(5, status);
+  return result + eof_packet(3, status) + sql_packet(4, values) + eof_packet(5, status);
 }
 
-sql_answer
-parsed(std::string_view bytes, sql_answer_kind kind = sql_answer_kind::result) {
+sql_answer parsed(std::string_view bytes, answer_kind kind = answer_kind::result) {
   auto result = sql_answer{};
   auto out = std::string{};
   result.begin(kind);
@@ -59,21 +58,21 @@ bool contains(const payloads& all, std::string_view part) {
 }
 
 const auto state_changed = "\2\1"s + "1";
-const auto duplicate = sql_error_packet(1, {1062, "23000", "Duplicate entry"});
+const auto duplicate = error_packet(1, {1062, "23000", "Duplicate entry"});
 
 /// A client with a connection to the master and one to a slave.
 struct client {
-  sql_session session;
-  sql_connection_state at_master{};
-  sql_connection_state at_slave{};
+  client_session session;
+  connection_state at_master{};
+  connection_state at_slave{};
 
   explicit client(std::uint32_t number = 1)
       : session{{.client = number, .database = "shop"}} {
     steps({}, writer);
   }
 
-  sql_connection_state& at(sql_side x) { return x == writer ? at_master : at_slave; }
-  [[nodiscard]] sql_request request(std::string_view text) const {
+  connection_state& at(sql::side x) { return x == writer ? at_master : at_slave; }
+  [[nodiscard]] sql::request request(std::string_view text) const {
     return session.read("\3"s.append(text));
   }
   [[nodiscard]] sql_place place(std::string_view text) const {
@@ -81,7 +80,7 @@ struct client {
   }
 
   /// What the connection executes before the command.
-  payloads steps(const sql_request& x, sql_side side) {
+  payloads steps(const sql::request& x, sql::side side) {
     auto result = payloads{};
     session.adopt(at(side));
     while (const auto step = session.next_step(x, at(side), side)) {
@@ -98,7 +97,7 @@ struct client {
     return result;
   }
 
-  payloads run(std::string_view text, sql_side side, const std::string& reply = ok()) {
+  payloads run(std::string_view text, sql::side side, const std::string& reply = ok()) {
     const auto x = request(text);
     auto result = steps(x, side);
     session.answered(x, "\3"s.append(text), parsed(reply), at(side), side);
@@ -107,7 +106,7 @@ struct client {
 
   /// Answers the next chore, and returns it.
   std::string
-  chore(const std::string& reply, bool saves = false, sql_side side = writer) {
+  chore(const std::string& reply, bool saves = false, sql::side side = writer) {
     const auto step = session.next_chore(at(side), side, saves);
     REQUIRE(step);
     session.stepped(*step, parsed(reply), reply, at(side), side);
@@ -163,10 +162,10 @@ TEST_CASE("sql session: the reported value of a setting is repeated, and not its
 }
 
 TEST_CASE("sql settings: NAMES repeats the collation of results, before the others") {
-  auto from = sql_settings{};
+  auto from = sql::settings{};
   from.set("character_set_client", "latin1");
   auto to = from;
-  to.set("character_set_results", sql_results_setting("utf8mb4", "utf8mb4_bin"));
+  to.set("character_set_results", results_setting("utf8mb4", "utf8mb4_bin"));
   CHECK(
     to.assignments(from)
     == ",NAMES utf8mb4 COLLATE utf8mb4_bin,@@session.character_set_client="
@@ -192,7 +191,7 @@ TEST_CASE("sql session: what an error may have changed is asked for") {
   CHECK(x.session.position() == nullptr);
   x.chore(ok(sql_autocommit, changed("last_gtid", "0-1-5")));
   CHECK_FALSE(x.session.keeps_writer());
-  CHECK(*x.session.position() == sql_position{"0-1-5"});
+  CHECK(*x.session.position() == sql::position{"0-1-5"});
 }
 
 TEST_CASE("sql session: hidden changes of the session tie it to the master") {
@@ -231,7 +230,7 @@ TEST_CASE("sql session: SET TRANSACTION keeps the connection for one transaction
   CHECK_FALSE(x.session.keeps_state());
   CHECK(
     x.session.after_loss(x.request("begin"), false, writer)
-    == sql_recovery::lost_transaction);
+    == recovery::lost_transaction);
   x.run("begin", writer, ok(begun_read_only));
   CHECK(x.place(plain_read) == sql_place::writer);
   x.run("commit", writer);
@@ -253,7 +252,7 @@ TEST_CASE("sql session: warnings that are lost give an error") {
   x.run("insert into t values (1)", writer, duplicate);
   CHECK_FALSE(x.session.refusal(x.request("show warnings")));
   x.session.lost(writer, false);
-  CHECK(x.session.refusal(x.request("show warnings")) == sql_lost_last());
+  CHECK(x.session.refusal(x.request("show warnings")) == lost_last());
 }
 
 TEST_CASE("sql session: warnings at a slave outlast statements without tables") {
@@ -262,7 +261,7 @@ TEST_CASE("sql session: warnings at a slave outlast statements without tables") 
     x.run(plain_read, reader, duplicate);
     x.run(text, writer);
     const auto question = x.request("show warnings");
-    if (x.session.refusal(question) == sql_lost_last())
+    if (x.session.refusal(question) == lost_last())
       return "unknown"s;
     return x.session.needs_saved_reader(question) ? "kept"s : "removed"s;
   };
@@ -277,10 +276,9 @@ TEST_CASE("sql session: a statement is prepared again in its own database") {
   auto x = client{};
   const auto prepare = "\x16select ? from t"s;
   auto request = x.session.read(prepare);
-  const auto prepared
-    = sql_packet(1, "\0\x09\0\0\0\0\0\1\0\0\0\0"s) + sql_eof_packet(2, 2);
+  const auto prepared = sql_packet(1, "\0\x09\0\0\0\0\0\1\0\0\0\0"s) + eof_packet(2, 2);
   x.session.answered(
-    request, prepare, parsed(prepared, sql_answer_kind::prepared), x.at_master, writer);
+    request, prepare, parsed(prepared, answer_kind::prepared), x.at_master, writer);
   x.run("use other", writer, ok(sql_autocommit, "\1\6\5other"));
 
   // Number 1, no flags, one iteration, no NULL, and a parameter with its type.
@@ -301,12 +299,11 @@ TEST_CASE("sql session: a statement is prepared again in its own database") {
     x.session.payload_there(request, second, x.at_slave)
     == "\x17\0\0\0\0\0\1\0\0\0\0\1\3\0efgh"s);
   CHECK(
-    x.session.refusal(x.session.read("\x17\5\0\0\0\0\1\0\0\0"s))
-    == sql_unknown_statement());
+    x.session.refusal(x.session.read("\x17\5\0\0\0\0\1\0\0\0"s)) == unknown_statement());
 }
 
 TEST_CASE("sql session: only what certainly did nothing is repeated after a loss") {
-  using enum sql_recovery;
+  using enum recovery;
   auto x = client{};
   const auto after = [&x](std::string_view text, bool sent) {
     return x.session.after_loss(x.request(text), sent, writer);
@@ -335,17 +332,17 @@ TEST_CASE("sql session: without autocommit, a lost statement has committed nothi
   auto x = client{};
   x.run("set autocommit=0", writer, ok(0));
   auto insert = x.request("insert into t values (1)");
-  CHECK(x.session.after_loss(insert, true, writer) == sql_recovery::repeat);
+  CHECK(x.session.after_loss(insert, true, writer) == recovery::repeat);
   insert.is_whole = false;
-  CHECK(x.session.after_loss(insert, true, writer) == sql_recovery::unknown_outcome);
+  CHECK(x.session.after_loss(insert, true, writer) == recovery::unknown_outcome);
   CHECK(
     x.session.after_loss(x.request("drop table t"), true, writer)
-    == sql_recovery::unknown_outcome);
+    == recovery::unknown_outcome);
 }
 
 TEST_CASE(
   "sql session: what a read-only master may have committed in part is not repeated") {
-  using enum sql_recovery;
+  using enum recovery;
   auto x = client{};
   const auto after = [&x](std::string_view text) {
     return x.session.after_read_only(x.request(text), {});
@@ -396,7 +393,7 @@ TEST_CASE("sql session: prepared statements are counted and limited") {
   const auto prepare = "\x16select 1" + std::string(std::size_t{1} << 20, ' ');
   const auto request = x.session.read(prepare);
   const auto answer
-    = parsed(sql_packet(1, "\0\x09\0\0\0\0\0\0\0\0\0\0"s), sql_answer_kind::prepared);
+    = parsed(sql_packet(1, "\0\x09\0\0\0\0\0\0\0\0\0\0"s), answer_kind::prepared);
   for (auto i = 0; i < 32; ++i) {
     CHECK_FALSE(x.session.refusal(request));
     x.session.answered(request, prepare, answer, x.at_master, writer);
@@ -405,7 +402,7 @@ TEST_CASE("sql session: prepared statements are counted and limited") {
   CHECK(x.session.refusal(request).value_or(sql_error{}).code == 1461);
   x.session.refused(request);
   const auto execute_last = "\x17\xff\xff\xff\xff\0\1\0\0\0"s;
-  CHECK(x.session.refusal(x.session.read(execute_last)) == sql_unknown_statement());
+  CHECK(x.session.refusal(x.session.read(execute_last)) == unknown_statement());
   for (auto number = 1U; number <= 33; ++number)
     x.session.closed_statement(number);
   CHECK(x.session.held_bytes() == 0);

@@ -8,6 +8,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using texts = std::vector<std::string>;
@@ -20,10 +22,11 @@ texts tables_in(std::string_view text) {
 }
 
 TEST_CASE("sql statement: a write may begin with WITH") {
-  CHECK(read_sql_statement("with c as (select 1) delete from t").verb == sql_verb::write);
+  CHECK(
+    read_sql_statement("with c as (select 1) delete from t").verb == sql::verb::write);
   CHECK(
     read_sql_statement("with c as (select 1) select (a) from t for update").verb
-    == sql_verb::select);
+    == sql::verb::select);
 }
 
 TEST_CASE("sql statement: plain reads are safe") {
@@ -76,7 +79,7 @@ TEST_CASE("sql statement: the syntax of the session decides where a text ends") 
     read_sql_statement(R"(select 'C:\', @a -- ')", {.has_escapes = false}).is_safe());
   CHECK_FALSE(
     read_sql_statement(R"(select "f"(1))", {.has_ansi_quotes = true}).is_safe());
-  const auto gbk = sql_syntax{.charset = sql_syntax::pairs::gbk};
+  const auto gbk = sql::syntax{.charset = sql::syntax::pairs::gbk};
   CHECK_FALSE(read_sql_statement("select '\xbf\\', @a -- '", gbk).is_safe());
 }
 
@@ -118,12 +121,12 @@ TEST_CASE("sql statement: what no server reports is known by its words") {
 
 TEST_CASE("sql statement: what a transaction begins and ends with") {
   const auto verb = [](const char* text) { return read_sql_statement(text).verb; };
-  CHECK(verb("start transaction read only") == sql_verb::begin);
-  CHECK(verb("begin work") == sql_verb::begin);
-  CHECK(verb("begin not atomic do 1; end") == sql_verb::other);
-  CHECK(verb("rollback") == sql_verb::rollback);
-  CHECK(verb("rollback work to a") == sql_verb::savepoint);
-  CHECK(verb("commit; do 1") == sql_verb::other);
+  CHECK(verb("start transaction read only") == sql::verb::begin);
+  CHECK(verb("begin work") == sql::verb::begin);
+  CHECK(verb("begin not atomic do 1; end") == sql::verb::other);
+  CHECK(verb("rollback") == sql::verb::rollback);
+  CHECK(verb("rollback work to a") == sql::verb::savepoint);
+  CHECK(verb("commit; do 1") == sql::verb::other);
 }
 
 TEST_CASE("sql statement: a comment or a variable chooses what reads see") {

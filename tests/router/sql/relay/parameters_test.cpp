@@ -13,19 +13,21 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_literals;
 using namespace std::string_view_literals;
-using enum sql_wire_type;
+using enum wire_type;
 
 struct parameter {
-  sql_wire_type type;
+  wire_type type;
   std::string bytes;
   bool is_unsigned = false;
 };
 
-parameter counted(sql_wire_type type, std::string_view bytes) {
+parameter counted(wire_type type, std::string_view bytes) {
   auto result = parameter{type, {}};
   put_sql_text(result.bytes, bytes);
   return result;
@@ -51,9 +53,9 @@ std::string execution(const std::vector<parameter>& all) {
 
 /// The texts with "|" between them, or the code of the error.
 std::string filled(
-  std::string_view text, std::string_view payload, sql_parameter_state& state,
-  const sql_syntax& syntax = {}, std::size_t bytes_max = 1'000) {
-  const auto made = sql_with_parameters(text, syntax, payload, state, bytes_max);
+  std::string_view text, std::string_view payload, parameter_state& state,
+  const sql::syntax& syntax = {}, std::size_t bytes_max = 1'000) {
+  const auto made = with_parameters(text, syntax, payload, state, bytes_max);
   if (const auto* why = std::get_if<sql_error>(&made))
     return "error " + std::to_string(why->code);
   auto result = std::string{};
@@ -64,12 +66,12 @@ std::string filled(
 
 std::string with(
   std::string_view text, const std::vector<parameter>& all,
-  const sql_syntax& syntax = {}) {
-  auto state = sql_parameter_state{static_cast<std::uint16_t>(all.size())};
+  const sql::syntax& syntax = {}) {
+  auto state = parameter_state{static_cast<std::uint16_t>(all.size())};
   return filled(text, execution(all), state, syntax);
 }
 
-std::string literal(const parameter& x, const sql_syntax& syntax = {}) {
+std::string literal(const parameter& x, const sql::syntax& syntax = {}) {
   return with("?", {x}, syntax);
 }
 
@@ -116,24 +118,24 @@ TEST_CASE("sql parameters: texts and blobs") {
   CHECK(literal(counted(blob, "\0'\xff"s)) == "_binary X'0027ff'");
   CHECK(literal(counted(long_blob, "")) == "_binary X''");
   CHECK(literal({null, ""}) == "NULL");
-  CHECK(literal(counted(sql_wire_type{100}, "a")) == malformed);
+  CHECK(literal(counted(wire_type{100}, "a")) == malformed);
   const auto pair = counted(string, "\xbf\\'");
-  CHECK(literal(pair, {.charset = sql_syntax::pairs::gbk}) == "'\xbf\\'''");
-  CHECK(literal(pair, {.charset = sql_syntax::pairs::sjis}) == "'\xbf\\\\'''");
+  CHECK(literal(pair, {.charset = sql::syntax::pairs::gbk}) == "'\xbf\\'''");
+  CHECK(literal(pair, {.charset = sql::syntax::pairs::sjis}) == "'\xbf\\\\'''");
 }
 
 TEST_CASE("sql parameters: no text ends its literal early") {
-  using enum sql_syntax::pairs;
+  using enum sql::syntax::pairs;
   constexpr auto bytes = "'\\\x81\xa1\xbf\xe0\xfe"sv;
   auto wrong = 0;
   for (const auto charset : {none, big5, gbk, sjis})
     for (const auto has_escapes : {false, true})
       for (std::size_t i = 0; i < std::size_t{7} * 7 * 7 * 7; ++i) {
-        const auto syntax = sql_syntax{.has_escapes = has_escapes, .charset = charset};
+        const auto syntax = sql::syntax{.has_escapes = has_escapes, .charset = charset};
         const auto value = std::string{
           bytes[i % 7], bytes[i / 7 % 7], bytes[i / 49 % 7], bytes[i / 343]};
         const auto text = with("?,x", {counted(string, value)}, syntax);
-        wrong += sql_words{text, syntax}.next().raw.size() + 2 != text.size();
+        wrong += lexer{text, syntax}.next().raw.size() + 2 != text.size();
       }
   CHECK(wrong == 0);
 }
@@ -172,7 +174,7 @@ TEST_CASE("sql parameters: a whole item of ORDER BY or GROUP BY is refused") {
 }
 
 TEST_CASE("sql parameters: types are remembered, and long data is used once") {
-  auto state = sql_parameter_state{2};
+  auto state = parameter_state{2};
   const auto without_types = execute_head + "\0\0\7\1b"s;
   CHECK(filled("?,?", without_types, state) == malformed);
   state.long_data[1] = "long";
@@ -185,7 +187,7 @@ TEST_CASE("sql parameters: types are remembered, and long data is used once") {
 }
 
 TEST_CASE("sql parameters: a bulk execution gives a text for each row") {
-  auto state = sql_parameter_state{2};
+  auto state = parameter_state{2};
   const auto payload
     = "\xfa\1\0\0\0\x80\0\1\0\xfe\0"s + "\0\5\0\1a"s + "\1\2" + "\3\0\0"s;
   CHECK(filled("(?,?)", payload, state) == "(5,'a')|(NULL,DEFAULT)|(IGNORE,'')");
@@ -205,16 +207,16 @@ TEST_CASE("sql parameters: a damaged command gives an error, or literals") {
     {one, real(2), counted(decimal, "1.5"), counted(string, "abc"), counted(blob, "x"),
      counted(time, "\0\1\0\0\0\1\1\1"s), counted(datetime, "\xe8\7\2\1")});
   for (std::size_t size = 0; size < valid.size(); ++size) {
-    auto state = sql_parameter_state{7};
+    auto state = parameter_state{7};
     CHECK(filled("?,?,?,?,?,?,?", valid.substr(0, size), state) == malformed);
   }
   auto random = random_source{1};
   for (auto i = 0; i < 20'000; ++i) {
-    auto state = sql_parameter_state{7};
+    auto state = parameter_state{7};
     const auto text = filled("?,?,?,?,?,?,?", test::damaged(valid, bits, random), state);
-    auto words = sql_words{text, {}};
+    auto words = lexer{text, {}};
     auto commas = 0;
-    for (auto x = words.next(); x.what != sql_word::kind::end; x = words.next())
+    for (auto x = words.next(); x.what != lexeme::kind::end; x = words.next())
       commas += x.is(",") ? 1 : x.is(";") ? 1'000 : 0;
     REQUIRE(
       (text.starts_with("error") || (commas > 0 && commas % 6 == 0 && commas < 1'000)));
@@ -222,13 +224,13 @@ TEST_CASE("sql parameters: a damaged command gives an error, or literals") {
 }
 
 TEST_CASE("sql parameters: the columns of a prepared statement") {
-  const auto answer = [](sql_wire_type type, std::uint8_t decimals) {
-    const auto last = sql_column_definition{
+  const auto answer = [](wire_type type, std::uint8_t decimals) {
+    const auto last = column_definition{
       .name = "b", .type = static_cast<std::uint8_t>(type), .decimals = decimals};
     return sql_packet(1, "\0\1\0\0\0\2\0\1\0\0\0\0"s)
-           + sql_packet(2, sql_column_payload({.name = "?", .type = 4}))
-           + sql_eof_packet(3, 0) + sql_packet(4, sql_column_payload({.name = "a"}))
-           + sql_packet(5, sql_column_payload(last)) + sql_eof_packet(6, 0);
+           + sql_packet(2, column_payload({.name = "?", .type = 4})) + eof_packet(3, 0)
+           + sql_packet(4, column_payload({.name = "a"}))
+           + sql_packet(5, column_payload(last)) + eof_packet(6, 0);
   };
   const auto columns = read_sql_prepared_columns(answer(float64, 31));
   CHECK(columns.names == std::vector<std::string>{"a", "b"});

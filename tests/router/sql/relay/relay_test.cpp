@@ -11,12 +11,14 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::string_literals;
 using namespace std::string_view_literals;
 using payloads = std::vector<std::string>;
-using enum sql_wire_type;
+using enum wire_type;
 
 std::string packets(const payloads& all, std::size_t number = 1) {
   auto result = std::string{};
@@ -27,9 +29,9 @@ std::string packets(const payloads& all, std::size_t number = 1) {
   return result;
 }
 
-std::string column(
-  std::string schema = "shop", sql_wire_type type = var_string, std::string name = "a") {
-  return sql_column_payload(
+std::string
+column(std::string schema = "shop", wire_type type = var_string, std::string name = "a") {
+  return column_payload(
     {.schema = std::move(schema),
      .table = "o",
      .own_table = "orders",
@@ -57,7 +59,7 @@ std::string ok(
 }
 
 std::string failed(std::string text) {
-  return sql_error_packet(0, {1452, "23000", std::move(text)}).substr(sql_header_bytes);
+  return error_packet(0, {1452, "23000", std::move(text)}).substr(sql_header_bytes);
 }
 
 std::string row(std::string_view value) {
@@ -74,7 +76,7 @@ struct part {
 /// What the client gets if each answer arrives in pieces: `first` bytes, then `step` each.
 std::string
 in_pieces(const std::vector<part>& parts, std::size_t first, std::size_t step) {
-  auto relay = sql_relay{};
+  auto relay = sql::relay{};
   auto result = std::string{};
   relay.begin_command();
   for (const auto& x : parts) {
@@ -123,7 +125,7 @@ TEST_CASE("sql relay: the rows of several slots become one result") {
 }
 
 TEST_CASE("sql relay: it counts rows and warnings, and knows what the client has got") {
-  auto relay = sql_relay{};
+  auto relay = sql::relay{};
   auto out = std::string{};
   relay.begin_command();
   relay.begin_part(opening);
@@ -140,7 +142,7 @@ TEST_CASE("sql relay: it counts rows and warnings, and knows what the client has
   out.clear();
   const auto why = sql_error{1235, "42000", "no"};
   relay.fail(why, out);
-  CHECK(out == sql_error_packet(6, why));
+  CHECK(out == error_packet(6, why));
   CHECK(relay.failure() == why);
 
   out.clear();
@@ -181,7 +183,7 @@ TEST_CASE("sql relay: rows of 16 MiB and more") {
 }
 
 TEST_CASE("sql relay: a long row passes before it is complete") {
-  auto relay = sql_relay{};
+  auto relay = sql::relay{};
   auto out = std::string{};
   const auto bytes = packets({"\1", column(), eof(), row(std::string(9'000, 'x'))});
   relay.begin_command();
@@ -206,7 +208,7 @@ TEST_CASE("sql relay: slots with different columns give an error") {
 }
 
 TEST_CASE("sql relay: texts lose the names of slots, and nothing else") {
-  const auto without = [](std::string_view x) { return sql_without_slots(x, "shop"); };
+  const auto without = [](std::string_view x) { return without_slots(x, "shop"); };
   CHECK(
     without("a foreign key constraint fails (`shop__07`.`orders`, REFERENCES `shop__107`")
     == "a foreign key constraint fails (`shop`.`orders`, REFERENCES `shop`");
@@ -219,11 +221,11 @@ TEST_CASE("sql relay: texts lose the names of slots, and nothing else") {
        {"myshop__07.t", "shop__07x", "shop__7", "shop__2024", "shop__trying", "shop__t",
         "shop__", "shop", "", "Duplicate entry 'shop__07' for key 'name'"})
     CHECK(without(same) == same);
-  CHECK(sql_without_slots("a __07", "") == "a __07");
+  CHECK(without_slots("a __07", "") == "a __07");
 }
 
 TEST_CASE("sql relay: the packets of a client's file count") {
-  auto relay = sql_relay{};
+  auto relay = sql::relay{};
   auto out = std::string{};
   relay.begin_command();
   relay.begin_part({.has_more = true});
@@ -269,20 +271,19 @@ TEST_CASE("sql relay: definitions get their names, and keep extended types") {
   auto json = *read_sql_column(column("shop__try"));
   json.extended = "\1\4json";
   const auto answer
-    = payloads{"\2", sql_column_payload(json), column("shop__x"), eof(), eof()};
+    = payloads{"\2", column_payload(json), column("shop__x"), eof(), eof()};
   const auto names = std::vector<std::string>{std::string(300, 'n'), "?"};
   json.schema = "shop";
   json.name = names[0];
   CHECK(
     relayed({{{.database = "shop", .names = &names}, answer}})
     == packets(
-      {"\2", sql_column_payload(json), column("shop__x", var_string, "?"), eof(),
-       eof()}));
+      {"\2", column_payload(json), column("shop__x", var_string, "?"), eof(), eof()}));
   const auto too_few = std::vector<std::string>{"x"};
   CHECK(relayed({{{.names = &too_few}, answer}}) == packets(answer));
 }
 
-std::string binary(sql_wire_type type, std::string_view text) {
+std::string binary(wire_type type, std::string_view text) {
   auto result = std::string{};
   return put_sql_binary_row(result, row(text), {&type, 1}) ? result.substr(2) : "wrong";
 }

@@ -15,19 +15,19 @@ namespace troupe::test {
 using namespace std::chrono_literals;
 
 TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any more") {
-  auto environment = router::sql_agent_environment{.has_threads = false};
+  auto environment = sql::agent_environment{.has_threads = false};
   auto system = deterministic_system{};
   auto context = test_context{system};
   environment.context = &context;
-  const auto agent = system.spawn(router::make_sql_agent, &environment);
+  const auto agent = system.spawn(sql::make_sql_agent, &environment);
   const auto running = [&system] { return system.engine().registry().running(); };
   // Only part 0 starts a program.
   const auto read_part = [&] {
     auto answer
-      = system.self()->request(agent, caf::infinite, router::sql_copy_read{"a/1", 1, {}});
+      = system.self()->request(agent, caf::infinite, sql::copy_read{"a/1", 1, {}});
     system.settle();
     answer.receive(
-      [](const router::sql_copy_part&) { FAIL("expected an error"); },
+      [](const sql::sql_copy_part&) { FAIL("expected an error"); },
       [](const caf::error& why) { CHECK(why == ec::wrong_state); });
   };
   system.settle();
@@ -44,26 +44,24 @@ TEST_CASE("sql agent: it outlives the worker of a copy that nobody reads any mor
 
 TEST_CASE("sql agent: the next one knows the term and the work of one that has ended") {
   auto environment
-    = router::sql_agent_environment{.read_part = [](auto&&...) {}, .has_threads = false};
+    = sql::agent_environment{.read_part = [](auto&&...) {}, .has_threads = false};
   auto system = deterministic_system{};
   auto context = test_context{system};
   environment.context = &context;
-  auto agent = system.spawn(router::make_sql_agent, &environment);
+  auto agent = system.spawn(sql::make_sql_agent, &environment);
   const auto trouble_of = [&](const char* ticket, std::uint64_t term) {
-    auto work = router::sql_work{ticket, term, router::sql_job_kind::copy};
-    work.on.process.dialect
-      = router::sql_dialect::mysql; // It first waits for the source.
+    auto work = sql::sql_work{ticket, term, sql::sql_job_kind::copy};
+    work.on.process.dialect = sql::sql_dialect::mysql; // It first waits for the source.
     auto answer = system.self()->request(agent, caf::infinite, work);
     system.settle();
     auto result = error{};
-    answer.receive(
-      [](router::sql_work_state) {}, [&](const error& why) { result = why; });
+    answer.receive([](sql::work_state) {}, [&](const error& why) { result = why; });
     return result;
   };
   CHECK_FALSE(trouble_of("a", 2));
   caf::anon_send_exit(agent, caf::exit_reason::kill);
   system.settle();
-  agent = system.spawn(router::make_sql_agent, &environment);
+  agent = system.spawn(sql::make_sql_agent, &environment);
   CHECK(trouble_of("b", 1) == ec::wrong_state);
   CHECK(trouble_of("a", 2) == ec::stopping);
   CHECK_FALSE(trouble_of("c", 2));

@@ -7,12 +7,14 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 TEST_CASE("sql domains: a slave with a domain that the master lacks gets a warning") {
-  const auto master = sql_position{"1001-1-5"};
-  CHECK(warn_of_extra_domain(sql_position{"1001-1-9"}, master).empty());
-  CHECK(warn_of_extra_domain(sql_position{"7-2-1,1001-1-5"}, master)
+  const auto master = sql::position{"1001-1-5"};
+  CHECK(warn_of_extra_domain(sql::position{"1001-1-9"}, master).empty());
+  CHECK(warn_of_extra_domain(sql::position{"7-2-1,1001-1-5"}, master)
           .starts_with("it has the GTID domain 7,"));
 }
 

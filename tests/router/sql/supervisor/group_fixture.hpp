@@ -11,6 +11,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 inline std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
   const auto* text = std::getenv(variable);
   return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
@@ -35,9 +37,9 @@ struct three_servers {
 };
 
 inline const auto own_domain
-  = sql_group_change{.what = sql_group_change::kind::domain, .domain = 1007};
+  = group_change{.what = group_change::kind::domain, .domain = 1007};
 
 inline const auto binlog_filter
-  = sql_wrong_setting{{"binlog_do_db", "", sql_remedy::remove}, "app"};
+  = wrong_setting{{"binlog_do_db", "", sql::remedy::remove}, "app"};
 
 } // namespace troupe::router

@@ -7,6 +7,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -22,13 +24,13 @@ group_world::group_world(
   auto& record = stored_.record;
   record.dialect = dialect;
   record.epoch = 1;
-  record.what = sql_record::state::switching;
+  record.what = sql::record::state::switching;
   record.master = record.former = 1;
   record.holders = {1};
   for (std::size_t i = 1; i <= servers; ++i) {
     const auto id = static_cast<sql_server_id>(i);
     servers_.emplace_back(id, dialect);
-    auto member = sql_member{};
+    auto member = sql::member{};
     member.id = id;
     member.process.dialect = dialect;
     member.address = address_of(id);
@@ -43,7 +45,7 @@ void group_world::start_nodes() {
     nodes_[i] = {};
     nodes_[i].core.emplace(
       "shop", fmt::format("node{}.{}", i, stored_.version),
-      sql_supervisor_rules{.rejoins = rejoins_, .disk_free_min = 100, .cluster = "own"});
+      supervisor_rules{.rejoins = rejoins_, .disk_free_min = 100, .cluster = "own"});
   }
   lead(0);
 }
@@ -92,7 +94,7 @@ void group_world::step_clients() {
   for (auto& x : servers_)
     if (x.is_read_only() && random_.chance(0.2))
       (void)x.write_as_administrator(++last_write_);
-  if (record.what == sql_record::state::serving && !server(record.master).is_isolated)
+  if (record.what == sql::record::state::serving && !server(record.master).is_isolated)
     (void)server(record.master).write(++last_write_);
   if (random_.chance(0.1))
     (void)servers_[random_.below(servers_.size())].write(++last_write_);
@@ -102,16 +104,16 @@ void group_world::step_clients() {
 
 void group_world::lead(std::size_t i) {
   leader_ = i;
-  tell(i, [this](sql_supervisor& x) { return x.leads(true, now_); });
+  tell(i, [this](sql::supervisor& x) { return x.leads(true, now_); });
   // The other one may believe for a while that it still leads.
   after(some(0ms, 3s), [this, i] {
     if (leader_ == i)
-      tell(1 - i, [this](sql_supervisor& x) { return x.leads(false, now_); });
+      tell(1 - i, [this](sql::supervisor& x) { return x.leads(false, now_); });
   });
 }
 
 void group_world::tell(
-  std::size_t i, const std::function<output(sql_supervisor&)>& event) {
+  std::size_t i, const std::function<output(sql::supervisor&)>& event) {
   auto& node = nodes_[i];
   if (node.is_paused)
     node.held.emplace_back([this, i, event] { perform(i, event(*nodes_[i].core)); });
@@ -126,7 +128,7 @@ void group_world::step_node(std::size_t i) {
   for (auto& event : std::exchange(node.held, {}))
     event();
   if (now_ >= node.core->wakes_at())
-    tell(i, [this](sql_supervisor& x) { return x.tick(now_); });
+    tell(i, [this](sql::supervisor& x) { return x.tick(now_); });
   for (auto& x : servers_) {
     auto& channel = node.channels[x.id()];
     if (node.core->is_leading() && !node.core->record())
@@ -145,7 +147,7 @@ void group_world::step_node(std::size_t i) {
     channel.again_at = now_ + 200ms;
     if (x.answers() && !x.is_isolated) {
       x.controller = channel.number = ++last_connection_;
-      tell(i, [this, id = x.id()](sql_supervisor& y) { return y.connected(id, now_); });
+      tell(i, [this, id = x.id()](sql::supervisor& y) { return y.connected(id, now_); });
     } else {
       lose(i, x.id(), !x.is_up && !x.is_isolated);
     }
@@ -154,7 +156,7 @@ void group_world::step_node(std::size_t i) {
 
 void group_world::lose(std::size_t i, sql_server_id id, bool is_refused) {
   nodes_[i].channels[id].number = 0;
-  tell(i, [=, this](sql_supervisor& x) { return x.lost(id, is_refused, "lost", now_); });
+  tell(i, [=, this](sql::supervisor& x) { return x.lost(id, is_refused, "lost", now_); });
 }
 
 void group_world::perform(std::size_t i, output out) {
@@ -162,7 +164,7 @@ void group_world::perform(std::size_t i, output out) {
     write(i, *out.put);
   if (out.read)
     after(some(1ms, 30ms), [this, i] {
-      tell(i, [this, now = stored_](sql_supervisor& x) { return x.seen(now, now_); });
+      tell(i, [this, now = stored_](sql::supervisor& x) { return x.seen(now, now_); });
     });
   for (const auto& x : out.orders)
     send(i, x);
@@ -178,13 +180,13 @@ void group_world::perform(std::size_t i, output out) {
     after(some(1ms, 20ms), [=, this] {
       const auto& x = server(id);
       const auto free = x.is_isolated ? std::nullopt : std::optional{x.disk_free_bytes};
-      tell(i, [=, this](sql_supervisor& y) { return y.measured(id, free, now_); });
+      tell(i, [=, this](sql::supervisor& y) { return y.measured(id, free, now_); });
     });
   for (auto& x : out.answers)
     answers_.push_back(std::move(x));
 }
 
-void group_world::write(std::size_t i, const sql_supervisor::write& x) {
+void group_world::write(std::size_t i, const sql::supervisor::write& x) {
   after(some(1ms, 30ms), [this, i, x] {
     const auto is_lost = random_.chance(0.02); // On the way there, or back.
     const auto arrives = !is_lost || random_.chance(0.5);
@@ -192,14 +194,14 @@ void group_world::write(std::size_t i, const sql_supervisor::write& x) {
     if (succeeds)
       stored_ = {x.next, stored_.version + 1};
     after(some(1ms, 30ms), [=, this, version = stored_.version] {
-      tell(i, [=, this](sql_supervisor& y) {
+      tell(i, [=, this](sql::supervisor& y) {
         return succeeds && !is_lost ? y.written(version, now_) : y.not_written(now_);
       });
     });
   });
 }
 
-void group_world::send(std::size_t i, const sql_order& x) {
+void group_world::send(std::size_t i, const server_command& x) {
   const auto number = nodes_[i].channels[x.to].number;
   const auto group = *nodes_[i].core->record();
   // A node can stand still between the decision and the order.
@@ -217,12 +219,13 @@ void group_world::beat(
   if (is_reached && place == 0 && to.write(++last_write_))
     place = to.log().size();
   if (is_reached && (place == 0 ? to.is_read_only() : to.committed() >= place))
-    return tell(i, [=, this](sql_supervisor& y) { return y.beaten(id, {}, now_); });
+    return tell(i, [=, this](sql::supervisor& y) { return y.beaten(id, {}, now_); });
   after(step_time, [=, this] { beat(i, id, number, place); });
 }
 
 void group_world::execute(
-  std::size_t i, const sql_order& x, std::uint64_t number, const sql_record& group) {
+  std::size_t i, const server_command& x, std::uint64_t number,
+  const sql::record& group) {
   auto& to = server(x.to);
   const auto give_up = [=, this] {
     if (number != 0 && nodes_[i].channels[x.to].number == number)
@@ -235,27 +238,26 @@ void group_world::execute(
     return after(100ms, [=, this] { execute(i, x, number, group); });
   }
   const auto succeeds = to.execute(x, group);
-  if (x.what == sql_order_kind::open)
+  if (x.what == order_kind::open)
     if (const auto [other, is_new] = opened_.emplace(group.epoch, x.to);
         !is_new && other->second != x.to)
       violations.push_back("two masters in epoch " + std::to_string(group.epoch));
-  if (x.what == sql_order_kind::acknowledge)
+  if (x.what == order_kind::acknowledge)
     return; // The connection has ended.
-  if (x.what == sql_order_kind::open) {
+  if (x.what == order_kind::open) {
     to.runs_events = stored_.record.runs_events;
     last_master_ = x.to;
   }
   to.confirming_slaves = 0;
   for (const auto& y : servers_)
     to.confirming_slaves += y.master() == x.to && y.is_confirming() ? 1 : 0;
-  const auto facts
-    = x.what == sql_order_kind::check ? to.facts(now_) : sql_member_facts{};
+  const auto info = x.what == order_kind::check ? to.info(now_) : member_info{};
   after(some(1ms, 20ms), [=, this] {
     if (nodes_[i].channels[x.to].number != number)
       return;
-    tell(i, [=, this](sql_supervisor& y) {
-      if (x.what == sql_order_kind::check)
-        return y.checked(x.to, facts, now_);
+    tell(i, [=, this](sql::supervisor& y) {
+      if (x.what == order_kind::check)
+        return y.checked(x.to, info, now_);
       return y.ordered(x.to, succeeds ? error{} : fail(ec::busy, "refused"), now_);
     });
   });
@@ -263,7 +265,7 @@ void group_world::execute(
 
 // -- jobs
 
-void group_world::work(std::size_t i, const sql_job& x) {
+void group_world::work(std::size_t i, const sql::job& x) {
   const auto group = *nodes_[i].core->record();
   const auto erases = x.what == sql_job_kind::copy && group.dialect == sql_dialect::mysql;
   if (erases)
@@ -272,12 +274,12 @@ void group_world::work(std::size_t i, const sql_job& x) {
         server(x.to).erase();
     });
   after(some(20ms, 500ms) + (erases ? 1s : 0s), [=, this] {
-    const auto trouble = do_job(x, group);
-    tell(i, [=, this](sql_supervisor& y) { return y.finished(x, trouble, now_); });
+    const auto failure = do_job(x, group);
+    tell(i, [=, this](sql::supervisor& y) { return y.finished(x, failure, now_); });
   });
 }
 
-error group_world::begin_job(const sql_job& x, const sql_record& group) {
+error group_world::begin_job(const sql::job& x, const sql::record& group) {
   auto& to = server(x.to);
   if (to.is_isolated)
     return fail(ec::unreachable, "its node does not answer");
@@ -287,7 +289,7 @@ error group_world::begin_job(const sql_job& x, const sql_record& group) {
   return {};
 }
 
-error group_world::do_job(const sql_job& x, const sql_record& group) {
+error group_world::do_job(const sql::job& x, const sql::record& group) {
   using enum sql_job_kind;
   if (auto why = begin_job(x, group))
     return why;
@@ -354,7 +356,7 @@ void group_world::visit_of_release() {
     x.controller = 0;
 }
 
-void group_world::set_back(sql_record to, bool is_marked) {
+void group_world::set_back(sql::record to, bool is_marked) {
   events_.clear();
   opened_.clear();
   for (auto& x : servers_)
@@ -401,12 +403,12 @@ void group_world::fault() {
       x.disconnect();
       break;
     case 7:
-      tell(node, [this, domain = 1001 + id](sql_supervisor& y) {
-        return y.ask({.what = sql_group_change::kind::domain, .domain = domain}, now_);
+      tell(node, [this, domain = 1001 + id](sql::supervisor& y) {
+        return y.ask({.what = group_change::kind::domain, .domain = domain}, now_);
       });
       break;
     default:
-      tell(node, [this](sql_supervisor& y) { return y.ask({}, now_); });
+      tell(node, [this](sql::supervisor& y) { return y.ask({}, now_); });
   }
 }
 
@@ -419,7 +421,7 @@ bool group_world::recover(duration at_most) {
   lead(0);
   const auto is_done = [this] {
     const auto& r = stored_.record;
-    return r.what == sql_record::state::serving && r.former == 0
+    return r.what == sql::record::state::serving && r.former == 0
            && !server(r.master).is_read_only() && nodes_[0].core->is_in_charge()
            && std::ranges::all_of(servers_, [&](const modelled_server& x) {
                 return x.log().size() + 20 >= server(r.master).log().size()
@@ -431,8 +433,8 @@ bool group_world::recover(duration at_most) {
     run(1s);
     for (const auto& x : stored_.record.members)
       if (x.task == sql_task::ask_copy || x.task == sql_task::ask_restart)
-        tell(0, [&, id = x.id](sql_supervisor& y) {
-          return y.ask({0, sql_group_change::kind::rejoin, id, false, {}}, now_);
+        tell(0, [&, id = x.id](sql::supervisor& y) {
+          return y.ask({0, group_change::kind::rejoin, id, false, {}}, now_);
         });
   }
   const auto was_done = is_done();
@@ -460,12 +462,12 @@ void group_world::check_writes() {
   if (stored_.record.master == 0) {
     const auto& r = stored_.record;
     auto text = fmt::format(
-      "there is no master after {}, and {} is wanted: {}", r.former, r.wanted, r.trouble);
+      "there is no master after {}, and {} is wanted: {}", r.former, r.wanted, r.failure);
     for (const auto id : r.holders) {
-      const auto facts = server(id).facts(now_);
+      const auto info = server(id).info(now_);
       text += fmt::format(
         " Holder {} ({}) has applied {} of {}.", id, to_string(r.find(id)->task),
-        to_string(facts.applied), to_string(facts.received));
+        to_string(info.applied), to_string(info.received));
     }
     violations.push_back(std::move(text));
     return;
@@ -480,10 +482,10 @@ void group_world::check_writes() {
     violations.push_back(std::to_string(lost) + " acknowledged writes are lost");
 }
 
-sql_supervisor::answer group_world::ask(sql_group_change x, duration at_most) {
+sql::supervisor::answer group_world::ask(group_change x, duration at_most) {
   answers_.clear();
   x.ticket = 7;
-  tell(0, [&](sql_supervisor& y) { return y.ask(x, now_); });
+  tell(0, [&](sql::supervisor& y) { return y.ask(x, now_); });
   for (const auto end = now_ + at_most; now_ < end; step())
     for (const auto& answer : answers_)
       if (answer.ticket == x.ticket)

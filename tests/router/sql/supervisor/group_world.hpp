@@ -16,6 +16,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 class group_world {
 public:
   group_world(
@@ -35,36 +37,36 @@ public:
   void crash(sql_server_id id);
   void start(sql_server_id id);
   [[nodiscard]] modelled_server& server(sql_server_id id) { return servers_.at(id - 1); }
-  [[nodiscard]] const sql_record& record() const { return stored_.record; }
-  [[nodiscard]] sql_supervisor::answer ask(sql_group_change x, duration at_most);
+  [[nodiscard]] const sql::record& record() const { return stored_.record; }
+  [[nodiscard]] sql::supervisor::answer ask(group_change x, duration at_most);
 
   /// A supervisor of a release writes the record, without the fields that it does not know.
   void visit_of_release();
 
   /// The catalog is set back, and new supervisors begin. Only with `is_marked` does the record
   /// show that it is from another cluster.
-  void set_back(sql_record to, bool is_marked);
+  void set_back(sql::record to, bool is_marked);
 
   /// The server that was opened last.
   [[nodiscard]] sql_server_id last_master() const { return last_master_; }
 
   /// What the first supervisor says.
-  [[nodiscard]] std::optional<sql_commit_wait> commit_wait() const {
+  [[nodiscard]] std::optional<sql::commit_wait> commit_wait() const {
     return nodes_[0].core->commit_wait(now_);
   }
 
-  [[nodiscard]] std::vector<sql_outage> outages() const {
+  [[nodiscard]] std::vector<outage> outages() const {
     return nodes_[0].core->outages(now_);
   }
   [[nodiscard]] std::string remedy(sql_server_id id) const {
-    return nodes_[0].core->view(id, now_).trouble;
+    return nodes_[0].core->view(id, now_).failure;
   }
 
   /// Lets something happen while the world runs.
   void after(duration delay, std::function<void()> what);
 
   bool has_clients = true;
-  sql_server_ids stopped; ///< By an operator, so their nodes do not start them.
+  server_ids stopped; ///< By an operator, so their nodes do not start them.
 
   /// What must never happen, and has.
   std::vector<std::string> violations;
@@ -77,7 +79,7 @@ public:
   void check_slaves();
 
 private:
-  using output = sql_supervisor::output;
+  using output = sql::supervisor::output;
 
   struct control_channel {
     std::uint64_t number = 0; // 0: not connected.
@@ -85,7 +87,7 @@ private:
   };
 
   struct supervising_node {
-    std::optional<sql_supervisor> core;
+    std::optional<sql::supervisor> core;
     std::map<sql_server_id, control_channel> channels;
     bool is_paused = false;
     std::vector<std::function<void()>> held{}; // Events for a paused node.
@@ -97,16 +99,17 @@ private:
   void step_clients();
   void step_node(std::size_t i);
   void fault();
-  void tell(std::size_t i, const std::function<output(sql_supervisor&)>& event);
+  void tell(std::size_t i, const std::function<output(sql::supervisor&)>& event);
   void perform(std::size_t i, output out);
-  void write(std::size_t i, const sql_supervisor::write& x);
-  void send(std::size_t i, const sql_order& x);
+  void write(std::size_t i, const sql::supervisor::write& x);
+  void send(std::size_t i, const server_command& x);
   void execute(
-    std::size_t i, const sql_order& x, std::uint64_t number, const sql_record& group);
+    std::size_t i, const server_command& x, std::uint64_t number,
+    const sql::record& group);
   void beat(std::size_t i, sql_server_id id, std::uint64_t number, std::size_t place);
-  void work(std::size_t i, const sql_job& x);
-  [[nodiscard]] error begin_job(const sql_job& x, const sql_record& group);
-  [[nodiscard]] error do_job(const sql_job& x, const sql_record& group);
+  void work(std::size_t i, const sql::job& x);
+  [[nodiscard]] error begin_job(const sql::job& x, const sql::record& group);
+  [[nodiscard]] error do_job(const sql::job& x, const sql::record& group);
   void lose(std::size_t i, sql_server_id id, bool is_refused);
   void lead(std::size_t i);
   [[nodiscard]] duration some(duration low, duration high) {
@@ -120,13 +123,13 @@ private:
   std::vector<modelled_server> servers_;
   std::array<supervising_node, 2> nodes_;
   std::size_t leader_ = 0; // It is the master of the catalog.
-  sql_stored_record stored_;
+  stored_record stored_;
   std::multimap<time_point, std::function<void()>> events_;
   std::uint64_t last_connection_ = 0;
   std::uint64_t last_write_ = 0;
   std::set<std::uint64_t> acknowledged_;
   std::map<std::uint64_t, sql_server_id> opened_; // By epoch.
-  std::vector<sql_supervisor::answer> answers_;
+  std::vector<sql::supervisor::answer> answers_;
 };
 
 } // namespace troupe::router

@@ -7,6 +7,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -47,8 +49,7 @@ TEST_CASE("sql supervisor: with manual rejoins, it keeps its data until it is to
   const auto had = world.server(1).log();
   world.run(15s);
   CHECK(world.server(1).log() == had);
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::rejoin, .server = 1}, 5s).trouble);
+  CHECK_FALSE(world.ask({.what = group_change::kind::rejoin, .server = 1}, 5s).failure);
   world.run(15s);
   CHECK(world.record().holders.contains(1));
   world.check_slaves();
@@ -63,7 +64,7 @@ TEST_CASE("sql supervisor: MySQL servers keep the writes that an operator has gi
   world.server(1).is_isolated = world.server(2).is_isolated = true;
   world.server(3).is_deaf = false;
   world.run(4s);
-  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
+  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).failure);
   world.server(1).is_isolated = world.server(2).is_isolated = false;
   world.run(20s);
   for (const auto id : {1U, 2U})
@@ -76,7 +77,7 @@ TEST_CASE("sql supervisor: a MySQL slave with a write of its own waits") {
   world.server(2).write_at_slave(0);
   world.run(3s);
   CHECK(world.record().find(2)->task == sql_task::ask_copy);
-  CHECK(world.record().holders == sql_server_ids{3});
+  CHECK(world.record().holders == server_ids{3});
 }
 
 TEST_CASE("sql supervisor: an operator chooses between holders with different writes") {
@@ -88,8 +89,8 @@ TEST_CASE("sql supervisor: an operator chooses between holders with different wr
   world.stopped = {1};
   world.crash(1);
   world.run(3s);
-  CHECK(world.record().trouble.starts_with("each server lacks writes"));
-  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
+  CHECK(world.record().failure.starts_with("each server lacks writes"));
+  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).failure);
   CHECK(world.record().master == 3);
   world.check_writes();
   check(world);
@@ -101,13 +102,12 @@ TEST_CASE("sql supervisor: a MySQL server is no holder while a copy erases its d
   world.server(2).write_at_slave(0);
   world.run(2s);
   REQUIRE(world.record().holders.contains(2));
-  CHECK(sentence_of(world.ask({}, 5s).trouble).starts_with("no slave is ready"));
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::rejoin, .server = 2}, 5s).trouble);
+  CHECK(sentence_of(world.ask({}, 5s).failure).starts_with("no slave is ready"));
+  CHECK_FALSE(world.ask({.what = group_change::kind::rejoin, .server = 2}, 5s).failure);
   for (auto left = 300; left > 0 && !world.server(2).log().empty(); --left)
     world.run(10ms);
   REQUIRE(world.server(2).log().empty());
-  CHECK(world.record().holders == sql_server_ids{1});
+  CHECK(world.record().holders == server_ids{1});
   world.crash(1);
   CHECK(world.recover(60s));
   check(world);
@@ -128,7 +128,7 @@ TEST_CASE("sql supervisor: a MySQL server gives one copy at a time") {
     });
   for (const auto id : {2U, 3U})
     CHECK_FALSE(
-      world.ask({.what = sql_group_change::kind::rejoin, .server = id}, 5s).trouble);
+      world.ask({.what = group_change::kind::rejoin, .server = id}, 5s).failure);
   CHECK(world.recover(30s));
   CHECK(most == 1);
   check(world);
@@ -137,12 +137,11 @@ TEST_CASE("sql supervisor: a MySQL server gives one copy at a time") {
 TEST_CASE("sql supervisor: a server of the other dialect is refused by name") {
   auto world = group_world{1, 2, sql_dialect::mysql};
   world.run(5s);
-  const auto added = sql_member{.id = 3, .address = address_of(3)};
-  const auto answer
-    = world.ask({.what = sql_group_change::kind::add, .member = added}, 5s);
+  const auto added = sql::member{.id = 3, .address = address_of(3)};
+  const auto answer = world.ask({.what = group_change::kind::add, .member = added}, 5s);
   CHECK(
-    sentence_of(answer.trouble).starts_with("10.0.0.3:3306 is MariaDB, but the group"));
-  CHECK(world.ask(own_domain, 5s).trouble == ec::wrong_state);
+    sentence_of(answer.failure).starts_with("10.0.0.3:3306 is MariaDB, but the group"));
+  CHECK(world.ask(own_domain, 5s).failure == ec::wrong_state);
 }
 
 } // namespace

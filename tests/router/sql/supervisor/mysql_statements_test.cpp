@@ -15,6 +15,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
@@ -49,8 +51,8 @@ struct recorded_check {
     REQUIRE_FALSE(variables.empty());
   }
 
-  [[nodiscard]] sql_member_facts facts() const {
-    return read_facts(sql_dialect::mysql, variables, replica);
+  [[nodiscard]] member_info info() const {
+    return read_info(sql_dialect::mysql, variables, replica);
   }
 
   sql_row variables;
@@ -62,76 +64,77 @@ TEST_CASE("mysql facts: the recorded answers are those to the present query") {
   const auto row = recorded_check{"fresh"}.variables;
   for (const auto& column : row)
     CHECK(query.find(" " + column.first + ",") != std::string::npos);
-  CHECK(recorded_check{"fresh"}.facts().globals.contains("transaction_isolation"));
+  CHECK(recorded_check{"fresh"}.info().globals.contains("transaction_isolation"));
 }
 
 TEST_CASE("mysql facts: a server starts closed, and follows nobody") {
-  const auto facts = recorded_check{"fresh"}.facts();
-  CHECK(facts.is_read_only);
-  CHECK(facts.conforms);
-  CHECK_FALSE(facts.waits_for_slaves);
-  CHECK_FALSE(facts.master);
-  CHECK(facts.received.empty());
+  const auto info = recorded_check{"fresh"}.info();
+  CHECK(info.is_read_only);
+  CHECK(info.conforms);
+  CHECK_FALSE(info.waits_for_slaves);
+  CHECK_FALSE(info.master);
+  CHECK(info.received.empty());
 }
 
 TEST_CASE("mysql facts: a slave says where it is") {
-  const auto facts = recorded_check{"slave"}.facts();
-  CHECK(facts.master == actors::address{"127.0.0.1", 31971});
-  CHECK((facts.receives && facts.is_connected && facts.applies && facts.confirms));
-  CHECK(to_string(facts.received).ends_with(":1-11"));
-  CHECK(facts.read_up_to.file == "binlog.000001");
-  CHECK(facts.read_up_to.offset > 0);
-  CHECK(facts.lag == 0s);
-  CHECK(facts.obstacle == sql_obstacle::none);
-  CHECK(facts.conforms);
-  CHECK_FALSE(recorded_check{"half_open"}.facts().conforms);
+  const auto info = recorded_check{"slave"}.info();
+  CHECK(info.master == actors::address{"127.0.0.1", 31971});
+  CHECK((info.receives && info.is_connected && info.applies && info.confirms));
+  CHECK(to_string(info.received).ends_with(":1-11"));
+  CHECK(info.read_up_to.file == "binlog.000001");
+  CHECK(info.read_up_to.offset > 0);
+  CHECK(info.lag == 0s);
+  CHECK(info.obstacle == sql::obstacle::none);
+  CHECK(info.conforms);
+  CHECK_FALSE(recorded_check{"half_open"}.info().conforms);
 }
 
 TEST_CASE("mysql facts: a master has the commits that wait for a slave") {
   const auto check = recorded_check{"waiting"};
   CHECK(check.variables.at("executed").ends_with(":1-11"));
-  CHECK(to_string(check.facts().applied).ends_with(":1-12"));
-  CHECK(check.facts().waiting_commits == 1);
-  CHECK(check.facts().confirmed_commits == 11);
+  CHECK(to_string(check.info().applied).ends_with(":1-12"));
+  CHECK(check.info().waiting_commits == 1);
+  CHECK(check.info().confirmed_commits == 11);
 }
 
 TEST_CASE("mysql facts: a slave does not have what it is applying") {
   auto check = recorded_check{"slave"};
   check.variables["owned"] = recorded_check{"waiting"}.variables.at("owned");
-  CHECK(to_string(check.facts().applied).ends_with(":1-11"));
+  CHECK(to_string(check.info().applied).ends_with(":1-11"));
 }
 
 TEST_CASE("mysql facts: the obstacles of a slave differ") {
-  CHECK(recorded_check{"purged"}.facts().obstacle == sql_obstacle::purged);
-  CHECK(recorded_check{"ahead"}.facts().obstacle == sql_obstacle::diverged);
-  const auto broken = recorded_check{"broken"}.facts();
-  CHECK(broken.obstacle == sql_obstacle::broken);
-  CHECK(broken.trouble.find("Duplicate entry") != std::string::npos);
-  CHECK_FALSE(recorded_check{"waiting"}.facts().applied.covers(broken.applied));
+  CHECK(recorded_check{"purged"}.info().obstacle == sql::obstacle::purged);
+  CHECK(recorded_check{"ahead"}.info().obstacle == sql::obstacle::diverged);
+  const auto broken = recorded_check{"broken"}.info();
+  CHECK(broken.obstacle == sql::obstacle::broken);
+  CHECK(broken.failure.find("Duplicate entry") != std::string::npos);
+  CHECK_FALSE(recorded_check{"waiting"}.info().applied.covers(broken.applied));
 }
 
 TEST_CASE("mysql facts: a crash within a transaction leaves the complete ones") {
-  const auto before = recorded_check{"restarted"}.facts();
-  const auto after = recorded_check{"interrupted"}.facts();
+  const auto before = recorded_check{"restarted"}.info();
+  const auto after = recorded_check{"interrupted"}.info();
   CHECK_FALSE(before.applied.covers(before.received));
   CHECK(after.applied == before.received);
   CHECK(after.received == before.received);
-  CHECK(after.obstacle == sql_obstacle::none);
+  CHECK(after.obstacle == sql::obstacle::none);
 }
 
 TEST_CASE("mysql facts: a slave that replays its relay log is not ready") {
   auto check = recorded_check{"slave"};
   check.variables["id"] = recorded_check{"interrupted"}.variables.at("id");
-  CHECK_FALSE(check.facts().applies);
+  CHECK_FALSE(check.info().applies);
 }
 
 // -- orders
 
-sql_record mysql_group() {
-  auto result = sql_record{.epoch = 3, .master = 1, .runs_events = true, .domain = 1002};
+sql::record mysql_group() {
+  auto result = sql::record{.epoch = 3, .master = 1, .runs_events = true, .domain = 1002};
   result.dialect = sql_dialect::mysql;
   for (const auto id : {1U, 2U, 3U}) {
-    auto member = sql_member{.id = id, .address = {"10.0.0." + std::to_string(id), 3306}};
+    auto member
+      = sql::member{.id = id, .address = {"10.0.0." + std::to_string(id), 3306}};
     member.process.command = {"/usr/sbin/mysqld"};
     member.process.dialect = sql_dialect::mysql;
     member.process.options = "/etc/my.cnf";
@@ -140,7 +143,7 @@ sql_record mysql_group() {
   return result;
 }
 
-sql_script mysql_script(const sql_order& x, const std::string& password = "it's") {
+sql_script mysql_script(const server_command& x, const std::string& password = "it's") {
   const auto group = mysql_group();
   return script_of(x, {&group, "troupe", password, 3s});
 }
@@ -159,7 +162,7 @@ void check_order(const sql_script& x, const std::vector<std::string>& parts) {
 
 TEST_CASE("mysql orders: a new master waits for slaves before anybody can write") {
   const auto all
-    = mysql_script({.to = 2, .what = sql_order_kind::open, .slaves = {3}, .flag = true});
+    = mysql_script({.to = 2, .what = order_kind::open, .slaves = {3}, .flag = true});
   check_order(
     all,
     {"RESET REPLICA ALL", "rpl_semi_sync_source_enabled = 1", "super_read_only = 0",
@@ -171,28 +174,28 @@ TEST_CASE("mysql orders: a new master waits for slaves before anybody can write"
 TEST_CASE("mysql orders: clients are gone before their commits stop waiting") {
   check_order(
     mysql_script(
-      {.to = 1, .what = sql_order_kind::follow, .master = 2, .ends_clients = true}),
+      {.to = 1, .what = order_kind::follow, .master = 2, .ends_clients = true}),
     {"GLOBAL read_only = 1", "'KILL '", "rpl_semi_sync_source_enabled = 0",
      "super_read_only = 1", "server_id = 20003001", "rpl_semi_sync_replica_enabled = 0",
      R"(SOURCE_PASSWORD = 'it\'s')", "START REPLICA"});
   check_order(
-    mysql_script({.to = 1, .what = sql_order_kind::close, .ends_clients = true}),
+    mysql_script({.to = 1, .what = order_kind::close, .ends_clients = true}),
     {"lock_wait_timeout = 3", "super_read_only = 1", "event_scheduler = OFF", "'KILL '"});
 }
 
 TEST_CASE("mysql orders: a long password ends before the character that does not fit") {
   const auto start = std::string(31, 'x');
   check_order(
-    mysql_script({.to = 1, .what = sql_order_kind::follow, .master = 2}, start + "ö"),
+    mysql_script({.to = 1, .what = order_kind::follow, .master = 2}, start + "ö"),
     {"SOURCE_PASSWORD = '" + start + "',"});
   check_order(
-    mysql_script({.to = 2, .what = sql_order_kind::admit}, start + "ö"),
+    mysql_script({.to = 2, .what = order_kind::admit}, start + "ö"),
     {"BY '" + start + "' "});
 }
 
 TEST_CASE("mysql orders: only a slave is closed when its settings are corrected") {
   const auto last = [](sql_server_id id) {
-    return mysql_script({.to = id, .what = sql_order_kind::conform}).statements.back();
+    return mysql_script({.to = id, .what = order_kind::conform}).statements.back();
   };
   CHECK(last(1) == mysql_persisted_query());
   CHECK(last(2) == "SET GLOBAL super_read_only = 1");
@@ -202,7 +205,7 @@ TEST_CASE("mysql orders: only a slave is closed when its settings are corrected"
 
 TEST_CASE("mysql record: it has a state that releases refuse") {
   auto group = mysql_group();
-  group.what = sql_record::state::switching;
+  group.what = sql::record::state::switching;
   group.members[1].was_master = true;
   const auto bytes = encode(group);
   auto stored = sql::v1::GroupRecord{};
@@ -234,21 +237,17 @@ TEST_CASE("mysql newcomers: the first server says the dialect") {
 TEST_CASE("mysql options: they are where the server reads them last") {
   auto x = mysql_group().members[0].process;
   CHECK(
-    *options_place_of(x)
-    == sql_options_place{"/etc/my.cnf.troupe", "/etc/my.cnf", "mysqld"});
+    *options_place_of(x) == options_place{"/etc/my.cnf.troupe", "/etc/my.cnf", "mysqld"});
   x.options = "/etc/mysql/mysql.conf.d/";
-  CHECK(
-    *options_place_of(x) == sql_options_place{x.options + "z0-troupe.cnf", "", "mysqld"});
+  CHECK(*options_place_of(x) == options_place{x.options + "z0-troupe.cnf", "", "mysqld"});
   x.command.emplace_back("--defaults-group-suffix=@b");
   CHECK(
-    *options_place_of(x)
-    == sql_options_place{x.options + "z1-troupe@b.cnf", "", "mysqld@b"});
+    *options_place_of(x) == options_place{x.options + "z1-troupe@b.cnf", "", "mysqld@b"});
   x.options.clear();
   CHECK(options_place_of(x) == ec::wrong_state);
   x.command.emplace_back("--defaults-file=/x/my.cnf");
   CHECK(
-    *options_place_of(x)
-    == sql_options_place{"/x/my.cnf@b.troupe", "/x/my.cnf", "mysqld@b"});
+    *options_place_of(x) == options_place{"/x/my.cnf@b.troupe", "/x/my.cnf", "mysqld@b"});
 }
 
 } // namespace

@@ -7,6 +7,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 sql_newcomer
@@ -19,7 +21,7 @@ newcomer(const std::string& node, const std::string& host, std::uint16_t port) {
 
 std::string refusal_of(const std::vector<sql_newcomer>& all) {
   const auto shop
-    = sql_record{.master = 1, .members = {newcomer("n1", "a", 3307).member}};
+    = sql::record{.master = 1, .members = {newcomer("n1", "a", 3307).member}};
   return sentence_of(check_newcomers(all, {{"shop", shop}}));
 }
 
@@ -35,11 +37,11 @@ TEST_CASE("sql newcomers: the first server must not be behind another one") {
   auto stale = newcomer("n2", "b", 3308);
   auto last = newcomer("n3", "c", 3308);
   stale.databases_at_risk = last.databases_at_risk = "";
-  stale.position = sql_position{"7-1-120"};
-  last.position = sql_position{"7-2-285"};
+  stale.position = sql::position{"7-1-120"};
+  last.position = sql::position{"7-2-285"};
   CHECK(refusal_of({stale, last}).starts_with("n3 is ahead of n2"));
   CHECK(refusal_of({last, stale}).empty());
-  last.position = sql_position{"8-2-285"}; // Of another group.
+  last.position = sql::position{"8-2-285"}; // Of another group.
   CHECK(refusal_of({stale, last}).empty());
 }
 

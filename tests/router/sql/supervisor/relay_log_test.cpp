@@ -7,6 +7,8 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 constexpr auto in_transaction = 0;
@@ -48,10 +50,10 @@ const auto start = "\xfe"
 
 std::optional<sql_relay_part>
 unapplied(const std::vector<std::string>& files, const std::string& applied) {
-  auto all = std::vector<sql_relay_file>{};
+  auto all = std::vector<relay_file>{};
   for (const auto& x : files)
     all.push_back({"relay." + std::to_string(all.size() + 1), x});
-  const auto found = find_unapplied(all, sql_position{applied});
+  const auto found = find_unapplied(all, sql::position{applied});
   REQUIRE(found);
   return *found;
 }
@@ -63,14 +65,14 @@ TEST_CASE("sql relay log: what the server has applied is left out") {
   CHECK(
     unapplied({second}, "0-7-4")
     == sql_relay_part{
-      {"relay.1", first.size()}, {"relay.1", second.size()}, sql_position{"0-7-5"}});
+      {"relay.1", first.size()}, {"relay.1", second.size()}, sql::position{"0-7-5"}});
 }
 
 TEST_CASE("sql relay log: a transaction that a crash has interrupted is left out") {
   const auto whole = start + gtid(5, in_transaction) + rows + commit;
   const auto next = gtid(6, in_transaction) + rows + commit;
   const auto wanted = sql_relay_part{
-    {"relay.1", start.size()}, {"relay.1", whole.size()}, sql_position{"0-7-5"}};
+    {"relay.1", start.size()}, {"relay.1", whole.size()}, sql::position{"0-7-5"}};
   for (auto size = std::size_t{0}; size < next.size(); ++size)
     CHECK(unapplied({whole + next.substr(0, size), start}, "0-7-4") == wanted);
 }
@@ -81,7 +83,7 @@ TEST_CASE("sql relay log: a transaction may continue in the next file") {
   CHECK(
     unapplied({first, second}, "")
     == sql_relay_part{
-      {"relay.1", start.size()}, {"relay.2", second.size()}, sql_position{"0-7-5"}});
+      {"relay.1", start.size()}, {"relay.2", second.size()}, sql::position{"0-7-5"}});
 }
 
 TEST_CASE("sql relay log: transactions end in several ways") {

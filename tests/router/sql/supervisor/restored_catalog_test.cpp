@@ -8,10 +8,12 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
-using state = sql_record::state;
+using state = sql::record::state;
 
 TEST_CASE("sql supervisor: no acknowledged write is lost when the catalog is set back") {
   const auto dialect = each_dialect();
@@ -36,7 +38,7 @@ TEST_CASE("sql supervisor: no acknowledged write is lost when the catalog is set
       CHECK(
         std::ranges::count_if(
           backup.members,
-          [&](const sql_member& x) { return world.server(x.id).master() == 0; })
+          [&](const sql::member& x) { return world.server(x.id).master() == 0; })
         != 1);
       (void)world.ask({.server = world.last_master(), .accepts_loss = true}, 0s);
       world.run(3s);
@@ -51,7 +53,7 @@ TEST_CASE_FIXTURE(
   three_servers,
   "sql supervisor: an older record neither closes nor erases the present master") {
   auto backup = world.record();
-  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
+  CHECK_FALSE(world.ask({.server = 3}, 10s).failure);
   for (const auto task : {sql_task::none, sql_task::restart, sql_task::copy})
     for (const auto is_marked : {false, true}) {
       world.run(2s);
@@ -81,7 +83,7 @@ TEST_CASE(
   world.set_back(backup, true);
   world.run(5s);
   CHECK(
-    world.record().trouble.find("10.0.0.1:3306 does not answer") != std::string::npos);
+    world.record().failure.find("10.0.0.1:3306 does not answer") != std::string::npos);
   CHECK(world.recover(30s));
   check(world);
   world.crash(1);
@@ -99,14 +101,13 @@ TEST_CASE_FIXTURE(
   auto added = backup.members.back();
   backup.members.pop_back();
   backup.holders = {2};
-  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
+  CHECK_FALSE(world.ask({.server = 3}, 10s).failure);
   world.run(3s);
   world.set_back(backup, true);
   world.run(5s);
-  CHECK(world.record().trouble.find("follows 10.0.0.3:3306") != std::string::npos);
+  CHECK(world.record().failure.find("follows 10.0.0.3:3306") != std::string::npos);
   added.task = sql_task::ask_copy;
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::add, .member = added}, 5s).trouble);
+  CHECK_FALSE(world.ask({.what = group_change::kind::add, .member = added}, 5s).failure);
   world.run(2s);
   CHECK(world.record().master == 3);
   world.check_writes();

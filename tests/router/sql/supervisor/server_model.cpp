@@ -11,6 +11,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 namespace {
 
 // Transactions that a slave receives or applies at once.
@@ -23,7 +25,7 @@ constexpr auto waiting_max = std::size_t{4};
 // InnoDB answers from a cache unless nobody has asked for this long.
 constexpr auto count_cache_time = std::chrono::milliseconds{100};
 
-sql_position gtid_set_of(const modelled_server::writes& log) {
+sql::position gtid_set_of(const modelled_server::writes& log) {
   auto text = std::string{};
   for (auto at = log.begin(); at != log.end();) {
     auto last = std::adjacent_find(at, log.end(), [](const auto& x, const auto& y) {
@@ -34,10 +36,10 @@ sql_position gtid_set_of(const modelled_server::writes& log) {
       "{:08x}-0000-0000-0000-000000000000:{}-{},", at->uuid, at->number, last->number);
     at = last + 1;
   }
-  return sql_position{text};
+  return sql::position{text};
 }
 
-sql_position position_of(const modelled_server::writes& log) {
+sql::position position_of(const modelled_server::writes& log) {
   auto last = std::map<std::uint32_t, std::pair<sql_server_id, std::size_t>>{};
   for (auto at = log.begin(); at != log.end();) {
     const auto end = std::find_if(
@@ -47,9 +49,9 @@ sql_position position_of(const modelled_server::writes& log) {
     count += static_cast<std::size_t>(end - at);
     at = end;
   }
-  auto result = sql_position{};
+  auto result = sql::position{};
   for (const auto& [domain, x] : last)
-    result.add(sql_position{fmt::format("{}-{}-{}", domain, x.first, x.second)});
+    result.add(sql::position{fmt::format("{}-{}-{}", domain, x.first, x.second)});
   return result;
 }
 
@@ -94,7 +96,7 @@ void modelled_server::end_clients() {
 
 // -- orders
 
-void modelled_server::become_master(const sql_order& x) {
+void modelled_server::become_master(const server_command& x) {
   stop_threads();
   relay_.clear();
   master_ = 0;
@@ -107,8 +109,8 @@ void modelled_server::become_master(const sql_order& x) {
     commit(log_.size());
 }
 
-bool modelled_server::execute(const sql_order& x, const sql_record& group) {
-  using enum sql_order_kind;
+bool modelled_server::execute(const server_command& x, const sql::record& group) {
+  using enum order_kind;
   if (x.what == open || x.what == follow || x.what == take_domain)
     server_id_ = server_id_of(group.domain, id_, group.epoch);
   if (x.what == follow || x.what == go_alone)
@@ -183,12 +185,12 @@ bool modelled_server::execute(const sql_order& x, const sql_record& group) {
   return false;
 }
 
-sql_member_facts modelled_server::facts(time_point now) {
+member_info modelled_server::info(time_point now) {
   if (now - std::exchange(counted_at_, now) >= count_cache_time)
     counted_transactions_ = transactions;
   auto all = log_;
   all.insert(all.end(), relay_.begin(), relay_.end());
-  auto result = sql_member_facts{};
+  auto result = member_info{};
   result.is_read_only = is_read_only_;
   result.waits_for_slaves = waits_;
   result.confirms = confirms_;
@@ -215,7 +217,7 @@ sql_member_facts modelled_server::facts(time_point now) {
   result.confirming_slaves = confirming_slaves + strangers;
   result.unconfirmed_commits = unconfirmed_;
   result.has_given_up = has_given_up_;
-  result.obstacle = has_diverged_ ? sql_obstacle::diverged : sql_obstacle::none;
+  result.obstacle = has_diverged_ ? sql::obstacle::diverged : sql::obstacle::none;
   return result;
 }
 

@@ -14,6 +14,8 @@
 
 namespace troupe::router {
 
+using namespace troupe::sql;
+
 /// A transaction. In MariaDB, its number is its place among those of its domain.
 struct modelled_write {
   sql_server_id server = 0; ///< Where it was made.
@@ -52,8 +54,8 @@ public:
   }
 
   // -- orders. False: it refuses.
-  [[nodiscard]] bool execute(const sql_order& x, const sql_record& group);
-  [[nodiscard]] sql_member_facts facts(time_point now);
+  [[nodiscard]] bool execute(const server_command& x, const sql::record& group);
+  [[nodiscard]] member_info info(time_point now);
   std::uint64_t controller = 0; ///< The connection that may send orders.
 
   // -- jobs
@@ -105,7 +107,7 @@ public:
 private:
   void commit(std::size_t count);
   bool append(std::uint64_t id);
-  void become_master(const sql_order& x);
+  void become_master(const server_command& x);
   void end_clients();
   void stop_threads();
   [[nodiscard]] bool connect_to(const modelled_server& master);
@@ -135,7 +137,7 @@ private:
   std::size_t to_confirm_ = 0; // What has arrived on the present connection ends here.
   std::uint64_t counted_transactions_ = 0;
   time_point counted_at_{};
-  sql_server_ids slaves_; // That may connect.
+  server_ids slaves_; // That may connect.
 };
 
 /// Where the others reach a modelled server.

@@ -11,19 +11,21 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
 
-sql_record three_members() {
-  auto result = sql_record{};
+sql::record three_members() {
+  auto result = sql::record{};
   result.epoch = 3;
   result.master = 1;
   result.checks_hosts = result.runs_events = true;
   result.holders = {2, 3};
-  result.newest = sql_position{"0-1-17"};
+  result.newest = sql::position{"0-1-17"};
   for (const auto id : {1U, 2U, 3U}) {
-    auto member = sql_member{};
+    auto member = sql::member{};
     member.id = id;
     member.address = {"10.0.0." + std::to_string(id), 3306};
     member.process.command = {"/usr/sbin/mariadbd"};
@@ -33,7 +35,7 @@ sql_record three_members() {
   return result;
 }
 
-sql_script script(const sql_order& x) {
+sql_script script(const server_command& x) {
   const auto group = three_members();
   return script_of(x, {&group, "troupe", "it's", 3s});
 }
@@ -47,37 +49,35 @@ std::size_t place_of(const std::vector<std::string>& all, const std::string& wan
 
 TEST_CASE("sql orders: a new master waits for slaves before it accepts writes") {
   const auto all
-    = script({.to = 2, .what = sql_order_kind::open, .slaves = {3}, .flag = true})
-        .statements;
+    = script({.to = 2, .what = order_kind::open, .slaves = {3}, .flag = true}).statements;
   const auto opened = place_of(all, "SET GLOBAL read_only = 0");
   CHECK(place_of(all, "SET GLOBAL rpl_semi_sync_master_enabled = 1") < opened);
   CHECK(place_of(all, "KILL USER 'troupe_1'@'%'") < opened);
-  CHECK(place_of(all, sql_take_events()) < opened);
+  CHECK(place_of(all, take_events()) < opened);
   CHECK(place_of(all, "SET GLOBAL event_scheduler = ON") == opened + 1);
   CHECK(opened + 2 == all.size());
 }
 
 TEST_CASE("sql orders: copies of a new master begin where it is") {
-  const auto all = script({.to = 2, .what = sql_order_kind::open}).statements;
+  const auto all = script({.to = 2, .what = order_kind::open}).statements;
   const auto position = place_of(all, "SET GLOBAL gtid_slave_pos = ");
   CHECK(place_of(all, "STOP SLAVE") < position);
   CHECK(position < place_of(all, "SET GLOBAL read_only = 0"));
 }
 
 TEST_CASE("sql orders: a slave that is not admitted must be gone, not only locked") {
-  const auto all = script({.to = 1, .what = sql_order_kind::admit, .slaves = {2}});
+  const auto all = script({.to = 1, .what = order_kind::admit, .slaves = {2}});
   CHECK(all.until_zero.find("('troupe_3')") != std::string::npos);
 }
 
 TEST_CASE("sql orders: a former master gets its own transactions back") {
-  const auto all
-    = script({.to = 1, .what = sql_order_kind::follow, .master = 2}).statements;
+  const auto all = script({.to = 1, .what = order_kind::follow, .master = 2}).statements;
   CHECK(place_of(all, "SET GLOBAL server_id = 30001") < place_of(all, "START SLAVE"));
 }
 
 TEST_CASE("sql orders: clients are gone before their commits stop waiting") {
   const auto all
-    = script({.to = 1, .what = sql_order_kind::follow, .master = 2, .ends_clients = true})
+    = script({.to = 1, .what = order_kind::follow, .master = 2, .ends_clients = true})
         .statements;
   const auto ended = place_of(all, sql_end_clients());
   CHECK(place_of(all, "SET GLOBAL read_only = 1") < ended);
@@ -86,7 +86,7 @@ TEST_CASE("sql orders: clients are gone before their commits stop waiting") {
 
 TEST_CASE("sql orders: an acknowledgement asks for the binlog from its place on") {
   const auto all = script(
-    {.to = 1, .what = sql_order_kind::acknowledge, .up_to = {"bin.000002", 0x1'02f3}});
+    {.to = 1, .what = order_kind::acknowledge, .up_to = {"bin.000002", 0x1'02f3}});
   CHECK(all.last_command == std::string{"\x12\xf3\2\1\0\1\0\0\0\0\0bin.000002", 21});
 }
 
@@ -128,28 +128,28 @@ sql_row slave_row(const std::string& io_number, const std::string& io_error) {
 }
 
 TEST_CASE("sql facts: what a slave has received includes what it has applied") {
-  const auto facts = read_facts(
+  const auto info = read_info(
     sql_dialect::mariadb, {{"read_only", "1"}, {"binlog_position", "0-1-12"}},
     slave_row("0", ""));
-  CHECK(facts.received == sql_position{"0-1-12"});
-  CHECK(facts.master == actors::address{"10.0.0.1", 3306});
-  CHECK(facts.obstacle == sql_obstacle::none);
+  CHECK(info.received == sql::position{"0-1-12"});
+  CHECK(info.master == actors::address{"10.0.0.1", 3306});
+  CHECK(info.obstacle == sql::obstacle::none);
 }
 
 TEST_CASE("sql facts: deleted binlogs differ from writes that only the slave has") {
-  const auto purged = read_facts(
+  const auto purged = read_info(
     sql_dialect::mariadb, {},
     slave_row(
       "1236", "Could not find GTID state requested by slave in any binlog files. "
               "Probably the slave state is too old and required binlog files have been "
               "purged."));
-  CHECK(purged.obstacle == sql_obstacle::purged);
-  const auto diverged = read_facts(
+  CHECK(purged.obstacle == sql::obstacle::purged);
+  const auto diverged = read_info(
     sql_dialect::mariadb, {},
     slave_row(
       "1236", "Error: connecting slave requested to start from GTID 0-1-9, which is "
               "not in the master's binlog"));
-  CHECK(diverged.obstacle == sql_obstacle::diverged);
+  CHECK(diverged.obstacle == sql::obstacle::diverged);
 }
 
 TEST_CASE("sql facts: a slave that replays its relay log does not tell all it has") {
@@ -159,22 +159,22 @@ TEST_CASE("sql facts: a slave that replays its relay log does not tell all it ha
       {"Slave_SQL_Running", "Yes"},
       {"Using_Gtid", with_gtids}};
   };
-  CHECK(read_facts(sql_dialect::mariadb, {}, slave("Slave_Pos")).applies);
-  CHECK_FALSE(read_facts(sql_dialect::mariadb, {}, slave("No")).applies);
+  CHECK(read_info(sql_dialect::mariadb, {}, slave("Slave_Pos")).applies);
+  CHECK_FALSE(read_info(sql_dialect::mariadb, {}, slave("No")).applies);
 }
 
 TEST_CASE(
   "sql preconditions: a check finds each wrong one, and an order sets what it can") {
-  const auto facts = read_facts(
+  const auto info = read_info(
     sql_dialect::mariadb,
     {{"sync_binlog", "0"}, {"gtid_strict_mode", "ON"}, {"replicate_do_db", ""}},
     {{"Replicate_Do_DB", "b"}}, {{"Binlog_Do_DB", "a"}});
   CHECK(
-    to_string(facts.wrong_settings)
+    to_string(info.wrong_settings)
     == "binlog_do_db = a (needs none), sync_binlog = 0 (needs 1), replicate_do_db = b (needs none)");
-  CHECK_FALSE(facts.conforms);
+  CHECK_FALSE(info.conforms);
   CHECK(
-    script({.what = sql_order_kind::conform, .wrong_settings = facts.wrong_settings})
+    script({.what = order_kind::conform, .wrong_settings = info.wrong_settings})
       .statements
     == std::vector<std::string>{"SET GLOBAL sync_binlog = 1"});
 }
@@ -196,7 +196,7 @@ TEST_CASE("sql record: the catalog gives back what was stored") {
   group.domain = 1007;
   group.cluster = "own";
   group.is_outdated = true;
-  group.what = sql_record::state::switching; // An outdated record never serves.
+  group.what = sql::record::state::switching; // An outdated record never serves.
   const auto read = decode_sql_record(encode(group));
   REQUIRE(read);
   CHECK(*read == group);
@@ -205,13 +205,13 @@ TEST_CASE("sql record: the catalog gives back what was stored") {
 TEST_CASE("sql options: they are where the server reads them last") {
   CHECK(
     *options_place_of({.command = {"/usr/sbin/mariadbd"}})
-    == sql_options_place{"/etc/mysql/mariadb.conf.d/90-troupe.cnf", "", "mariadbd"});
+    == options_place{"/etc/mysql/mariadb.conf.d/90-troupe.cnf", "", "mariadbd"});
   CHECK(
     *options_place_of({.command = {"mariadbd", "--defaults-group-suffix=.b"}})
-    == sql_options_place{"/etc/mysql/mariadb.conf.d/91-troupe.b.cnf", "", "mariadbd.b"});
+    == options_place{"/etc/mysql/mariadb.conf.d/91-troupe.b.cnf", "", "mariadbd.b"});
   const auto own
     = options_place_of({.command = {"mariadbd", "--defaults-file=/x/my.cnf"}});
-  CHECK(*own == sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"});
+  CHECK(*own == options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"});
   const auto once = with_include("[mariadbd]", *own);
   CHECK(once == "[mariadbd]\n!include /x/my.cnf.troupe\n");
   CHECK(with_include(once, *own) == once);
@@ -233,7 +233,7 @@ TEST_CASE("sql options: the file of a server with a suffix sorts after the plain
 }
 
 TEST_CASE("sql options: an include that is commented out does not count") {
-  const auto place = sql_options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"};
+  const auto place = options_place{"/x/my.cnf.troupe", "/x/my.cnf", "mariadbd"};
   const auto line = std::string{"!include /x/my.cnf.troupe\n"};
   const auto comment = "# " + line;
   CHECK(with_include(comment, place) == comment + line);

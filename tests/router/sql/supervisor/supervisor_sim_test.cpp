@@ -9,10 +9,12 @@
 #include <doctest/doctest.h>
 
 namespace troupe::router {
+using namespace troupe::sql;
+
 namespace {
 
 using namespace std::chrono_literals;
-using state = sql_record::state;
+using state = sql::record::state;
 
 TEST_CASE("sql supervisor: no acknowledged write is lost, whatever fails") {
   const auto dialect = each_dialect();
@@ -32,7 +34,7 @@ TEST_CASE("sql supervisor: no acknowledged write is lost, whatever fails") {
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: both slaves can replace the master") {
   CHECK(world.record().what == state::serving);
   CHECK(world.record().master == 1);
-  CHECK(world.record().holders == sql_server_ids{2, 3});
+  CHECK(world.record().holders == server_ids{2, 3});
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a dead master is replaced at once") {
@@ -52,11 +54,11 @@ TEST_CASE_FIXTURE(
   world.server(1).is_isolated = true;
   world.run(4s);
   CHECK(world.record().what == state::lost);
-  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0") != std::string::npos);
+  CHECK(world.record().failure.find("10.0.0.3:3306 has 0") != std::string::npos);
   const auto refused = world.ask({.server = 3}, 5s);
-  CHECK(refused.trouble == ec::wrong_state);
+  CHECK(refused.failure == ec::wrong_state);
   const auto accepted = world.ask({.server = 3, .accepts_loss = true}, 10s);
-  CHECK_FALSE(accepted.trouble);
+  CHECK_FALSE(accepted.failure);
   CHECK(world.record().master == 3);
 }
 
@@ -70,17 +72,17 @@ TEST_CASE_FIXTURE(
   world.server(3).is_isolated = false;
   world.run(5s);
   CHECK(world.record().what == state::lost);
-  CHECK(world.record().trouble.find("10.0.0.3:3306 has 0") != std::string::npos);
-  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).trouble);
+  CHECK(world.record().failure.find("10.0.0.3:3306 has 0") != std::string::npos);
+  CHECK_FALSE(world.ask({.server = 3, .accepts_loss = true}, 10s).failure);
   CHECK(world.record().master == 3);
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: an operator chooses the master") {
   const auto answer = world.ask({.server = 3}, 10s);
-  CHECK_FALSE(answer.trouble);
+  CHECK_FALSE(answer.failure);
   CHECK(answer.text == "10.0.0.3:3306 is the master");
   world.run(5s);
-  CHECK(world.record().holders == sql_server_ids{1, 2});
+  CHECK(world.record().holders == server_ids{1, 2});
   world.check_writes();
   check(world);
 }
@@ -100,7 +102,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a removed slave follows nobody") {
   for (const auto id : {2U, 3U}) {
     CHECK_FALSE(
-      world.ask({.what = sql_group_change::kind::remove, .server = id}, 5s).trouble);
+      world.ask({.what = group_change::kind::remove, .server = id}, 5s).failure);
     world.run(3s);
     CHECK(world.record().find(id) == nullptr);
     CHECK(world.server(id).master() == 0);
@@ -115,8 +117,7 @@ TEST_CASE("sql supervisor: a removed slave that does not answer is locked out") 
   auto world = group_world{1, 2, each_dialect()};
   world.run(10s);
   world.server(2).is_isolated = true;
-  CHECK_FALSE(
-    world.ask({.what = sql_group_change::kind::remove, .server = 2}, 5s).trouble);
+  CHECK_FALSE(world.ask({.what = group_change::kind::remove, .server = 2}, 5s).failure);
   world.run(20s);
   CHECK(world.record().find(2) == nullptr);
   CHECK_FALSE(world.server(1).admits(2));
@@ -141,9 +142,8 @@ TEST_CASE("sql supervisor: a first server that answers early opens after its res
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: a member is not added again") {
   auto again = *world.record().find(1);
   again.id = 4;
-  const auto answer
-    = world.ask({.what = sql_group_change::kind::add, .member = again}, 5s);
-  CHECK(answer.trouble == ec::already_exists);
+  const auto answer = world.ask({.what = group_change::kind::add, .member = again}, 5s);
+  CHECK(answer.failure == ec::already_exists);
   CHECK(world.record().members.size() == 3);
 }
 
@@ -201,7 +201,7 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: an ordinary switch is no outag
   auto count = std::size_t{0};
   for (auto at = duration{0}; at < 40s; at += 50ms)
     world.after(at, [&] { count += world.outages().size(); });
-  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
+  CHECK_FALSE(world.ask({.server = 3}, 10s).failure);
   world.run(15s);
   world.crash(3);
   world.run(25s);
@@ -224,7 +224,7 @@ TEST_CASE("sql supervisor: a master goes on without slaves after a while") {
   world.server(2).is_isolated = false;
   world.run(10s);
   CHECK_FALSE(world.record().is_alone);
-  CHECK(world.record().holders == sql_server_ids{2});
+  CHECK(world.record().holders == server_ids{2});
 }
 
 TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
@@ -235,7 +235,7 @@ TEST_CASE("sql supervisor: switchovers lose no commit of an administrator") {
     world.run(10s);
     for (auto i = 0; i < 5; ++i) {
       const auto former = world.record().master;
-      CHECK_FALSE(world.ask({}, 20s).trouble);
+      CHECK_FALSE(world.ask({}, 20s).failure);
       CHECK(world.record().master != former);
       world.run(10s);
       CHECK(world.record().find(former)->task == sql_task::none);
@@ -254,7 +254,7 @@ TEST_CASE("sql supervisor: writes go on when the only slave has returned") {
     if (crashes)
       world.crash(1);
     else
-      CHECK_FALSE(world.ask({}, 10s).trouble);
+      CHECK_FALSE(world.ask({}, 10s).failure);
     world.run(dialect == sql_dialect::mysql ? 8s : 5s); // It may need a copy.
     const auto before = world.acknowledged_count();
     world.run(1s);
@@ -273,7 +273,7 @@ TEST_CASE("sql supervisor: a slave that receives nothing counts as none") {
   world.server(2).is_deaf = true;
   world.run(5s);
   const auto wait = world.commit_wait();
-  CHECK(wait.value_or(sql_commit_wait{}).why.starts_with("no slave confirms them"));
+  CHECK(wait.value_or(sql::commit_wait{}).why.starts_with("no slave confirms them"));
   world.run(10s);
   CHECK(world.record().is_alone);
   CHECK_FALSE(world.commit_wait());
@@ -289,7 +289,7 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(world.commit_wait());
   world.server(1).is_locked = true;
   world.run(4s);
-  const auto wait = world.commit_wait().value_or(sql_commit_wait{});
+  const auto wait = world.commit_wait().value_or(sql::commit_wait{});
   CHECK(wait.time >= 2s);
   CHECK(wait.why.starts_with("a lock"));
   world.server(1).is_locked = false;
@@ -317,7 +317,7 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: a switch waits for a transacti
 TEST_CASE_FIXTURE(
   three_servers, "sql supervisor: a transaction cannot prevent a switch") {
   world.server(1).transactions = 1;
-  CHECK_FALSE(world.ask({.server = 3}, 6s).trouble);
+  CHECK_FALSE(world.ask({.server = 3}, 6s).failure);
 }
 
 TEST_CASE_FIXTURE(three_servers, "sql supervisor: only the master runs events") {
@@ -325,7 +325,7 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: only the master runs events") 
   world.run(2s);
   CHECK(world.server(1).runs_events);
   CHECK_FALSE(world.server(2).runs_events);
-  CHECK_FALSE(world.ask({.server = 3}, 10s).trouble);
+  CHECK_FALSE(world.ask({.server = 3}, 10s).failure);
   CHECK(world.server(3).runs_events);
   CHECK_FALSE(world.server(1).runs_events);
 }
@@ -368,7 +368,7 @@ TEST_CASE("sql supervisor: a group takes a domain, and keeps its master and slav
     CHECK(world.record().master == 1);
     CHECK(world.record().holders == holders);
     check_domain(world);
-    CHECK(world.ask(own_domain, 10s).trouble == ec::wrong_state);
+    CHECK(world.ask(own_domain, 10s).failure == ec::wrong_state);
   }
 }
 
@@ -387,7 +387,7 @@ TEST_CASE("sql supervisor: a new domain survives a crash of the master at any mo
 TEST_CASE("sql supervisor: a release does not undo a domain") {
   auto world = group_world{1, 3};
   world.run(10s);
-  CHECK_FALSE(world.ask(own_domain, 10s).trouble);
+  CHECK_FALSE(world.ask(own_domain, 10s).failure);
   world.run(3s);
   world.visit_of_release();
   world.run(10s);
@@ -402,7 +402,7 @@ TEST_CASE_FIXTURE(three_servers, "sql supervisor: all servers log whole rows") {
 }
 
 bool has_alert(const group_world& world, const std::string& condition) {
-  return std::ranges::count(world.outages(), condition, &sql_outage::condition) > 0;
+  return std::ranges::count(world.outages(), condition, &outage::condition) > 0;
 }
 
 TEST_CASE_FIXTURE(
@@ -435,7 +435,7 @@ TEST_CASE_FIXTURE(
   world.run(3s);
   CHECK(world.record().what == state::lost);
   CHECK(world.recover(30s));
-  CHECK(world.record().holders == sql_server_ids{2, 3});
+  CHECK(world.record().holders == server_ids{2, 3});
   check(world);
 }
 

@@ -1,0 +1,189 @@
+/// Defines the questions that a node answers.
+///
+/// A question is an rpc of a Protobuf service that a part declares. Its request has a
+/// nested message `Reply`. The part provides a handler for each request:
+///
+///     void members(
+///       const asked& in, const v1::MembersQuery& x, answer<v1::MembersQuery> to);
+///     part.rpcs = {answering(members)};
+///
+/// Handlers run in the node's admin actor and must not block. They can send requests to
+/// other actors through `in.self`, and answer later.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "actors/parts/messages.hpp"
+
+#include <functional>
+#include <limits>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <caf/typed_event_based_actor.hpp>
+
+namespace google::protobuf { // NOLINT(modernize-concat-nested-namespaces)
+class Descriptor;
+class MessageLite;
+} // namespace google::protobuf
+
+namespace troupe::parts {
+
+struct environment;
+
+/// Receives a result. Called exactly once.
+template <class T>
+using receiver = std::function<void(expected<T>)>;
+
+/// Sends the answer to a question. Must be called exactly once, on any of its copies.
+template <class Query>
+class answer {
+public:
+  using reply = typename Query::Reply;
+
+  explicit answer(receiver<reply> to) : to_{std::move(to)} {}
+
+  void operator()(reply x) const { to_(std::move(x)); }
+  void fail(const error& why) const { to_(why); }
+
+  /// An error handler for requests: reports their errors as the answer to this question.
+  [[nodiscard]] auto failed() const {
+    return [to = to_](const error& why) { to(why); };
+  }
+
+private:
+  receiver<reply> to_;
+};
+
+/// The full name of the rpc whose request is `request`.
+/// @pre the request's file declares such an rpc, and it returns the nested `Reply`.
+[[nodiscard]] std::string method_of(const google::protobuf::Descriptor* request);
+
+/// Returns false when `bytes` cannot be parsed as a message of that type.
+[[nodiscard]] bool parse(std::string_view bytes, google::protobuf::MessageLite& result);
+[[nodiscard]] std::string serialize(const google::protobuf::MessageLite& x);
+
+/// Answers a question of this node, given the rpc's name and the serialized request.
+using rpc_router = std::function<void(
+  const std::string& method, const std::string& body, receiver<std::string> done)>;
+
+/// What the handler of a question can use.
+struct rpc_context {
+  admin_actor::pointer self = nullptr; ///< Sends requests to other actors.
+  const environment* node = nullptr;   ///< The environment of the admin actor.
+  duration deadline{};                 ///< How long the caller waits for the answer.
+  rpc_router others;                   ///< Answers other questions of this node.
+  std::string who{}; ///< The name in the asker's key. Empty: the key is that of a node.
+  bool is_viewer = false; ///< A viewer must see no tokens, and learn nothing about files.
+
+  /// Asks this node another question.
+  template <class Query>
+  void ask(const Query& query, receiver<typename Query::Reply> done) const {
+    others(
+      method_of(Query::descriptor()), serialize(query),
+      [done = std::move(done)](const expected<std::string>& body) {
+        auto reply = typename Query::Reply{};
+        if (!body)
+          done(body.error());
+        else if (!parse(*body, reply))
+          done(fail(ec::malformed, "the reply does not parse"));
+        else
+          done(std::move(reply));
+      });
+  }
+};
+
+struct rpc {
+  std::string method;
+  std::function<void(const rpc_context&, const std::string& body, receiver<std::string>)>
+    run;
+  /// The request as text, for the log.
+  std::function<std::string(const std::string& body)> print{};
+
+  // Nodes and operators may ask all questions, with the exception of those for nodes only.
+  bool for_viewers = false;
+  bool for_apps = false;
+  bool for_nodes_only = false;
+  bool for_tokens = false; ///< Only keys with the role `join` may ask it, and no other.
+};
+
+/// Keeps a question from operators, and its content from the log.
+[[nodiscard]] inline rpc among_nodes(rpc x) {
+  x.for_nodes_only = true;
+  x.print = [](const std::string&) { return std::string{}; };
+  return x;
+}
+
+/// Lets viewers ask a question that changes nothing.
+[[nodiscard]] inline rpc for_viewers(rpc x) {
+  x.for_viewers = true;
+  return x;
+}
+
+/// Lets apps ask a question about services and data.
+[[nodiscard]] inline rpc using_services(rpc x) {
+  x.for_apps = true;
+  return x;
+}
+
+/// Makes a question from its handler.
+template <class Query>
+[[nodiscard]] rpc answering(
+  std::function<void(const rpc_context&, const Query&, const answer<Query>&)> handler) {
+  return {
+    method_of(Query::descriptor()),
+    [handler = std::move(handler)](
+      const rpc_context& in, const std::string& body, receiver<std::string> done) {
+      auto query = Query{};
+      if (!parse(body, query)) {
+        done(fail(ec::malformed, "the request does not parse"));
+        return;
+      }
+      handler(
+        in, query,
+        answer<Query>{[done = std::move(done)](expected<typename Query::Reply> x) {
+          if (x)
+            done(serialize(*x));
+          else
+            done(std::move(x.error()));
+        }});
+    },
+    [](const std::string& body) {
+      auto query = Query{};
+      return parse(body, query) ? query.ShortDebugString() : std::string{};
+    }};
+}
+
+template <class Query>
+[[nodiscard]] rpc
+answering(void (*handler)(const rpc_context&, const Query&, const answer<Query>&)) {
+  return answering<Query>(std::function{handler});
+}
+
+/// Collects several answers. Calls `done` with the state after the last one.
+///
+///     auto all = gathering<facts>::make(2, [](facts& x) { ... });
+///     request(...).then([all](const links& x) {
+///       all->state.links = x;
+///       all->one_less();
+///     });
+template <class State>
+struct gathering {
+  State state;
+  std::size_t missing = 0;
+  std::function<void(State&)> done;
+
+  [[nodiscard]] static std::shared_ptr<gathering>
+  make(std::size_t count, std::function<void(State&)> done) {
+    return std::make_shared<gathering>(gathering{{}, count, std::move(done)});
+  }
+
+  void one_less() {
+    if (--missing == 0)
+      std::exchange(done, nullptr)(state);
+  }
+};
+
+} // namespace troupe::parts

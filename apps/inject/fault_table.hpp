@@ -1,0 +1,80 @@
+/// The faults that a node has now, and what they do to each link and to the disk.
+///
+/// Pure. A node may have several faults. Cuts add up; of delays and probabilities the
+/// largest counts. Every fault ends by itself after the longest allowed length.
+#pragma once
+
+#include "actors/base/time.hpp"
+#include "apps/inject/injected_fault.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace troupe::apps {
+
+/// What disturbs the link to one peer.
+struct link_weather {
+  bool cut_out = false;   ///< Sent data waits.
+  bool cut_in = false;    ///< Arriving data waits.
+  double reset_ratio = 0; ///< Of the portions: break the connection.
+  double loss_ratio = 0;  ///< Of the portions: must be sent again.
+  duration delay{};
+  duration jitter{};
+
+  [[nodiscard]] bool calm() const { return *this == link_weather{}; }
+  friend bool operator==(const link_weather&, const link_weather&) = default;
+};
+
+/// What disturbs the disk.
+struct disk_weather {
+  bool stalled = false; ///< No sync returns.
+  bool full = false;    ///< No write succeeds.
+  duration each_sync{}; ///< Added to each sync.
+  bool filled = false;  ///< Only a few megabytes seem to be free.
+
+  friend bool operator==(const disk_weather&, const disk_weather&) = default;
+};
+
+class fault_table {
+public:
+  /// No fault lasts longer than `longest`.
+  explicit fault_table(duration longest) : longest_{longest} {}
+
+  /// Fails as `check` does. A pause is checked and numbered, but not kept: it is over when
+  /// the process continues.
+  [[nodiscard]] expected<injection_id> add(injected_fault x, time_point now);
+
+  /// Ends all faults, and returns them.
+  std::vector<standing_fault> heal(time_point now);
+
+  /// Ends the faults whose time is over, and returns them.
+  std::vector<standing_fault> tick(time_point now);
+
+  /// When the next fault ends.
+  [[nodiscard]] std::optional<time_point> next_end() const;
+
+  [[nodiscard]] link_weather over(const node_name& peer) const;
+  [[nodiscard]] disk_weather disk() const;
+
+  /// The sum of all jumps.
+  [[nodiscard]] duration wall_error() const;
+
+  /// In the order in which they were added.
+  [[nodiscard]] std::vector<standing_fault> standing(time_point now) const;
+
+  [[nodiscard]] bool empty() const { return faults_.empty(); }
+
+private:
+  struct entry {
+    injection_id id;
+    injected_fault what;
+    time_point end;
+  };
+
+  duration longest_;
+  std::uint64_t last_id_ = 0;
+  std::vector<entry> faults_;
+};
+
+} // namespace troupe::apps

@@ -1,0 +1,37 @@
+/// Which nodes of a chaos run must be ordered to have which injected faults, so that the
+/// cluster as a whole has a fault such as `halves`. Pure.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "apps/inject/injected_fault.hpp"
+#include "apps/lab/plan/words.hpp"
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace troupe::lab {
+
+/// The kinds that `make_orders` supports.
+[[nodiscard]] std::span<const fault_kind> ordered_faults();
+
+/// What one node is ordered to have. The length is left open.
+struct fault_request {
+  std::size_t node = 0;
+  apps::injected_fault what;
+};
+
+struct fault_requests {
+  std::vector<std::size_t> targets;  ///< The nodes that a report names.
+  std::vector<fault_request> orders; ///< Empty: so few nodes cannot have the fault.
+};
+
+/// The orders for the fault `kind` of the node `target`. Nodes are named by their place
+/// in `names`. `random` draws all values.
+/// @pre `kind` is one of `ordered_faults()`.
+[[nodiscard]] fault_requests make_orders(
+  fault_kind kind, std::size_t target, const std::vector<std::string>& names,
+  random_source& random);
+
+} // namespace troupe::lab

@@ -1,0 +1,17 @@
+/// What router/resp/key_slot.hpp and read_reply.hpp of the release 7d9aa6a declare.
+#pragma once
+
+#include "router/redis/protocol/read_reply.hpp"
+#include "storage/model/key_slot.hpp"
+
+namespace troupe::router {
+
+using redis::read_reply;
+using redis::resp_array;
+using redis::resp_error;
+using redis::resp_scalar;
+using redis::resp_value;
+using storage::crc16;
+using storage::key_slot;
+
+} // namespace troupe::router

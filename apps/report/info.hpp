@@ -1,0 +1,35 @@
+/// Gathers the parts of a report. What cannot be had becomes an object with the member `error`.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "apps/report/privacy.hpp"
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+namespace troupe::apps::report {
+
+using report_clock = std::chrono::steady_clock;
+
+struct cluster_info {
+  document nodes = document::array();
+  std::vector<std::string>
+    gaps;              ///< A sentence for each node that is missing or incomplete.
+  error why_unreached; ///< None if the first node has answered.
+};
+
+/// Asks the node at `address`, and all members that it knows. Blocks until `end`, or for the
+/// time that closing a connection takes longer.
+[[nodiscard]] cluster_info
+ask_cluster(const std::string& address, report_clock::time_point end);
+
+/// System, processor and memory.
+[[nodiscard]] document info_of_machine();
+
+/// The last lines of a log.
+[[nodiscard]] document log_of_file(const std::string& path);
+[[nodiscard]] document
+log_of_unit(const std::string& unit, std::chrono::nanoseconds deadline);
+
+} // namespace troupe::apps::report

@@ -1,0 +1,56 @@
+/// The issuers whose tokens this node accepts, with the keys that it has fetched from them.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "cluster/keys/token.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::cluster {
+
+/// Thread-safe.
+class issuer_registry {
+public:
+  /// Who fetches the keys. Its functions are called under the lock of the book, so they must
+  /// neither block nor use the book.
+  struct listener {
+    std::function<void(const std::vector<token_issuer>&)> issuers_changed{};
+    /// A token has a signature that no key of this URL has made.
+    std::function<void(const std::string& jwks_uri)> key_missed{};
+  };
+
+  /// Replaces the listener, and tells it the present issuers.
+  void listen(listener x);
+
+  /// Accepts the tokens of these issuers, and no others. The keys of a URL stay.
+  void replace(std::vector<token_issuer> issuers);
+
+  /// Replaces the keys of all issuers with this URL.
+  void keys_are(const std::string& jwks_uri, const std::vector<public_key>& keys);
+
+  [[nodiscard]] std::shared_ptr<const std::vector<token_issuer>> issuers() const;
+
+  /// As `check_token`.
+  [[nodiscard]] expected<token_user> check(
+    std::string_view token, std::int64_t now, std::chrono::milliseconds clock_skew) const;
+
+  /// Grows with each change.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+private:
+  mutable std::mutex mutex_; // Guards the next two.
+  std::shared_ptr<const std::vector<token_issuer>> issuers_
+    = std::make_shared<const std::vector<token_issuer>>();
+  listener listener_;
+  std::atomic<std::uint64_t> version_ = 0;
+};
+
+} // namespace troupe::cluster

@@ -1,0 +1,66 @@
+/// What is known of the replicas of a shard, and what people should do about those that are
+/// missing. Alerts and the command `status` give the same advice.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::monitor {
+
+/// Why a replica does not take part.
+enum class replica_loss : std::uint8_t {
+  none,
+  node_silent, ///< It counts as a member, but has not reported the replica.
+  node_down,
+  disk_lost, ///< Its node has come back with an empty data directory.
+  damaged,
+};
+
+struct replica_info {
+  std::string node;
+  bool is_missing = false; ///< The node is gone, or cannot use the replica.
+  std::uint64_t lag = 0;   ///< In records.
+  bool is_master = false;
+  /// How old the data of a slave is; none if the slave does not know.
+  std::optional<std::chrono::milliseconds> age{};
+  bool is_voter = true;
+  replica_loss loss = replica_loss::none;
+  std::uint64_t committed = 0; ///< The last committed record that it has.
+  bool is_behind = false;      ///< Set by `replica_progress`.
+};
+
+struct shard_info {
+  std::uint32_t shard = 0;
+  bool has_master = false;
+  std::vector<replica_info> replicas;
+};
+
+/// "a, b and 3 more"
+[[nodiscard]] std::string short_list(const std::vector<std::string>& all);
+
+/// Says how those of `shards` that have no master get one. Names the last resort if one of them
+/// has lost its majority.
+[[nodiscard]] std::string remedy_for(const std::vector<shard_info>& shards);
+
+/// A sentence for each node whose replicas are missing in shards that have a master.
+[[nodiscard]] std::vector<std::string>
+missing_replicas(const std::vector<shard_info>& shards);
+
+/// Finds replicas that do not catch up, however few records they lack. Pure.
+class replica_progress {
+public:
+  /// Sets `is_behind` where a replica still lacks a record that its master had committed at an
+  /// earlier call.
+  void mark(std::vector<shard_info>& shards);
+
+private:
+  std::map<std::pair<std::uint32_t, std::string>, std::uint64_t>
+    goals_; // By shard, node.
+};
+
+} // namespace troupe::monitor

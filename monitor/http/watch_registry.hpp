@@ -1,0 +1,78 @@
+/// Remembers who listens to the results of which commands, and what each listener knows.
+///
+/// Each command runs at most once per interval, for all its listeners together, and only
+/// while there are any. A listener first gets a snapshot, and then the changes. One that
+/// has missed a change gets a snapshot again, so nothing queues up for slow clients.
+///
+/// Pure: the caller supplies results and time, and sends the events. Not thread-safe.
+#pragma once
+
+#include "actors/access/peer_proof.hpp"
+#include "actors/base/time.hpp"
+#include "monitor/http/api_answer.hpp"
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace troupe::monitor {
+
+/// A command whose result is watched. What it shows depends on the role and the rights.
+struct watch {
+  actors::key_role role{};
+  std::string path;   ///< As after /api/ in a URL, decoded once: "traffic?minutes=5"
+  std::string name{}; ///< Of a listener with rights of its own. Others share the result.
+
+  friend auto operator<=>(const watch&, const watch&) = default;
+};
+
+class watch_registry {
+public:
+  using listener = std::uint64_t;
+
+  watch_registry(duration interval, std::size_t watches_max)
+      : interval_{interval}, watches_max_{watches_max} {}
+
+  /// Returns false if there are too many different watches. The listener then has none of
+  /// them.
+  [[nodiscard]] bool add(listener who, const std::vector<watch>& what);
+  void remove(listener who);
+
+  /// Returns the commands to run now. Pass each result to `answered`.
+  [[nodiscard]] std::vector<watch> due(time_point now);
+
+  /// Returns when `due` returns something, if nothing happens before.
+  [[nodiscard]] time_point next_due() const;
+
+  /// An event in the form of server-sent events, and who must get it.
+  struct event {
+    std::string text;
+    std::vector<listener> to;
+  };
+  [[nodiscard]] std::vector<event> answered(const watch& what, const api_answer& x);
+
+  /// An event about `what` could not be sent to `who`.
+  void missed(listener who, const watch& what);
+
+  /// Returns the snapshots that `who` lacks, as far as the values are known.
+  [[nodiscard]] std::string catch_up(listener who);
+
+private:
+  struct state {
+    std::map<listener, bool> listeners; // Whether each one knows `value`.
+    std::string value;                  // The latest result. Empty: none yet.
+    std::uint64_t number = 0;           // Counts the different values.
+    std::string failure; // The event about it; empty if the command succeeds.
+    time_point next_run{};
+    bool is_running = false;
+  };
+
+  duration interval_;
+  std::size_t watches_max_;
+  std::map<watch, state> watches_;
+};
+
+} // namespace troupe::monitor

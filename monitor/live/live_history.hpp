@@ -1,0 +1,66 @@
+/// The seconds that a node knows: its own, and copies of those of a few other nodes.
+///
+/// A node passes its seconds to one other node, its *keeper*, so they outlast its crash. A new
+/// keeper gets all of them again, the newest first. After a failure the next member is tried.
+///
+/// Pure: the caller supplies figures and time, and sends the copies. Not thread-safe.
+///
+/// Invariants: it has at most `kept_max` other sources, and of each source at most
+/// `stored_seconds_max` seconds. At most one copy is under way.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "monitor/live/seconds.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::monitor {
+
+class live_history {
+public:
+  static constexpr std::size_t kept_max = 4;
+  static constexpr std::size_t copied_seconds_max = 30; ///< In one message.
+  /// More than the charts cover, which end a moment before now.
+  static constexpr std::size_t stored_seconds_max = live_seconds_max + 10;
+
+  live_history(std::string source, unix_second now) : own_{std::move(source), now} {}
+
+  /// `x` was counted in the `length` seconds up to and including `last`. If these are several,
+  /// as on an overloaded node, each gets an equal share, and the last one the times.
+  void counted(const second_figures& x, unix_second last, std::uint32_t length);
+
+  struct copy {
+    node_seconds what;
+    std::uint32_t skip = 0; ///< So many candidates for the keeper are passed over.
+  };
+
+  /// Returns what to send to the keeper now. Report the result to `copied`.
+  [[nodiscard]] std::optional<copy> next_copy();
+  void copied(const expected<std::string>& keeper);
+
+  /// Whether `next_copy` is worth a timer. After some failures in a row it is not.
+  [[nodiscard]] bool has_more_to_copy() const;
+
+  /// Takes in a copy from another node.
+  void keep(node_seconds x);
+
+  /// Returns all sources with their seconds from `first` on.
+  [[nodiscard]] std::vector<node_seconds> known(unix_second first) const;
+
+private:
+  node_seconds own_;
+  std::set<unix_second> uncopied_;
+  std::set<unix_second> under_way_;
+  std::string keeper_;
+  std::uint32_t skip_ = 0;
+  std::uint32_t failure_count_ = 0; // In a row.
+  std::vector<node_seconds> kept_;  // The last one has sent a copy most recently.
+};
+
+} // namespace troupe::monitor

@@ -1,0 +1,520 @@
+// Answers the questions of `troupe restore`.
+//
+// The shards decide who may write to them (storage/shards/restore_gate.hpp). The entry of the
+// catalog numbers the restores, and tells people and the next attempt how far the last one is.
+#include "actors/parts/journal_note.hpp"
+#include "actors/parts/readable.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
+#include "router/backups/backups.pb.h"
+#include "router/backups/entries.hpp"
+#include "router/backups/entry_restore.hpp"
+#include "router/backups/rpcs.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/snapshot_cell.hpp"
+#include "router/documents/documents_actor.hpp"
+#include "router/entities/outbox_config.hpp"
+#include "storage/model/record_wire.hpp"
+#include "storage/shards/restore_gate.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace troupe::router {
+
+namespace {
+
+using v1::RestoreEntry;
+
+// Long enough for an election.
+constexpr auto restore_deadline = duration{std::chrono::seconds{10}};
+
+// A node that takes longer is not asked for its version. Its shards get other masters.
+constexpr auto version_deadline = duration{std::chrono::seconds{2}};
+
+using error_receiver = std::function<void(const error&)>;
+
+/// Goes on with `next`, unless there is an error: that is the answer.
+template <class Query>
+error_receiver unless_failed(const parts::answer<Query>& to, std::function<void()> next) {
+  return [to, next = std::move(next)](const error& why) {
+    if (why)
+      to.fail(why);
+    else
+      next();
+  };
+}
+
+template <class Request>
+void ask_shard(const parts::rpc_context& in, Request x, const rows_answered& done) {
+  if (const auto client = in.node->locator->get<restore_client>().actor)
+    ask_data(in.self, client, std::move(x), done);
+  else
+    done(not_ready_for_backups());
+}
+
+void write_all(
+  const parts::rpc_context& in, std::vector<data_write_request> writes,
+  const error_receiver& done) {
+  const auto all
+    = parts::gathering<error>::make(writes.size() + 1, [done](error& why) { done(why); });
+  for (auto& x : writes) {
+    const auto is_setting = x.shard == storage::catalog_shard;
+    x.mode = storage::ack_mode::quorum;
+    x.time_left = restore_deadline;
+    ask_shard(in, std::move(x), [all, is_setting](const expected<data_reply>& reply) {
+      if (!reply)
+        all->state = reply.error();
+      else if (is_setting)
+        if (const auto put = catalog_reply_of(reply); !put)
+          all->state = put.error();
+      all->one_less();
+    });
+  }
+  all->one_less();
+}
+
+// -- the entry of the catalog
+
+struct found_restore {
+  RestoreEntry entry;
+  std::uint64_t version = 0; ///< 0: there is none.
+};
+
+void read_restore(
+  const parts::rpc_context& in, const parts::receiver<found_restore>& done) {
+  ask_shard(
+    in, read_catalog(storage::catalog_get{restore_entry_key}, restore_deadline),
+    [done](const expected<data_reply>& x) {
+      const auto reply = catalog_reply_of(x);
+      if (!reply)
+        return done(reply.error());
+      auto result = found_restore{};
+      for (const auto& each : reply->entries) {
+        if (!parts::parse(each.value, result.entry))
+          return done(fail(ec::malformed, "the catalog's entry 'restore' is malformed"));
+        result.version = each.version;
+      }
+      done(std::move(result));
+    });
+}
+
+/// `done` gets the entry as `change` has left it.
+void change_restore(
+  const parts::rpc_context& in, const std::function<error(RestoreEntry&)>& change,
+  const parts::receiver<RestoreEntry>& done) {
+  read_restore(in, [in, change, done](expected<found_restore> x) {
+    if (auto why = x ? change(x->entry) : x.error())
+      return done(why);
+    auto put = storage::catalog_put{
+      restore_entry_key, parts::serialize(x->entry), storage::is_absent{}};
+    if (x->version != 0)
+      put.expected = storage::has_version{x->version};
+    write_all(
+      in, {write_catalog(restore_entry_key, put, restore_deadline)},
+      [done, entry = x->entry](const error& why) {
+        if (why)
+          done(why);
+        else
+          done(entry);
+      });
+  });
+}
+
+error check_latest(const RestoreEntry& x, std::uint64_t number) {
+  if (x.number() == number)
+    return {};
+  return fail(
+    ec::cancelled,
+    fmt::format("{} has begun or abandoned a restore meanwhile", x.author()));
+}
+
+// -- the other entries
+
+using all_entries = std::vector<storage::catalog_entry>;
+using sent_settings
+  = google::protobuf::RepeatedPtrField<storage::v1::RestoreRows::Setting>;
+using notes_receiver = parts::receiver<std::vector<std::string>>;
+
+void list_entries(
+  const parts::rpc_context& in, const parts::receiver<all_entries>& done) {
+  ask_shard(
+    in, read_catalog(storage::catalog_list{}, restore_deadline),
+    [done](const expected<data_reply>& x) {
+      if (auto reply = catalog_reply_of(x))
+        done(std::move(reply->entries));
+      else
+        done(reply.error());
+    });
+}
+
+void perform_plan(
+  const parts::rpc_context& in, entry_plan plan, const std::string& author,
+  const notes_receiver& done) {
+  if (plan.steps.empty()) {
+    auto texts = std::vector<std::string>{};
+    for (const auto& x : plan.notes) {
+      parts::note(in, {x.journal_kind, "restore: " + x.text, author});
+      texts.push_back(x.text);
+    }
+    return done(std::move(texts));
+  }
+  auto writes = std::vector<data_write_request>{};
+  for (const auto& x : plan.steps.front())
+    writes.push_back(write_catalog(declared_entry::of_other_part(), x, restore_deadline));
+  plan.steps.erase(plan.steps.begin());
+  write_all(in, std::move(writes), [=](const error& why) {
+    if (why)
+      done(why);
+    else
+      perform_plan(in, plan, author, done);
+  });
+}
+
+void restore_entries(
+  const parts::rpc_context& in, const sent_settings& settings, const std::string& author,
+  const notes_receiver& done) {
+  if (settings.empty())
+    return done(std::vector<std::string>{});
+  auto backup = backup_entries{};
+  for (const auto& x : settings)
+    backup[std::string{key_to_restore(x.key())}] = x.value();
+  if (auto why = check_kinds(backup))
+    return done(why);
+  list_entries(in, [=](const expected<all_entries>& present) {
+    if (present)
+      perform_plan(in, plan_restore(backup, *present), author, done);
+    else
+      done(present.error());
+  });
+}
+
+// -- gates
+
+/// Writes `what` to each shard with slots. `done` gets these shards.
+void write_marks(
+  const parts::rpc_context& in, const storage::conditional_write& what,
+  const parts::receiver<std::vector<shard_id>>& done) {
+  const auto map = in.node->locator->get<const snapshot_cell*>()->read()->map;
+  auto shards = std::vector<shard_id>{};
+  auto writes = std::vector<data_write_request>{};
+  for (const auto& range : map->ranges())
+    if (std::ranges::find(shards, range.shard) == shards.end()) {
+      shards.push_back(range.shard);
+      writes.push_back({range.shard, range.slots.first, what, {}, {}});
+    }
+  if (shards.empty())
+    return done(fail(ec::wrong_state, "the shards of the cluster are not placed yet"));
+  write_all(in, std::move(writes), [done, shards](const error& why) {
+    if (why)
+      done(why);
+    else
+      done(shards);
+  });
+}
+
+void note_restore(
+  const parts::rpc_context& in, const RestoreEntry& x, std::string_view what) {
+  parts::note(
+    in, {.kind = "backup",
+         .text = fmt::format("The restore of {} {}.", parts::printable(x.from()), what),
+         .author = x.author()});
+}
+
+// -- questions
+
+std::uint64_t own_delivery_max_ms(const parts::rpc_context& in) {
+  return static_cast<std::uint64_t>(in.node->config_of<outbox_config>().deadline.count());
+}
+
+void own_backups(
+  const parts::rpc_context& in, const v1::OwnBackupsQuery&,
+  const parts::answer<v1::OwnBackupsQuery>& to) {
+  auto reply = v1::OwnBackupsQuery::Reply{};
+  reply.set_delivery_max_ms(own_delivery_max_ms(in));
+  reply.set_knows_kinds(true);
+  const auto documents = in.node->locator->get<documents_actor>();
+  if (!documents)
+    return to(std::move(reply));
+  in.self->request(documents, in.deadline, caf::get_atom_v, std::string{drill_entry_key})
+    .then(
+      [to, reply](std::uint64_t used) mutable {
+        reply.set_holds_jobs(used != 0);
+        to(std::move(reply));
+      },
+      to.failed());
+}
+
+void about_backups(
+  const parts::rpc_context& in, const v1::BackupsQuery&,
+  const parts::answer<v1::BackupsQuery>& to) {
+  read_restore(in, [in, to](const expected<found_restore>& found) {
+    if (!found)
+      return to.fail(found.error());
+    const auto reply = std::make_shared<v1::BackupsQuery::Reply>();
+    *reply->mutable_restore() = found->entry;
+    reply->set_knows_kinds(true);
+    cluster::ask_all<v1::OwnBackupsQuery>(
+      in, {}, version_deadline,
+      [reply](const std::string& node, const expected<v1::OwnBackupsQuery::Reply>& x) {
+        if (!x && x.error() == ec::not_found)
+          reply->add_old_nodes(node);
+        if (x && !x->knows_kinds())
+          reply->set_knows_kinds(false);
+        if (x && x->holds_jobs())
+          reply->add_holding_nodes(node);
+        else
+          reply->add_other_nodes(node);
+      },
+      unless_failed(to, [to, reply] { to(*reply); }));
+  });
+}
+
+/// A node that does not answer is taken to have the settings of this one.
+void answer_beginning(
+  const parts::rpc_context& in, std::uint64_t number, const std::vector<shard_id>& closed,
+  const parts::answer<v1::RestoreBeginning>& to) {
+  const auto reply = std::make_shared<v1::RestoreBeginning::Reply>();
+  reply->set_number(number);
+  for (const auto shard : closed)
+    reply->add_shards(shard.value());
+  reply->set_delivery_max_ms(own_delivery_max_ms(in));
+  cluster::ask_all<v1::OwnBackupsQuery>(
+    in, {}, version_deadline,
+    [reply](const std::string&, const expected<v1::OwnBackupsQuery::Reply>& x) {
+      if (x)
+        reply->set_delivery_max_ms(
+          std::max(reply->delivery_max_ms(), x->delivery_max_ms()));
+    },
+    unless_failed(to, [to, reply] { to(*reply); }));
+}
+
+void close_shards(
+  const parts::rpc_context& in, const v1::RestoreBeginning& x,
+  const parts::answer<v1::RestoreBeginning>& to) {
+  const auto begin = [x, author = parts::author_of(in, x.author())](RestoreEntry& entry) {
+    entry.set_number(entry.number() + 1);
+    entry.set_stage(RestoreEntry::WRITING);
+    entry.set_backup(x.backup());
+    entry.set_from(x.from());
+    entry.set_author(author);
+    return error{};
+  };
+  change_restore(in, begin, [in, to](const expected<RestoreEntry>& entry) {
+    if (!entry)
+      return to.fail(entry.error());
+    note_restore(in, *entry, "has begun");
+    write_marks(
+      in, storage::closing_write(entry->number()),
+      [in, to, number = entry->number()](const expected<std::vector<shard_id>>& closed) {
+        if (!closed)
+          return to.fail(closed.error());
+        answer_beginning(in, number, *closed, to);
+      });
+  });
+}
+
+void begin_restore(
+  const parts::rpc_context& in, const v1::RestoreBeginning& x,
+  const parts::answer<v1::RestoreBeginning>& to) {
+  auto holds = std::vector<data_write_request>{};
+  if (x.drill())
+    holds = {
+      write_catalog(
+        drill_entry_key, storage::catalog_put{drill_entry_key, {}, {}}, restore_deadline),
+      write_catalog(
+        acme_drill_entry_key, storage::catalog_put{acme_drill_entry_key, {}, {}},
+        restore_deadline)};
+  write_all(in, std::move(holds), unless_failed(to, [=] { close_shards(in, x, to); }));
+}
+
+/// Returns the writes that restore the rows. Without a `number`, they are those of any client.
+expected<std::vector<data_write_request>>
+writes_of(storage::v1::RestoreRows x, std::optional<std::uint64_t> number) {
+  const auto malformed = fail(ec::malformed, "the rows to be restored are malformed");
+  auto result = std::vector<data_write_request>{};
+  for (auto& each : *x.mutable_slots()) {
+    if (each.slot() >= storage::slot_count)
+      return malformed;
+    auto write = storage::conditional_write{};
+    for (auto& effect : *each.mutable_effects())
+      if (!storage::get(std::move(effect), write.effects.emplace_back()))
+        return malformed;
+    auto& request = result.emplace_back();
+    request.in = slot{static_cast<std::uint16_t>(each.slot())};
+    request.what = number ? storage::restoring_write(*number, std::move(write.effects))
+                          : std::move(write);
+  }
+  return result;
+}
+
+template <class Query>
+void write_rows(
+  const parts::rpc_context& in, const storage::v1::RestoreRows& rows,
+  std::optional<std::uint64_t> number, const parts::answer<Query>& to) {
+  // Programs of earlier versions send the settings with the rows.
+  const auto write_settings = [in, to, settings = rows.settings()] {
+    restore_entries(in, settings, in.who, [to](const auto& notes) {
+      if (notes)
+        to({});
+      else
+        to.fail(notes.error());
+    });
+  };
+  if (auto writes = writes_of(rows, number))
+    write_all(in, std::move(*writes), unless_failed(to, write_settings));
+  else
+    to.fail(writes.error());
+}
+
+void continue_restore(
+  const parts::rpc_context& in, const v1::RestorePart& x,
+  const parts::answer<v1::RestorePart>& to) {
+  if (!x.pulse())
+    return write_rows(in, x.rows(), x.number(), to);
+  change_restore(
+    in,
+    [number = x.number()](RestoreEntry& entry) { return check_latest(entry, number); },
+    [in, x, to](const expected<RestoreEntry>& entry) {
+      if (entry)
+        write_rows(in, x.rows(), x.number(), to);
+      else
+        to.fail(entry.error());
+    });
+}
+
+void open_shards(
+  const parts::rpc_context& in, std::uint64_t number, std::string_view outcome,
+  const parts::answer<v1::RestoreEnd>& to) {
+  const auto end = [number](RestoreEntry& entry) {
+    entry.set_stage(RestoreEntry::NONE);
+    return check_latest(entry, number);
+  };
+  write_marks(
+    in, storage::opening_write(number),
+    [in, end, outcome, to](const expected<std::vector<shard_id>>& opened) {
+      if (!opened)
+        return to.fail(opened.error());
+      change_restore(in, end, [in, outcome, to](const expected<RestoreEntry>& entry) {
+        if (!entry)
+          return to.fail(entry.error());
+        note_restore(in, *entry, outcome);
+        to({});
+      });
+    });
+}
+
+// The stage OPENING comes first: clients write to a shard as soon as it is open, so a repeated
+// restore must not write the backup again.
+void begin_opening(
+  const parts::rpc_context& in, const v1::RestoreEnd& x,
+  const parts::answer<v1::RestoreEnd>& to) {
+  const auto is_abandoned = x.number() == 0;
+  const auto end = [=, author = parts::author_of(in, x.author())](RestoreEntry& entry) {
+    if (is_abandoned) {
+      entry.set_number(entry.number() + 1);
+      entry.clear_backup();
+    } else if (auto why = check_latest(entry, x.number())) {
+      return why;
+    }
+    entry.set_stage(RestoreEntry::OPENING);
+    entry.set_author(author);
+    return error{};
+  };
+  change_restore(in, end, [in, is_abandoned, to](const expected<RestoreEntry>& entry) {
+    if (entry)
+      open_shards(in, entry->number(), is_abandoned ? "was abandoned" : "has ended", to);
+    else
+      to.fail(entry.error());
+  });
+}
+
+void end_restore(
+  const parts::rpc_context& in, const v1::RestoreEnd& x,
+  const parts::answer<v1::RestoreEnd>& to) {
+  const auto open = [=](const expected<std::vector<std::string>>& notes) {
+    if (!notes)
+      return to.fail(notes.error());
+    const auto with_notes = [to, notes](expected<v1::RestoreEnd::Reply> reply) {
+      if (!reply)
+        return to.fail(reply.error());
+      reply->mutable_notes()->Add(notes->begin(), notes->end());
+      to(std::move(*reply));
+    };
+    begin_opening(in, x, parts::answer<v1::RestoreEnd>{with_notes});
+  };
+  read_restore(in, [=](const expected<found_restore>& found) {
+    if (!found)
+      return to.fail(found.error());
+    if (
+      found->entry.number() == x.number()
+      && found->entry.stage() == RestoreEntry::WRITING)
+      restore_entries(in, x.settings(), parts::author_of(in, x.author()), open);
+    else
+      begin_opening(in, x, to);
+  });
+}
+
+void release_drill(
+  const parts::rpc_context& in, const v1::ReleaseDrill& x,
+  const parts::answer<v1::ReleaseDrill>& to) {
+  const auto author = parts::author_of(in, x.author());
+  list_entries(in, [=](const expected<all_entries>& present) {
+    if (!present)
+      return to.fail(present.error());
+    auto is_held = false;
+    for (const auto& each : *present) {
+      if (each.key == restore_entry_key && restore_under_way(each.value))
+        return to.fail(
+          fail(ec::in_use, "a restore has not ended; repeat it, or use --abandon"));
+      is_held
+        = is_held || each.key == drill_entry_key || each.key == acme_drill_entry_key;
+    }
+    if (!is_held)
+      return to({});
+    perform_plan(in, plan_release(*present), author, [=](const auto& notes) {
+      if (!notes)
+        return to.fail(notes.error());
+      parts::note(in, {"backup", "The drill is released.", author});
+      auto reply = v1::ReleaseDrill::Reply{};
+      reply.set_was_held(true);
+      reply.mutable_notes()->Add(notes->begin(), notes->end());
+      to(std::move(reply));
+    });
+  });
+}
+
+/// For programs of earlier versions, which do not close the shards.
+void restore_rows(
+  const parts::rpc_context& in, const storage::v1::RestoreRows& x,
+  const parts::answer<storage::v1::RestoreRows>& to) {
+  write_rows(in, x, std::nullopt, to);
+}
+
+/// Keeps the rows from the log.
+parts::rpc without_rows(parts::rpc x) {
+  x.print = [](const std::string&) { return std::string{}; };
+  return x;
+}
+
+} // namespace
+
+std::vector<parts::rpc> restore_rpcs() {
+  return {
+    parts::for_viewers(parts::answering(about_backups)),
+    parts::among_nodes(parts::answering(own_backups)),
+    parts::answering(begin_restore),
+    without_rows(parts::answering(continue_restore)),
+    without_rows(parts::answering(end_restore)),
+    parts::answering(release_drill),
+    without_rows(parts::answering(restore_rows))};
+}
+
+} // namespace troupe::router

@@ -1,0 +1,34 @@
+/// The questions and commands of the part `backups`.
+#pragma once
+
+#include "actors/parts/command.hpp"
+#include "actors/parts/rpc.hpp"
+#include "router/data/data_client_actor.hpp"
+
+#include <string>
+#include <vector>
+
+namespace troupe::router {
+
+/// In the locator. The node's common data client holds all requests to a shard that has refused
+/// one, and a closed shard refuses all but those of the restore. So restores have their own.
+struct restore_client {
+  data_client_actor actor;
+};
+
+[[nodiscard]] std::vector<parts::rpc> cut_rpcs();
+[[nodiscard]] std::vector<parts::rpc> restore_rpcs();
+[[nodiscard]] std::vector<parts::rpc> schedule_rpcs();
+[[nodiscard]] std::vector<parts::command> schedule_commands();
+
+/// Of the cluster key in use. Empty: there is none.
+[[nodiscard]] std::string cluster_key_id(const parts::environment& node);
+
+/// Lets the node check the files of its replica soon. A damaged replica is replaced.
+void scrub_soon(const parts::environment& node, shard_id shard);
+
+[[nodiscard]] inline error not_ready_for_backups() {
+  return fail(ec::wrong_state, "this node has not joined its cluster yet");
+}
+
+} // namespace troupe::router

@@ -1,0 +1,57 @@
+/// Publishes the latest snapshot of the data router to other threads: those of the ports.
+///
+/// A `data_watcher` tells a port of each new one. Thread-safe.
+#pragma once
+
+#include "router/data/messages.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace troupe::router {
+
+/// Gets every new snapshot, on the thread of the data router. Must not block or call the
+/// board.
+class data_watcher {
+public:
+  data_watcher() = default;
+  data_watcher(const data_watcher&) = delete;
+  data_watcher& operator=(const data_watcher&) = delete;
+  virtual ~data_watcher() = default;
+
+  virtual void changed(const data_snapshot_ptr& now) = 0;
+};
+
+class snapshot_cell {
+public:
+  snapshot_cell() = default;
+  snapshot_cell(const snapshot_cell&) = delete;
+  snapshot_cell& operator=(const snapshot_cell&) = delete;
+
+  /// Never null.
+  [[nodiscard]] data_snapshot_ptr read() const;
+
+  /// Replaces `known` if there is a newer snapshot. Takes no lock otherwise.
+  /// @pre `known` is not null.
+  void update(data_snapshot_ptr& known) const;
+
+  /// Calls `watcher` for each later snapshot, as long as it lives.
+  void watch(std::weak_ptr<data_watcher> watcher);
+
+  /// @pre `next` has a higher version than the snapshot before it.
+  void publish(const data_snapshot_ptr& next);
+
+  /// Drops the snapshot, because handles of actors must not outlive the engine.
+  void clear();
+
+private:
+  mutable std::mutex mutex_;
+  std::atomic<std::uint64_t> version_ = 0; // Of `latest_`.
+  data_snapshot_ptr latest_ = std::make_shared<data_snapshot>();
+  std::vector<std::weak_ptr<data_watcher>> watchers_;
+};
+
+} // namespace troupe::router

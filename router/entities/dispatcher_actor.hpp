@@ -1,0 +1,194 @@
+/// Delivers the messages that entities have stored, in the shards of which this node is
+/// the master. `outbox_queue` decides when and to whom.
+///
+/// The outbox also has the rows of jobs, timers and failed messages (`outbox_keys.hpp`). The
+/// courier passes them on to the actors that take care of them.
+///
+/// It also stores calls of this node that have failed, if `cluster_mode::failback` says
+/// so. Then they are messages like others, and the master of their shard repeats them.
+///
+/// The calls are made in the name of the service that has stored the message, so that
+/// rules apply to them as to its other calls.
+#pragma once
+
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
+#include "router/calls/external_calls_actor.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/data/rows_answered.hpp"
+#include "router/entities/outbox_config.hpp"
+#include "router/entities/outbox_keys.hpp"
+#include "router/entities/outbox_queue.hpp"
+#include "router/entities/service_alerts.hpp"
+#include "storage/shards/messages.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+/// Asks for the messages that wait on this node.
+struct list_outbox {
+  std::size_t count_max = 0;
+};
+
+struct outbox_list {
+  std::size_t count = 0; ///< Of all messages in the memory.
+  std::vector<outbox_queue::status> messages;
+};
+
+/// Asks for a message that waits on this node. Fails with ec::not_found.
+struct show_in_outbox {
+  std::string id;
+};
+
+struct waiting_message {
+  outbox_queue::status status;
+  std::string key;
+  outgoing_message what;
+};
+
+/// Deletes a message without delivering it. Fails with ec::not_found.
+struct drop_from_outbox {
+  std::string id;
+};
+
+/// Asks who receives which events.
+struct list_subscriptions {};
+
+struct subscription_list {
+  subscriptions all;
+};
+
+/// Asks for the jobs and timers in the outbox. The listener gets no other rows.
+struct subscribe_jobs {
+  storage::outbox_listener listener; ///< Replaces the one before.
+};
+
+/// The same for the messages that were set aside.
+struct subscribe_failed {
+  storage::outbox_listener listener;
+};
+
+using dispatcher_actor = caf::typed_actor<
+  // From the shards; see `storage::outbox_listener`.
+  caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
+  // From a caller on this node: stores a call, and answers with an invocation_result.
+  caf::reacts_to<invocation>, caf::replies_to<list_outbox>::with<outbox_list>,
+  caf::replies_to<drop_from_outbox>::with<caf::ok_atom>,
+  caf::replies_to<list_subscriptions>::with<subscription_list>,
+  caf::replies_to<show_in_outbox>::with<waiting_message>, caf::reacts_to<subscribe_jobs>,
+  caf::reacts_to<subscribe_failed>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+/// What the courier needs of its node. Outlives it.
+struct dispatcher_environment {
+  const service_client_environment* calls = nullptr;
+  data_client_actor data;
+  storage::shards_actor shards;
+  outbox_config config;
+  std::shared_ptr<parts::alerts> troubles;
+};
+
+class dispatcher_state {
+public:
+  static inline constexpr const char* name = "courier";
+  using pointer = dispatcher_actor::stateful_pointer<dispatcher_state>;
+
+  explicit dispatcher_state(pointer self) : self_{self} {}
+  void start(const dispatcher_environment* environment, random_source random);
+
+  void on(const storage::outbox_owned& x);
+  void on(storage::outbox_grew& x);
+  void on(invocation& x);
+  [[nodiscard]] outbox_list on(const list_outbox& x) const;
+  caf::result<caf::ok_atom> on(const drop_from_outbox& x);
+  caf::result<subscription_list> on(const list_subscriptions& x);
+  [[nodiscard]] caf::result<waiting_message> on(const show_in_outbox& x) const;
+  void on(const subscribe_jobs& x) { subscribe(jobs_, x.listener); }
+  void on(const subscribe_failed& x) { subscribe(failed_, x.listener); }
+  void tick(std::uint64_t number);
+
+private:
+  struct shard_outbox {
+    std::uint64_t mastership = 0; // Tells this mastership from earlier ones.
+    storage::outbox_reader reader;
+    std::unique_ptr<outbox_queue> queue;
+  };
+  struct counters {
+    counter& delivered;
+    counter& failed;
+    gauge& waiting;
+    gauge& oldest;
+  };
+  using catalog_entries = std::map<std::string, std::string>;
+  using subscriptions_receiver = std::function<void(expected<subscriptions>)>;
+  using event = std::function<outbox_queue::output(outbox_queue&, time_point now)>;
+
+  /// Returns a function that passes an event to the queue, if the node is still the
+  /// master.
+  [[nodiscard]] std::function<void(const event&)> reporter(shard_id shard);
+  void perform(shard_id shard, outbox_queue::output out);
+  void subscribe(storage::outbox_listener& known, const storage::outbox_listener& x);
+  /// Returns the id of the call, unless it is left to the caller actor.
+  std::optional<call_id> deliver(
+    shard_id shard, const outbox_queue::delivery& x,
+    const std::optional<call_id>& previous);
+  void write(slot in, storage::conditional_write what, const rows_answered& done);
+  void
+  remove(shard_id shard, const outbox_queue::place& x, storage::conditional_write how);
+  void split(shard_id shard, outbox_queue::split x);
+  void read(shard_id shard, const outbox_reading::page& what);
+  /// Reads them from the catalog, beginning with the key `from`.
+  void read_subscriptions(
+    const std::string& from, const std::shared_ptr<catalog_entries>& known,
+    const subscriptions_receiver& done);
+  [[nodiscard]] external_calls_actor caller_for(const std::string& service);
+  void count_messages();
+  void check_ages();
+  void plan_tick();
+  [[nodiscard]] time_point now() const {
+    return environment_->calls->context->clock->now();
+  }
+
+  pointer self_;
+  const dispatcher_environment* environment_ = nullptr;
+  std::optional<random_source> random_;
+  std::optional<counters> metrics_;
+  std::map<shard_id, shard_outbox> shards_;
+  std::map<std::string, external_calls_actor> callers_; // By the service that calls.
+  std::uint64_t masterships_ = 0;
+  storage::outbox_listener jobs_;   // May be null.
+  storage::outbox_listener failed_; // May be null.
+  std::optional<service_alerts> overdue_;
+  time_point check_ages_at_ = time_point::max();
+  actors::wake_timer timer_;
+};
+
+/// Spawn function.
+/// @pre `environment` outlives the actor.
+dispatcher_actor::behavior_type make_dispatcher(
+  dispatcher_actor::stateful_pointer<dispatcher_state> self,
+  const dispatcher_environment* environment, random_source random);
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_outbox)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::outbox_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::drop_from_outbox)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::list_subscriptions)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::subscription_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::subscribe_jobs)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::subscribe_failed)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::show_in_outbox)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::waiting_message)

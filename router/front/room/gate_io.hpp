@@ -1,0 +1,108 @@
+/// The waiting rooms of a node, as a gate of its load balancer.
+///
+/// The threads of the front decide about most requests at once. For the others they wake the
+/// actor, which alone talks to the storage (`manager_actor.hpp`). Thread-safe.
+#pragma once
+
+#include "actors/base/metrics.hpp"
+#include "actors/engine/node_clock.hpp"
+#include "router/front/proxy/gate_io.hpp"
+#include "router/front/room/machine.hpp"
+#include "router/front/room/response.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router::front {
+
+struct room_status {
+  room_rule rule;
+  std::optional<room_line> line{};
+  std::optional<duration> age{}; ///< Since the storage has answered.
+};
+
+/// A desk, and the requests that wait for it.
+class shared_room {
+public:
+  using event = std::function<room_machine::output(room_machine&, const room_moment&)>;
+
+  shared_room(
+    std::string name, room_machine desk, const actors::node_clock& clock,
+    metrics_registry& metrics);
+
+  [[nodiscard]] const std::string& name() const { return name_; }
+  void rule_is(const room_rule& x);
+
+  /// Returns nothing if it holds the request.
+  [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x, bool can_hold);
+
+  /// Passes an event to the desk, and answers requests. Returns the rest of the output.
+  [[nodiscard]] room_machine::output take(const event& x);
+
+  /// The rules have the room no more: lets the held requests go on, and ignores later events.
+  void end();
+
+  [[nodiscard]] room_status status();
+
+private:
+  struct waiting_client {
+    room_client client;
+    gate_reply reply;
+  };
+
+  [[nodiscard]] room_moment moment() const { return {clock_.now(), clock_.wall_time()}; }
+  [[nodiscard]] gate_verdict
+  verdict_of(const room_decision& x, const room_client& client);
+
+  const std::string name_;
+  const std::string cookie_;
+  const actors::node_clock& clock_;
+  std::array<std::shared_ptr<counter>, 5> requests_; // By `room_outcome`.
+  std::shared_ptr<gauge> waiting_;
+  std::shared_ptr<gauge> active_;
+  counter& waits_; // Outlives the room, because the monitor subtracts it from the errors.
+
+  std::mutex mutex_; // Guards the rest.
+  room_machine desk_;
+  std::map<std::uint64_t, waiting_client> held_;
+  bool has_ended_ = false;
+};
+
+class room_gate final : public gate {
+public:
+  /// `wake` makes the actor call `woken`. Until its first call, no request is held.
+  room_gate(
+    const actors::node_clock& clock, metrics_registry& metrics, random_source random,
+    std::function<void()> wake);
+
+  void rules_are(const front::rules& rules) override;
+  [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x) override;
+
+  /// Returns all rooms. The actor must let each of them tick.
+  [[nodiscard]] std::vector<std::shared_ptr<shared_room>> woken();
+
+  [[nodiscard]] std::vector<std::shared_ptr<shared_room>> all() const;
+
+private:
+  void wake();
+
+  const actors::node_clock& clock_;
+  metrics_registry& metrics_;
+  const std::function<void()> wake_;
+  std::atomic<bool> has_actor_ = false;
+  std::atomic<bool> is_waking_ = false;
+
+  mutable std::mutex mutex_; // Guards the rest.
+  random_source random_;
+  std::map<std::string, std::shared_ptr<shared_room>> rooms_;
+};
+
+} // namespace troupe::router::front

@@ -1,0 +1,191 @@
+/// One waiting room on one front: decides about requests, and keeps the room's record.
+///
+/// No front leads. Each reads the record twice a second, and changes it by compare-and-swap: to
+/// take one number for each request that it holds, to apply a changed rule, to open the room, and
+/// to confirm or revoke passes.
+///
+/// A number is given out only after the write that has taken it, so none is given twice. If the
+/// answer to a write is lost, its numbers are called without a visitor.
+///
+/// Not thread-safe.
+#pragma once
+
+#include "actors/base/random.hpp"
+#include "router/front/room/clock.hpp"
+#include "router/front/room/line.hpp"
+#include "router/front/room/returns.hpp"
+#include "router/front/room/ticket.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router::front {
+
+/// The values of a request's cookies.
+struct room_visitor {
+  std::string_view ticket{};
+  std::string_view session{}; ///< From `session_of`.
+};
+
+enum class room_outcome : std::uint8_t {
+  passed,      ///< It has a valid pass.
+  admitted,    ///< It gets a pass.
+  waiting,     ///< It has a place.
+  early,       ///< Its place is drawn when the room opens.
+  unavailable, ///< The record cannot be read or written.
+};
+
+struct room_decision {
+  room_outcome outcome = room_outcome::unavailable;
+  std::string ticket{}; ///< The new value of the cookie, if there is one.
+  std::uint64_t place = 0;
+  std::uint64_t position = 0; ///< 1 is called next.
+  double wait_seconds = 0;    ///< Until the turn or the opening, at least.
+};
+
+enum class claim_result : std::uint8_t { granted, refused, failed };
+
+class room_machine {
+public:
+  /// How long a request is held. Longer than the election of a master.
+  static constexpr auto hold_max = duration{std::chrono::seconds{4}};
+  static constexpr std::size_t held_count_max = 20'000;
+
+  struct answer {
+    std::uint64_t request = 0;
+    room_decision decision;
+  };
+
+  struct write {
+    room_line line;
+    std::uint64_t expected = 0; ///< The version to replace. 0: there is no record.
+  };
+
+  /// What the caller must do. Each read, write and claim must end with an event.
+  struct output {
+    std::vector<answer> answers{};
+    std::vector<room_claim> claims{}; ///< Ends with `claimed`.
+    std::optional<write> put{};       ///< Ends with `written`, `lost` or `failed`.
+    bool read = false;                ///< Ends with `seen` or `failed`.
+    time_point wake_at = time_point::max();
+  };
+
+  room_machine(room_rule rule, random_source random);
+
+  void rule_is(const room_rule& x);
+  [[nodiscard]] const room_rule& rule() const { return rule_; }
+
+  /// See `room_key`.
+  void cluster_key_is(const sip_key& x);
+
+  /// Returns nothing if the storage must be asked. Then call `hold`.
+  [[nodiscard]] std::optional<room_decision>
+  decide(const room_visitor& x, const room_moment& at);
+
+  /// Returns the id under which an output will answer within `hold_max`, or nothing if too many
+  /// requests are held. Call `tick` afterwards.
+  [[nodiscard]] std::optional<std::uint64_t>
+  hold(const room_visitor& x, const room_moment& at);
+
+  [[nodiscard]] output tick(const room_moment& at);
+
+  /// Without a usable record, `x` has only a new secret.
+  [[nodiscard]] output seen(std::uint64_t version, room_line x, const room_moment& at);
+  [[nodiscard]] output written(std::uint64_t version, const room_moment& at);
+
+  /// Takes a record of any age. Until `seen`, the desk accepts passes by it, but calls nobody.
+  [[nodiscard]] output
+  recalled(room_line x, const sip_key& cluster_key, const room_moment& at);
+
+  /// Another front has changed the record first.
+  [[nodiscard]] output lost(const room_moment& at);
+  [[nodiscard]] output failed(const room_moment& at);
+  [[nodiscard]] bool is_busy() const { return is_busy_; }
+  [[nodiscard]] output
+  claimed(std::uint64_t request, claim_result result, const room_moment& at);
+
+  /// The line at this moment. Null until the record is known.
+  [[nodiscard]] const room_line* line(time_point now);
+
+  /// When the storage has answered last.
+  [[nodiscard]] std::optional<time_point> heard_at() const { return heard_at_; }
+
+private:
+  struct held_request {
+    std::string ticket;
+    std::string session;
+    time_point deadline;
+    bool is_ticket_new = false;
+    room_ticket pass{}; // While it is in `claiming_`.
+  };
+
+  // By id, and so by deadline.
+  using held_requests = std::map<std::uint64_t, held_request>;
+
+  enum class need : std::uint8_t {
+    nothing,
+    number,
+    newer_record,
+    exact_time,
+    opening,
+    claim
+  };
+
+  struct judgement {
+    need needs = need::nothing;
+    room_decision decision{};
+    room_ticket pass{}; // For a claim, without the new session.
+  };
+
+  [[nodiscard]] judgement
+  judge(const room_visitor& x, bool is_ticket_new, const room_moment& at);
+  [[nodiscard]] judgement judge_waiting(std::uint64_t place, const room_moment& at) const;
+  [[nodiscard]] room_decision decide_alone(need needs, const room_moment& at);
+  [[nodiscard]] judgement
+  judge_pass(const room_ticket& pass, bool is_new, std::string_view session) const;
+  [[nodiscard]] room_decision admission(const room_ticket& pass) const;
+
+  /// Answers the request or begins its claim, if that is possible. Returns what it needs else.
+  need settle(std::uint64_t id, held_request& x, const room_moment& at);
+  void take_read(std::uint64_t version, room_line x, const room_moment& at);
+  void take_record(std::uint64_t version, room_line x);
+  void begin_write(const room_moment& at);
+  void end_round(duration pause, const room_moment& at);
+  void end_overdue(const room_moment& at);
+
+  room_rule rule_;
+  time_point yields_until_ = time_point::min(); // To the rule of another front.
+  random_source random_;
+  sip_key cluster_key_{};
+  sip_key key_{};
+  room_clock clock_;
+  room_returns returns_;
+
+  std::uint64_t version_ = 0;
+  room_line stored_;
+  room_line present_;                        // `stored_`, advanced.
+  std::optional<time_point> recalled_start_; // When the time of a recalled record was 0.
+  std::optional<time_point> heard_at_;
+  time_point cut_off_at_ = time_point::max(); // Unless a read succeeds before.
+  room_line alone_;                           // Counts the passes of `admit_alone`.
+
+  bool is_busy_ = false; // With a read or a write.
+  time_point pause_until_ = time_point::min();
+  time_point poll_at_ = time_point::min();
+  room_line proposed_;
+
+  std::uint64_t next_id_ = 1;
+  std::uint64_t ids_before_read_ = 0; // These requests came before the last read began.
+  held_requests asking_;              // They wait for a read.
+  held_requests numbering_;           // The write under way takes numbers for them.
+  held_requests claiming_;
+  output out_;
+};
+
+} // namespace troupe::router::front

@@ -1,0 +1,54 @@
+/// What conditions and templates can read of a request, on its way from route to route.
+#pragma once
+
+#include "router/front/routes/site.hpp"
+#include "router/http/head.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router::front {
+
+struct kept_map_value;
+struct value_maps;
+
+struct request_info {
+  const request_head* head = nullptr;
+  front::entrance entrance{};
+  bool is_encrypted = false; ///< As the first client has sent it, before any proxy.
+  std::string_view client{}; ///< Its address, behind all trusted proxies.
+  std::string_view trace{};
+  const value_maps* maps = nullptr;
+  mutable std::shared_ptr<const kept_map_value> map_values{};
+  bool reads_underscores = false;  ///< {field.a-b} also finds A_B.
+  std::string_view cache_status{}; ///< A literal such as "HIT".
+
+  std::string path{};                 ///< Normal (path.hpp).
+  std::string bare{};                 ///< The reading of it by which the route was found.
+  std::optional<std::string> query{}; ///< As it was sent, without the question mark.
+  bool is_rewritten = false;          ///< The server must not get the target of the head.
+  std::vector<std::string> groups{};  ///< What the route's expression has matched.
+
+  /// Takes path and query from an encoded target. Returns false if the path is not valid.
+  [[nodiscard]] bool take_target(std::string_view target);
+
+  /// False if the name is too long for DNS, or the port is no number. Servers could read such a
+  /// host as that of another site.
+  [[nodiscard]] bool has_valid_host() const;
+
+  /// In lower case, without the port and without a dot at the end.
+  [[nodiscard]] std::string host() const;
+};
+
+/// The name and the password in `Authorization: Basic`.
+struct basic_login {
+  std::string user;
+  std::string password;
+};
+
+[[nodiscard]] std::optional<basic_login> login_of(const request_head& x);
+
+} // namespace troupe::router::front

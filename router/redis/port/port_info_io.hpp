@@ -1,0 +1,61 @@
+/// Facts about the node and the cluster that commands report.
+#pragma once
+
+#include "router/data/messages.hpp"
+#include "router/redis/port/port_commands.hpp"
+#include "router/redis/port/port_io.hpp"
+#include "router/redis/port/resp_metrics.hpp"
+#include "router/redis/port/sentinel.hpp"
+#include "router/redis/pubsub/hub.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+namespace troupe::router::redis {
+
+/// What all parts of a port use, on all its loops.
+struct resp_shared {
+  resp_shared(resp_port_settings given, resp_environment below)
+      : settings{std::move(given)}, environment{std::move(below)},
+        metrics{*environment.metrics}, started{environment.clock->now()} {}
+
+  const resp_port_settings settings;
+  const resp_environment environment;
+  resp_metrics metrics;
+  const time_point started;
+  // Set before the port starts:
+  std::uint16_t port = 0;
+  std::vector<connection_terms> listeners; ///< How the connections of each begin.
+  feature_table features;
+
+  std::atomic<std::size_t> client_count = 0;
+  std::atomic<std::uint64_t> last_client_id = 0;
+  const peer_ports no_peers{};
+  const sentinel_info sentinel{
+    environment.hub != nullptr ? environment.hub->ports() : no_peers,
+    settings.port.sentinel_names};
+};
+
+/// What the commands of one loop can use of the node.
+class resp_info {
+public:
+  explicit resp_info(const resp_shared& shared);
+
+  void snapshot_is(const data_snapshot_ptr& now);
+
+  /// Valid until the next call.
+  [[nodiscard]] port_environment at(time_point now);
+
+private:
+  const resp_shared& shared_;
+  data_snapshot_ptr snapshot_;
+  std::optional<cluster_view> view_; // Of the snapshot.
+  port_info info_;
+  std::function<wall_point()> wall_time_;
+};
+
+} // namespace troupe::router::redis

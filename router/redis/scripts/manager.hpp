@@ -1,0 +1,91 @@
+/// Does the work on scripts that needs the catalog, so that a script that one node has seen serves
+/// EVALSHA on all nodes, also after a restart.
+///
+/// A node reads a script from the catalog when a client names one that its `script_cache` lacks. It
+/// stores one script at a time, so that it cannot exceed the limits of `stored_script.hpp`. Without
+/// the catalog, EVAL works all the same, and the book answers for the others.
+///
+/// Not thread-safe. Each task is answered within `script_task_deadline`.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "actors/base/line_limit.hpp"
+#include "actors/base/time.hpp"
+#include "router/redis/commands/port_feature.hpp"
+#include "router/redis/scripts/script_cache.hpp"
+#include "router/redis/scripts/stored_script.hpp"
+
+#include <chrono>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::router::redis {
+
+/// Long enough for an election.
+inline constexpr auto script_task_deadline = duration{std::chrono::seconds{8}};
+
+struct script_manager_environment {
+  /// Gets the version that a put has made.
+  using answered = std::function<void(expected<storage::catalog_reply>, std::uint64_t)>;
+
+  /// Calls `answered` later, within the duration. A refusal is an error.
+  std::function<void(const storage::catalog_command&, duration, answered)> ask;
+  std::function<time_point()> now;
+  script_cache* book = nullptr;
+};
+
+class script_manager {
+public:
+  explicit script_manager(script_manager_environment in) : in_{std::move(in)} {}
+  script_manager(const script_manager&) = delete;
+  script_manager& operator=(const script_manager&) = delete;
+
+  /// @pre `task` is a SCRIPT LOAD or EVAL whose script compiles, a valid SCRIPT FLUSH, a SCRIPT
+  /// EXISTS, or an EVALSHA.
+  void run(port_task task, task_done done);
+
+private:
+  struct job {
+    port_task task;
+    task_done done;
+    time_point deadline;
+    std::uint64_t flushed_at = 0;
+    std::string digest{};
+    storage::catalog_entry entry{};     // To be stored.
+    std::vector<std::string> pending{}; // Keys to delete, or digests to look for.
+  };
+  using job_ptr = std::shared_ptr<job>;
+  using step = std::function<void()>;
+
+  void ask(
+    const job& x, const storage::catalog_command& what,
+    script_manager_environment::answered then);
+
+  /// These go on also if the catalog does not answer.
+  void read_flush(const job_ptr& x, const step& then);
+  void fetch_pending(const job_ptr& x, const step& then);
+  void delete_pending(const job_ptr& x, const step& then);
+
+  void answer_exists(const job_ptr& x);
+  void flush(const job_ptr& x);
+  void load(const job_ptr& x);
+  void keep_evaluated(const job_ptr& x);
+
+  void enqueue(const job_ptr& x, script_source from);
+  void store_first();
+  void put_first();
+  void end_first(const expected<std::uint64_t>& version);
+  void end_storing(job& x, const expected<std::uint64_t>& version) const;
+
+  script_manager_environment in_;
+  std::deque<job_ptr> to_store_; // The first one is under way.
+
+  // Some programs make a new script for each call. Those beyond this rate stay on their node.
+  line_limit evaluated_limit_{200, std::chrono::seconds{10}};
+};
+
+} // namespace troupe::router::redis

@@ -1,0 +1,56 @@
+/// The scripts that this node has in memory. When it is full, it forgets those that were not used
+/// for the longest time. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::router::redis {
+
+class script_cache {
+public:
+  using text_ptr = std::shared_ptr<const std::string>;
+
+  explicit script_cache(
+    std::size_t count_max = 10'000, std::size_t bytes_max = std::size_t{32} << 20)
+      : count_max_{count_max}, bytes_max_{bytes_max} {}
+
+  /// Returns null if there is no such script.
+  [[nodiscard]] text_ptr find(std::string_view digest);
+
+  /// @param version of its entry in the catalog. None: the next flush that is reported ends it.
+  void
+  add(const std::string& digest, std::string text, std::optional<std::uint64_t> version);
+
+  /// Forgets the scripts from before a SCRIPT FLUSH, which has this version in the catalog.
+  void flushed_at(std::uint64_t version);
+
+private:
+  struct entry {
+    std::string digest;
+    text_ptr text;
+    std::uint64_t version = 0;
+  };
+  using entries = std::list<entry>;
+
+  void forget(entries::iterator x);
+
+  std::size_t count_max_;
+  std::size_t bytes_max_;
+
+  std::mutex mutex_; // Guards all below.
+  entries by_use_;   // The last one used is the first.
+  std::map<std::string_view, entries::iterator, std::less<>> by_digest_;
+  std::size_t bytes_ = 0;
+  std::uint64_t flushed_at_ = 0;
+};
+
+} // namespace troupe::router::redis

@@ -1,0 +1,50 @@
+/// Hits, misses, expired and evicted keys of the whole cluster, as one node knows them.
+///
+/// Each node counts what its replicas evaluate. The book adds up how these counts grow. So a sum
+/// never falls when a node restarts or leaves, which monitoring would take for a reset.
+/// Thread-safe.
+#pragma once
+
+#include "router/redis/values/database_statistics.hpp"
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+
+namespace troupe::router::redis {
+
+/// By `database_terms::id`.
+using counts_by_database = std::map<std::uint32_t, key_counts>;
+
+/// Returns the counts that are not all 0.
+[[nodiscard]] counts_by_database counts_in(const database_statistics& x);
+
+/// Returns by how much each count has grown; 0 if it has fallen.
+[[nodiscard]] key_counts growth_of(const key_counts& before, const key_counts& now);
+
+class keyspace_totals {
+public:
+  /// Takes all that a node has counted. Reports of one run may arrive in any order.
+  /// @param run changes when the node begins at 0 again
+  void take(const std::string& node, std::uint64_t run, const counts_by_database& counts);
+
+  [[nodiscard]] key_counts total_of(std::uint32_t database) const;
+
+  // For CONFIG RESETSTAT, which concerns only INFO on this node.
+  void reset(std::uint32_t database);
+  [[nodiscard]] key_counts since_reset(std::uint32_t database) const;
+
+private:
+  struct node_counts {
+    std::uint64_t run = 0;
+    counts_by_database counts;
+  };
+
+  mutable std::mutex mutex_;
+  std::map<std::string, node_counts> nodes_;
+  counts_by_database totals_;
+  counts_by_database at_reset_;
+};
+
+} // namespace troupe::router::redis

@@ -1,0 +1,31 @@
+/// What the choice of a provider depends on, of one call.
+#pragma once
+
+#include "router/balance/balancer.hpp"
+#include "router/rules/lua_script.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string_view>
+
+namespace troupe::router {
+
+struct call_info {
+  std::string_view method;
+  std::span<const request_field> fields{};
+  /// The hash of what `consistent_hash` keeps together; none: the call can go anywhere.
+  std::optional<std::uint64_t> key{};
+  std::string_view near{}; ///< The node that has the data; see `pick_rendezvous`.
+  /// Where the call has failed. Others are preferred.
+  std::span<const std::shared_ptr<target_load>> tried{};
+  /// The retry budget must allow the attempt. False: it is the first one, or replaces one
+  /// whose provider was lost.
+  bool costs_retry = false;
+  balancer how = nullptr; ///< Null: the one of the service or method.
+  bool pinned = false;    ///< Use what `how` picks, even if it is ejected.
+  const attached_texts* attached = nullptr; ///< Null: the call has no attachments.
+};
+
+} // namespace troupe::router

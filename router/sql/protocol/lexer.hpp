@@ -1,0 +1,127 @@
+/// Splits a statement into words as a server does, without a grammar.
+///
+/// Comments are skipped, but code in `/*! ... */` is read if the server executes it.
+/// Optimizer hints are comments. A prefix, as in `X'1f'` or `_utf8'a'`, is a word of its own.
+#pragma once
+
+#include "router/sql/protocol/reads.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace troupe::sql {
+
+/// What decides where a word ends.
+struct syntax {
+  /// Character sets in which a backslash or a backtick can be the second byte of a character.
+  enum class pairs : std::uint8_t { none, big5, gbk, sjis };
+
+  bool has_escapes = true;      ///< Not NO_BACKSLASH_ESCAPES.
+  bool has_ansi_quotes = false; ///< Double quotes enclose a name.
+  pairs charset = pairs::none;
+  std::uint32_t version = 101'100; ///< Of the server, as in comments.
+  bool is_mysql = false;           ///< Otherwise MariaDB. They execute other comments.
+};
+
+/// The length of the first character: 2 for a valid one of `charset`, otherwise 1.
+/// @pre `text` is not empty.
+[[nodiscard]] std::size_t
+sql_character_bytes(std::string_view text, syntax::pairs charset);
+
+/// Stands for a word in any letter case, so that it can be a label of a `switch`.
+/// Source: FNV-1a.
+[[nodiscard]] constexpr std::uint64_t sql_id(std::string_view word) {
+  auto result = std::uint64_t{0xcbf2'9ce4'8422'2325};
+  for (const auto x : word)
+    result = (result ^ static_cast<unsigned char>(x >= 'A' && x <= 'Z' ? x | 0x20 : x))
+             * 0x100'0000'01b3;
+  return result;
+}
+
+struct lexeme {
+  enum class kind : std::uint8_t {
+    end,
+    name,     ///< A keyword, or a name without quotes.
+    quoted,   ///< A name in quotes.
+    number,   ///< Without its sign: 7, 1.5, .5, 1e-5, 0x1f or 0b1.
+    text,     ///< In quotes.
+    variable, ///< `@name`: a variable of the user.
+    system,   ///< `@@name`, or `@@scope.name`.
+    sign,     ///< One character.
+  };
+
+  kind what = kind::end;
+  std::string_view raw{};   ///< As it is written.
+  std::string_view inner{}; ///< Without quotes, `@` and scope. Escapes remain.
+  std::uint64_t id = 0;     ///< `sql_id` of keywords and signs, otherwise 0.
+
+  [[nodiscard]] bool is(std::string_view word) const { return id == sql_id(word); }
+  [[nodiscard]] bool is_name() const {
+    return what == kind::name || what == kind::quoted;
+  }
+};
+
+class lexer {
+public:
+  /// @pre `text` outlives it and its words.
+  lexer(std::string_view text, const sql::syntax& syntax)
+      : rest_{text}, syntax_{syntax} {}
+
+  [[nodiscard]] lexeme next();
+
+  /// The level that a comment has asked for so far: `/* troupe_reads=any */`.
+  [[nodiscard]] std::optional<sql_reads> hint() const { return hint_; }
+
+  /// Whether the last word is within `/*! ... */`.
+  [[nodiscard]] bool is_in_code() const { return is_in_code_; }
+
+  /// Whether the text has ended within quotes or a comment.
+  [[nodiscard]] bool is_cut() const { return is_cut_ || (is_in_code_ && rest_.empty()); }
+
+private:
+  void skip_blanks();
+  bool skip_comment();
+  bool skip_code_mark();
+  [[nodiscard]] std::size_t comment_end() const;
+  void look_for_hint(std::string_view comment);
+  [[nodiscard]] std::size_t character_bytes(std::size_t at) const;
+  std::string_view take_quoted(bool has_escapes);
+  std::string_view take_name(bool with_dots = false);
+  lexeme take_variable();
+  lexeme take_word();
+  std::string_view take(std::size_t bytes);
+
+  std::string_view rest_;
+  sql::syntax syntax_;
+  bool is_in_code_ = false;
+  bool is_cut_ = false;
+  const char* next_part_ = nullptr; // Behind `name.`, where digits are a name, too.
+  std::optional<sql_reads> hint_;
+};
+
+/// Reads "all", "own" or "any", in any letter case.
+[[nodiscard]] std::optional<sql_reads> read_sql_reads(std::string_view word);
+
+/// A text in UTF-8 as a literal that means the same in every session.
+[[nodiscard]] std::string sql_literal(std::string_view text);
+
+/// "10.11.19-MariaDB", also after "5.5.5-", becomes 101119.
+[[nodiscard]] std::uint32_t version_number(std::string_view version);
+
+/// Whether it may be a part of a name without quotes.
+[[nodiscard]] inline bool is_sql_name_byte(char x) {
+  return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
+         || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
+}
+
+[[nodiscard]] bool is_sql_ascii(std::string_view text);
+
+/// Whether two names of columns are equal.
+[[nodiscard]] bool is_same_sql_column(std::string_view a, std::string_view b);
+
+[[nodiscard]] bool pattern_matches(std::string_view pattern, std::string_view name);
+
+} // namespace troupe::sql

@@ -1,0 +1,94 @@
+/// The slots that a shard owns, and how far its latest move of slots has come.
+///
+/// The book is part of the applied state, so a new master continues where the old one has
+/// stopped. A shard takes part in one move at a time, and logs these steps:
+///
+///     source   freeze, then drop    or, if the move is aborted:  [freeze,] thaw
+///     target   receive..., own      or, if the move is aborted:  [receive...,] drop
+///
+/// A step may be asked for any number of times and arbitrarily late. The book accepts it
+/// once, and never after a later one.
+///
+/// Cost: a slot O(log ranges), a record O(ranges). Source: docs/internals/decisions/0017.
+#pragma once
+
+#include "storage/model/record.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+namespace troupe::storage {
+
+/// The last step that a shard has logged.
+struct move_mark {
+  std::uint64_t move = 0;
+  move_step step = move_step::none;
+  slot_range slots{};
+  std::uint64_t page = 0;
+
+  /// Whether the shard waits for the decision about the move.
+  [[nodiscard]] bool is_open() const {
+    return step == move_step::receive || step == move_step::freeze;
+  }
+
+  friend bool operator==(const move_mark&, const move_mark&) = default;
+};
+
+struct slot_ownership {
+  enum class verdict : std::uint8_t {
+    next,     ///< The step may be appended.
+    repeated, ///< The log has it already.
+    refused,  ///< It contradicts the log, usually because it is outdated.
+  };
+
+  std::vector<owned_range> owned{}; ///< Ascending, including frozen ones.
+  move_mark last{};
+
+  /// Returns null if the shard does not own the slot.
+  [[nodiscard]] const owned_range* find(slot x) const {
+    const auto found = std::ranges::lower_bound(owned, x, {}, &slot_range::last);
+    return found != owned.end() && found->first <= x ? &*found : nullptr;
+  }
+
+  /// Whether the slot waits for the decision about a move, to this shard or away from it.
+  [[nodiscard]] bool is_moving(slot x) const {
+    return last.is_open() && last.slots.contains(x);
+  }
+
+  [[nodiscard]] bool serves(slot x) const { return find(x) != nullptr && !is_moving(x); }
+
+  /// The slots that it owns, with neighbours joined.
+  [[nodiscard]] std::vector<slot_range> ranges() const;
+
+  /// How many of these slots it owns.
+  [[nodiscard]] std::size_t count_of(const slot_range& x) const;
+
+  /// No row of these slots has a higher version while the log ends at `end`.
+  [[nodiscard]] std::uint64_t version_max(const slot_range& x, lsn end) const;
+
+  [[nodiscard]] verdict judge(const slot_move_record& x) const;
+
+  /// Returns whether the record was one about slots.
+  bool apply(const record& x);
+
+  friend bool operator==(const slot_ownership&, const slot_ownership&) = default;
+};
+
+/// Returns the slots whose rows the record deletes, or null.
+[[nodiscard]] const slot_range* dropped_by(const record& x);
+
+/// Calls `visit(slot, effect)` for each change of a single row, in their order.
+template <class Visit>
+void for_each_effect(const record& x, const Visit& visit) {
+  if (const auto* write = x.get_if<write_record>()) {
+    for (const auto& e : write->effects)
+      visit(write->in, e);
+  } else if (const auto* move = x.get_if<slot_move_record>()) {
+    for (const auto& [in, effects] : move->data.rows)
+      for (const auto& e : effects)
+        visit(in, e);
+  }
+}
+
+} // namespace troupe::storage
