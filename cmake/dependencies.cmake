@@ -93,7 +93,7 @@ set(TROUPE_APP_DEPENDENCIES mimalloc CAF::core doctest::doctest protobuf::libpro
   RocksDB::rocksdb spdlog::spdlog fmt::fmt absl::time Boost::context LibEdit::libedit
   tomlplusplus::tomlplusplus OpenSSL::SSL OpenSSL::Crypto ISAL::isal Lua::lua Lua::lua51
   RE2::re2 PCRE2::pcre2 Uring::uring EXPAT::EXPAT Zstd::zstd absl::hash Nghttp2::nghttp2
-  absl::symbolize Yaml::yaml Crypt::crypt ZLIB::ZLIB Threads::Threads
+  absl::strings absl::symbolize Yaml::yaml Crypt::crypt ZLIB::ZLIB Threads::Threads
   "-Wl,--push-state,--as-needed,${CURL_LIBRARIES},--pop-state")
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize") # Sanitizers replace malloc themselves.
   list(REMOVE_ITEM TROUPE_APP_DEPENDENCIES mimalloc)

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
 #include "actors/base/log.hpp"

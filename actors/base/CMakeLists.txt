@@ -8,11 +8,11 @@ troupe_library(NAME actors_base
     config_key.cpp
     config_value.cpp
     disk.cpp
+    encoding.cpp
     error.cpp
     glob.cpp
     ids.cpp
     iso_time.cpp
-    letter_case.cpp
     line_limit.cpp
     log.cpp
     log_queue.cpp
@@ -28,4 +28,4 @@ troupe_library(NAME actors_base
     sip_hash.cpp
     text.cpp
     text_gate.cpp
-  DEPS CAF::core ISAL::isal fmt::fmt spdlog::spdlog)
+  DEPS CAF::core ISAL::isal absl::strings fmt::fmt spdlog::spdlog)

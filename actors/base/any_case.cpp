@@ -1,7 +1,7 @@
 #include "actors/base/any_case.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 
 namespace troupe {
 

@@ -1,4 +1,4 @@
-/// Byte buffers, little-endian integers and checksums, for wire and disk formats.
+/// Byte buffers, integers in both byte orders, and checksums, for wire and disk formats.
 #pragma once
 
 #include <cstddef>
@@ -39,5 +39,33 @@ void store_u64(std::byte* out, std::uint64_t x);
 /// @pre `in` has at least `sizeof(result)` bytes.
 [[nodiscard]] std::uint32_t load_u32(const std::byte* in);
 [[nodiscard]] std::uint64_t load_u64(const std::byte* in);
+
+/// Appends the lowest `size` bytes of `x`, the most significant first. Keys that are encoded so
+/// sort like their numbers.
+/// @pre `size` is at most 8, here and in the functions below.
+inline void append_big_endian(std::string& out, std::uint64_t x, std::size_t size) {
+  while (size-- > 0)
+    out += static_cast<char>(x >> (8 * size));
+}
+
+inline void append_little_endian(std::string& out, std::uint64_t x, std::size_t size) {
+  for (; size > 0; --size, x >>= 8)
+    out += static_cast<char>(x);
+}
+
+/// Reads all of `bytes` as one number.
+[[nodiscard]] inline std::uint64_t load_big_endian(std::string_view bytes) {
+  auto result = std::uint64_t{0};
+  for (const auto x : bytes)
+    result = result << 8 | static_cast<unsigned char>(x);
+  return result;
+}
+
+[[nodiscard]] inline std::uint64_t load_little_endian(std::string_view bytes) {
+  auto result = std::uint64_t{0};
+  for (auto i = bytes.size(); i-- > 0;)
+    result = result << 8 | static_cast<unsigned char>(bytes[i]);
+  return result;
+}
 
 } // namespace troupe

@@ -209,8 +209,16 @@ check_ranges(const std::vector<config_key>& keys, const Config& config) {
   return check_ranges(keys, all);
 }
 
-/// What a part says about one of its config structs. Each such struct has a static
-/// function `keys()` and a member function `validate()`.
+/// Calls the struct's `validate()`. A struct whose only rules are its ranges needs none.
+template <class Config>
+[[nodiscard]] error validate_config(const Config& config) {
+  if constexpr (requires { config.validate(); })
+    return config.validate();
+  else
+    return check_ranges(Config::keys(), config);
+}
+
+/// What a part says about one of its config structs, which has a static function `keys()`.
 struct config_schema {
   std::vector<config_key> keys;
   std::function<error(const config_set&)> validate;
@@ -218,8 +226,9 @@ struct config_schema {
 
 template <class Config>
 [[nodiscard]] config_schema schema_of() {
-  return {
-    Config::keys(), [](const config_set& all) { return all.of<Config>().validate(); }};
+  return {Config::keys(), [](const config_set& all) {
+            return validate_config(all.of<Config>());
+          }};
 }
 
 } // namespace troupe

@@ -1,7 +1,7 @@
 #include "actors/base/config_value.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 
 #include <charconv>
 #include <system_error>
@@ -22,13 +22,6 @@ error not_one_of(std::string_view text, const std::string& names) {
 
 error empty_element(std::string_view text) {
   return unreadable(text, "has an empty element; separate elements by one comma");
-}
-
-std::string_view trimmed(std::string_view text) {
-  const auto from = text.find_first_not_of(' ');
-  if (from == std::string_view::npos)
-    return {};
-  return text.substr(from, text.find_last_not_of(' ') - from + 1);
 }
 
 error read_value(std::string_view text, std::string& result) {

@@ -13,6 +13,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/ids.hpp"
+#include "actors/base/text.hpp"
 
 #include <chrono>
 #include <concepts>
@@ -63,9 +64,6 @@ read_choice(std::string_view text, T& result, const std::vector<T>& choices) {
   }
   return not_one_of(text, names);
 }
-
-/// `text` without the blanks around it.
-[[nodiscard]] std::string_view trimmed(std::string_view text);
 
 /// "'x' has an empty element"
 [[nodiscard]] error empty_element(std::string_view text);

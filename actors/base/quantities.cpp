@@ -1,8 +1,8 @@
 // Parses times and sizes. docs/reference/files.md lists the forms.
 
 #include "actors/base/config.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 
 namespace troupe {
 
@@ -36,5 +37,14 @@ struct wall_base {
 /// Wall-clock time, for timestamps and expiry dates. It can jump, so never use it for
 /// time-outs or to order events.
 using wall_point = wall_base::time_point;
+
+[[nodiscard]] constexpr double to_seconds(duration x) {
+  return std::chrono::duration<double>{x}.count();
+}
+
+/// Rounds towards zero.
+[[nodiscard]] constexpr std::int64_t to_milliseconds(duration x) {
+  return x / std::chrono::milliseconds{1};
+}
 
 } // namespace troupe

@@ -1,6 +1,6 @@
 #include "actors/net/tls_identity.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/net/tidy_pem.hpp"
 
 #include <algorithm>

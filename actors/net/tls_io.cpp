@@ -1,7 +1,7 @@
 #include "actors/net/tls_io.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/net/tls_identity.hpp"
 
 #include <algorithm>

@@ -6,6 +6,7 @@ troupe_library(NAME actors_parts LEVEL 1
     part.cpp
     rpc_wire.cpp
     readable.cpp
+    text_table.cpp
     alerts.cpp
   COLD
     command.cpp

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/parts/json.hpp"
 #include "actors/parts/rpc.hpp"
 #include "actors/parts/text_table.hpp"
 
@@ -19,10 +20,6 @@
 #include <string_view>
 #include <utility>
 #include <vector>
-
-namespace google::protobuf { // NOLINT(modernize-concat-nested-namespaces)
-class Message;
-} // namespace google::protobuf
 
 namespace troupe::parts {
 
@@ -55,27 +52,6 @@ struct shown {
   std::string json;
   text_table text;
 };
-
-/// Converts `x` to JSON. Each field has its name in the .proto file; numbers are JSON
-/// numbers; absent optional fields are null.
-[[nodiscard]] std::string to_json(const google::protobuf::Message& x);
-
-/// Converts a repeated field to a JSON array.
-template <class Messages>
-[[nodiscard]] std::string to_json_array(const Messages& xs) {
-  auto result = std::string{"["};
-  for (const auto& x : xs)
-    result += (result.size() > 1 ? "," : "") + to_json(x);
-  return result + "]";
-}
-
-/// Converts text to a JSON string, including the quotes.
-[[nodiscard]] std::string json_text(std::string_view x);
-
-[[nodiscard]] bool is_json(std::string_view text);
-
-/// Formats `text`, which must be JSON, on several indented lines.
-[[nodiscard]] std::string indented_json(std::string_view text);
 
 /// Starts a command, which calls `done` with its result. If the arguments are wrong, it
 /// returns an error, does nothing, and does not call `done`.

@@ -1,7 +1,7 @@
 // Converts Protobuf messages to JSON. Protobuf's own converter prints 64-bit numbers as
 // strings, which scripts would have to convert.
 #include "actors/base/text_gate.hpp"
-#include "actors/parts/command.hpp"
+#include "actors/parts/json.hpp"
 
 #include <string>
 
@@ -45,6 +45,13 @@ std::string list_of(const Message& x, const FieldDescriptor* field) {
 std::string json_text(std::string_view x) {
   using nlohmann::json;
   return json(x).dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+std::string
+json_object(std::initializer_list<std::pair<std::string_view, json_value>> members) {
+  const auto member
+    = [](const auto& x) { return json_text(x.first) + ":" + x.second.text; };
+  return "{" + join(members, ",", member) + "}";
 }
 
 bool is_json(std::string_view text) { return nlohmann::json::accept(gated_json(text)); }

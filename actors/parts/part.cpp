@@ -7,6 +7,12 @@
 
 namespace troupe::parts {
 
+error not_joined() {
+  return fail(
+    ec::wrong_state,
+    "this node has not joined its cluster yet; try again when its status is ready");
+}
+
 std::vector<part> in_start_order(std::vector<part> parts) {
   auto result = std::vector<part>{};
   auto started = std::set<std::string_view>{};

@@ -56,6 +56,30 @@ struct environment {
     return config->of<Config>();
   }
 
+  /// Returns the `T` that a part has published in the locator, or `T{}`.
+  template <class T>
+  [[nodiscard]] T get() const {
+    return locator->get<T>();
+  }
+
+  /// Describes a supervised actor. Each start calls `spawn()` and publishes the handle that it
+  /// returns: in the locator, and for other nodes as `remote_name`, unless that is empty.
+  /// `spawn` runs later, so it may capture by reference only this environment.
+  template <class Spawn>
+  [[nodiscard]] actors::child_spec
+  child(std::string name, Spawn spawn, std::string_view remote_name = {}) {
+    return {
+      std::move(name),
+      [this, spawn, remote = std::string{remote_name}](caf::actor_system&) {
+        const auto actor = spawn();
+        auto handle = actors::child_handle{actor};
+        if (!remote.empty())
+          names->put(remote, handle.actor);
+        locator->put(actor);
+        return expected<actors::child_handle>{std::move(handle)};
+      }};
+  }
+
   /// Creates a `T` and passes it to `keep`.
   template <class T, class... Arguments>
   T* make(Arguments&&... arguments) {
@@ -76,6 +100,11 @@ struct environment {
              : engine->spawn(std::forward<Arguments>(arguments)...);
   }
 };
+
+template <class T>
+T rpc_context::get() const {
+  return node->get<T>();
+}
 
 /// The state of the node. Published in the locator.
 struct health {

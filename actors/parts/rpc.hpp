@@ -69,7 +69,10 @@ private:
 using rpc_router = std::function<void(
   const std::string& method, const std::string& body, receiver<std::string> done)>;
 
-/// What the handler of a question can use.
+/// The error of an rpc that needs an actor which starts only when the node has joined.
+[[nodiscard]] error not_joined();
+
+/// What the handler of an rpc can use.
 struct rpc_context {
   admin_actor::pointer self = nullptr; ///< Sends requests to other actors.
   const environment* node = nullptr;   ///< The environment of the admin actor.
@@ -78,7 +81,29 @@ struct rpc_context {
   std::string who{}; ///< The name in the asker's key. Empty: the key is that of a node.
   bool is_viewer = false; ///< A viewer must see no tokens, and learn nothing about files.
 
-  /// Asks this node another question.
+  /// Returns the `T` that a part has published, or `T{}`. Needs part.hpp.
+  template <class T>
+  [[nodiscard]] T get() const;
+
+  /// Returns the published handle or pointer. If it is null, also answers with `not_joined`.
+  template <class T, class Query>
+  [[nodiscard]] T need(const answer<Query>& to) const {
+    auto result = get<T>();
+    if (!result)
+      to.fail(not_joined());
+    return result;
+  }
+
+  /// Sends `message` to the published `Actor`, and passes its reply to `done`. Answers the rpc
+  /// with the error if the actor is missing or the request fails.
+  template <class Actor, class Query, class Message, class Done>
+  void request(const answer<Query>& to, Message message, Done done) const {
+    if (const auto actor = need<Actor>(to))
+      self->request(actor, deadline, std::move(message))
+        .then(std::move(done), to.failed());
+  }
+
+  /// Calls another rpc of this node.
   template <class Query>
   void ask(const Query& query, receiver<typename Query::Reply> done) const {
     others(
@@ -92,6 +117,17 @@ struct rpc_context {
         else
           done(std::move(reply));
       });
+  }
+
+  /// Calls another rpc of this node, and passes its reply to `done`, or its error to `to`.
+  template <class Outer, class Query, class Done>
+  void ask(const answer<Outer>& to, const Query& query, Done done) const {
+    ask(query, [to, done = std::move(done)](expected<typename Query::Reply> x) mutable {
+      if (x)
+        done(std::move(*x));
+      else
+        to.fail(x.error());
+    });
   }
 };
 
@@ -164,11 +200,8 @@ answering(void (*handler)(const rpc_context&, const Query&, const answer<Query>&
 
 /// Collects several answers. Calls `done` with the state after the last one.
 ///
-///     auto all = gathering<facts>::make(2, [](facts& x) { ... });
-///     request(...).then([all](const links& x) {
-///       all->state.links = x;
-///       all->one_less();
-///     });
+///     auto all = gathering<info>::make(2, [](info& x) { ... });
+///     in.request<links_actor>(to, list_links{}, into(all, &info::links));
 template <class State>
 struct gathering {
   State state;
@@ -185,5 +218,14 @@ struct gathering {
       std::exchange(done, nullptr)(state);
   }
 };
+
+/// Returns a handler that stores its argument in `member`, and counts as one answer.
+template <class State, class T>
+[[nodiscard]] auto into(std::shared_ptr<gathering<State>> all, T State::*member) {
+  return [all = std::move(all), member](const T& x) {
+    all->state.*member = x;
+    all->one_less();
+  };
+}
 
 } // namespace troupe::parts

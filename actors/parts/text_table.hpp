@@ -1,7 +1,10 @@
 /// A table that a command returns. The shell formats it.
 #pragma once
 
+#include <concepts>
+#include <initializer_list>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::parts {
@@ -23,6 +26,26 @@ struct table_column {
   bool operator==(const table_column&) const = default;
 };
 
+/// A cell with the heading of its column. Numbers are aligned right, and so is a text whose
+/// heading is written with ">" before it.
+struct table_field {
+  table_field(
+    std::string_view heading, std::string_view text, tone meaning = tone::plain);
+  table_field(std::string_view heading, const table_cell& x)
+      : table_field{heading, x.text, x.meaning} {}
+  table_field(
+    std::string_view heading, std::integral auto number, tone meaning = tone::plain)
+      : table_field{heading, std::to_string(number), meaning} {
+    column.right_aligned = true;
+  }
+
+  table_column column;
+  table_cell cell;
+};
+
+///     auto text = empty_table("no services");
+///     for (const auto& x : services)
+///       text.add({{"SERVICE", x.name()}, {"READY", x.ready(), tone::good}});
 struct text_table {
   std::vector<table_column> columns;
   /// Each row has one cell per column.
@@ -32,7 +55,18 @@ struct text_table {
   /// Lines below the table, which do not widen its columns.
   std::vector<table_cell> notes{};
 
+  /// Appends a row. The first row defines the columns.
+  void add(std::initializer_list<table_field> fields);
+
+  /// Appends a cell to the last row, for a column that a table has only sometimes.
+  void extend(const table_field& field);
+
   bool operator==(const text_table&) const = default;
 };
+
+[[nodiscard]] text_table empty_table(std::string when_empty = {});
+
+/// Returns a table of one cell and no heading, which the shell prints as a line.
+[[nodiscard]] text_table one_line(std::string text, tone meaning = tone::plain);
 
 } // namespace troupe::parts

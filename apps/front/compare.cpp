@@ -1,4 +1,4 @@
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "apps/front/curl_proxy.hpp"
 #include "apps/front/orders.hpp"
 #include "router/front/import/values.hpp"

@@ -1,6 +1,6 @@
 #include "apps/front/comparison.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/values.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "apps/front/curl_proxy.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/fetch/libcurl.hpp"
 
 #include <algorithm>

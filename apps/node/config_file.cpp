@@ -2,9 +2,9 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/config.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
 #include "apps/node/config_keys.hpp"

@@ -3,7 +3,7 @@
 // The position of a step follows from the offset of its command. The record has an offset up to
 // which all is done. A later process asks the Redis for what follows that, and the slots skip what
 // they have. A flush cannot be skipped, so the record is written before and after it.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/redis/live_comparison.hpp"

@@ -1,6 +1,6 @@
 #include "apps/redis/translation.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
 

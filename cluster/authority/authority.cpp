@@ -1,7 +1,7 @@
 #include "cluster/authority/authority.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,5 @@
 troupe_library(NAME cluster_keys
   SOURCES
-    base64.cpp
     client_keys.cpp
     issuer_registry.cpp
     kept_keys.cpp

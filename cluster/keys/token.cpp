@@ -1,7 +1,7 @@
 #include "cluster/keys/token.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text_gate.hpp"
-#include "cluster/keys/base64.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,5 @@
 #include "router/calls/outside_attachments.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "router/calls/caller_name.hpp"
 

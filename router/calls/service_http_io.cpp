@@ -1,6 +1,6 @@
 #include "router/calls/service_http_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/trace_parent.hpp"
 
 #include <utility>

@@ -1,6 +1,6 @@
 #include "router/http/connection_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/http2_connection_io.hpp"
 #include "router/http/networks_io.hpp"
 #include "router/http/proxy_header_io.hpp"

@@ -1,6 +1,6 @@
 #include "router/http/cookies.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "router/http/handler_io.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/sure_reply.hpp"
+#include "actors/base/text.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "router/http/response.hpp"
 

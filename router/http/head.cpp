@@ -1,6 +1,6 @@
 #include "router/http/head.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "router/http/nghttp2_server.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/http2_head.hpp"
 #include "router/http/octets.hpp"

@@ -1,8 +1,8 @@
 #include "router/rules/call_settings.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "router/balance/balancer.hpp"
 #include "router/rules/app_mode.hpp"
 #include "router/rules/call_filter.hpp"

@@ -1,7 +1,7 @@
 #include "router/rules/unknown_names.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/glob.hpp"
 

@@ -1,6 +1,5 @@
 #include "storage/objects/s3_credentials.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "actors/toml/reader.hpp"
 

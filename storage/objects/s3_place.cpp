@@ -1,6 +1,5 @@
 #include "storage/objects/s3_place.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>

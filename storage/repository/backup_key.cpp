@@ -1,6 +1,5 @@
 #include "storage/repository/backup_key.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "actors/toml/reader.hpp"
 #include "storage/objects/s3_place.hpp"

@@ -81,7 +81,7 @@ LIBRARIES = [
     Rule("yaml-cpp", r"yaml-cpp/", (), ("router/dubbo/import/yaml_tree.cpp",)),
     Rule("Abseil", r"absl/", (),
          ("router/jobs/time_zone_rules.hpp", "storage/store/change_buffer.cpp",
-          "apps/node/posix_stacks.cpp")),
+          "actors/base/encoding.cpp", "actors/base/text.cpp", "apps/node/posix_stacks.cpp")),
     Rule("CLI11", r"CLI/", (), ("apps/entry/command_line.cpp",)),
     Rule("libedit", r"histedit\.h|editline/", (), ("apps/shell/line_editor.cpp",)),
     Rule("a JSON library", r"nlohmann/", ("apps/*",),

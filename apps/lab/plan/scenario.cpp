@@ -1,8 +1,8 @@
 #include "apps/lab/plan/scenario.hpp"
 
 #include "actors/base/config.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
 #include "apps/lab/plan/words.hpp"

@@ -1,7 +1,6 @@
 #include "router/dubbo/import/draft.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"

@@ -1,7 +1,6 @@
 #include "router/dubbo/import/terms.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "router/dubbo/import/parameters.hpp"
 #include "router/rules/rule_names.hpp"

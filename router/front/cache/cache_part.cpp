@@ -1,4 +1,4 @@
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/front/cache/admin.pb.h"

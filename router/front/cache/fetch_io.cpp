@@ -1,6 +1,6 @@
 #include "router/front/cache/fetch_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "router/front/cache/exchange_io.hpp"
 #include "router/front/routes/path.hpp"

@@ -1,6 +1,6 @@
 #include "router/front/cache/loop_cache_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/cache/exchange_io.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"

@@ -1,6 +1,6 @@
 #include "router/front/cache/page.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "router/front/certificates/certificate_commands.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "router/data/ask_data.hpp"

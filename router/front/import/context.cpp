@@ -1,6 +1,6 @@
 #include "router/front/import/context.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/values.hpp"
 
 namespace troupe::router::front::nginx {

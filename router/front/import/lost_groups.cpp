@@ -1,6 +1,6 @@
 #include "router/front/import/lost_groups.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/conditions.hpp"
 #include "router/front/import/limits.hpp"
 #include "router/front/import/steps.hpp"

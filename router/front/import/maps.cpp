@@ -1,6 +1,6 @@
 #include "router/front/import/maps.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/context.hpp"
 #include "router/front/import/steps.hpp"
 #include "router/front/routes/map_file.hpp"

@@ -1,6 +1,5 @@
 #include "router/front/import/node_settings.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/posix_networks.hpp"
 #include "router/front/import/steps.hpp"

@@ -1,4 +1,4 @@
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/answers.hpp"
 #include "router/front/import/posix_networks.hpp"
 

@@ -1,6 +1,6 @@
 #include "router/front/import/sites.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/locations.hpp"
 #include "router/front/import/node_settings.hpp"
 #include "router/front/import/steps.hpp"

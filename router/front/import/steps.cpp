@@ -1,6 +1,6 @@
 #include "router/front/import/steps.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/values.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "router/front/limits/key_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/cookie_values.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/http/networks_io.hpp"

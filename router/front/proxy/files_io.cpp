@@ -1,6 +1,6 @@
 #include "router/front/proxy/files_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/static_file.hpp"
 #include "router/http/response.hpp"
 

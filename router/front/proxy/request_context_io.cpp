@@ -1,7 +1,7 @@
 // Between the client and the exchange that answers. Part of `request_context`.
 #include "router/front/proxy/request_context_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/proxy/login_connections_io.hpp"
 #include "router/front/routes/response_fields.hpp"
 

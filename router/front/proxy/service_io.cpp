@@ -1,6 +1,6 @@
 #include "router/front/proxy/service_io.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/proxy/head_checks.hpp"
 
 #include <algorithm>

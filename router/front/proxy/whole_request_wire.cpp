@@ -1,6 +1,5 @@
 #include "router/front/proxy/whole_request_wire.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/proxy/whole_request.pb.h"
 #include "router/front/routes/forwarding.hpp"

@@ -1,6 +1,6 @@
 #include "router/front/routes/access_line.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>

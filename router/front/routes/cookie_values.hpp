@@ -1,7 +1,7 @@
 /// Reads a cookie as the most lenient server would, for checks that a client wants to evade.
 #pragma once
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/head.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "router/front/routes/front_file.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
 #include "router/front/routes/cache_file.hpp"

@@ -1,6 +1,6 @@
 #include "router/front/routes/group.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/balance/balancer.hpp"
 
 #include <algorithm>

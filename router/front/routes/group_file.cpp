@@ -1,6 +1,6 @@
 #include "router/front/routes/group_file.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
 

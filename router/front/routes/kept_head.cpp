@@ -1,6 +1,6 @@
 #include "router/front/routes/kept_head.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <string_view>
 

@@ -1,6 +1,6 @@
 #include "router/front/routes/map_file.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
 #include "router/http/characters.hpp"

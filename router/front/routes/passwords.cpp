@@ -1,6 +1,6 @@
 #include "router/front/routes/passwords.hpp"
 
-#include "cluster/keys/base64.hpp"
+#include "actors/base/encoding.hpp"
 
 #include <algorithm>
 #include <array>
@@ -68,7 +68,7 @@ std::string apr1_hash(const std::string& password, const std::string& salt) {
 /// `stored` is the digest in base64, and then the salt, if there is one.
 bool has_sha1(std::string_view stored, const std::string& password) {
   constexpr auto digest_bytes = std::size_t{20};
-  const auto bytes = cluster::from_any_base64(stored);
+  const auto bytes = from_any_base64(stored);
   return bytes && bytes->size() >= digest_bytes
          && is_same_secret(
            digest_by(EVP_sha1(), password + bytes->substr(digest_bytes)),

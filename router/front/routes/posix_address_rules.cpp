@@ -1,7 +1,7 @@
 #include "router/front/routes/posix_address_rules.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,8 +1,8 @@
 #include "router/front/routes/request_info.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/letter_case.hpp"
-#include "cluster/keys/base64.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 
 #include <algorithm>
@@ -57,7 +57,7 @@ std::optional<basic_login> login_of(const request_head& x) {
     return std::nullopt;
   const auto size = digits.size() * 3 / 4;
   digits.resize((digits.size() + 3) / 4 * 4, 'A');
-  auto text = cluster::from_any_base64(digits);
+  auto text = from_any_base64(digits);
   if (text)
     text->resize(size);
   const auto colon = text ? text->find(':') : std::string::npos;

@@ -1,6 +1,6 @@
 #include "router/front/routes/request_key.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/cookies.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "router/front/routes/response_fields.hpp"
 
 #include "actors/base/config_value.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/room_fields.hpp"
 #include "router/front/routes/static_file.hpp"

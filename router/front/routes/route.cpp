@@ -1,6 +1,6 @@
 #include "router/front/routes/route.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <limits>
 #include <string_view>

@@ -1,6 +1,6 @@
 #include "router/front/routes/route_checks_file.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/path.hpp"

@@ -1,6 +1,6 @@
 #include "router/front/routes/route_file.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/cache_file.hpp"
 #include "router/front/routes/limit_file.hpp"
 #include "router/front/routes/path.hpp"

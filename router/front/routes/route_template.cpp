@@ -1,6 +1,6 @@
 #include "router/front/routes/route_template.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/value_map.hpp"
 #include "router/http/characters.hpp"

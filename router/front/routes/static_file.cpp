@@ -1,6 +1,6 @@
 #include "router/front/routes/static_file.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

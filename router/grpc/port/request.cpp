@@ -1,6 +1,6 @@
 #include "router/grpc/port/request.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/grpc/protocol/metadata.hpp"

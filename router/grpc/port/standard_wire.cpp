@@ -1,9 +1,9 @@
 #include "router/grpc/port/standard_wire.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/parts/command.hpp"
 #include "actors/remote/json_wire.hpp"
-#include "cluster/keys/base64.hpp"
 #include "router/grpc/protocol/standard.pb.h"
 
 #include <vector>
@@ -33,7 +33,7 @@ std::string health_reply(serving_state x, content_form form) {
 std::string connect_details(std::string_view field) {
   auto status = v1::GrpcStatus{};
   auto all = std::vector<std::string>{};
-  if (status.ParseFromString(cluster::from_any_base64(field).value_or("")))
+  if (status.ParseFromString(from_any_base64(field).value_or("")))
     for (const auto& x : status.details()) {
       auto value = std::string{};
       google::protobuf::Base64Escape(x.value(), &value);

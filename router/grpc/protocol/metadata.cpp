@@ -1,7 +1,7 @@
 #include "router/grpc/protocol/metadata.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
-#include "cluster/keys/base64.hpp"
 #include "cluster/keys/prefixes.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/http/cookies.hpp"
@@ -44,7 +44,7 @@ std::string encoded_message(std::string_view text) {
 }
 
 bool has_encoded_key(std::string_view base64) {
-  return cluster::contains_key(cluster::from_any_base64(base64).value_or(""));
+  return cluster::contains_key(from_any_base64(base64).value_or(""));
 }
 
 // Some servers end the connection, with all its calls, for a value that is not Base64.
@@ -52,7 +52,7 @@ bool is_plain_base64(std::string_view text) {
   const auto padding = text.size() - std::min(text.find('='), text.size());
   return text.find_first_of(" \t\r\n-_") == std::string_view::npos
          && (padding == 0 || (padding <= 2 && text.size() % 4 == 0))
-         && cluster::from_any_base64(text);
+         && from_any_base64(text);
 }
 
 // Browsers ignore blanks around a name, and send `=a=b` back as `a=b`.

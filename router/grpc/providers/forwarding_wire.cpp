@@ -1,6 +1,6 @@
 #include "router/grpc/providers/forwarding_wire.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/calls/caller_name.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/calls/temporary_codes.hpp"

@@ -1,9 +1,9 @@
 #include "router/grpc/providers/provider_commands.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/parts/file_flag.hpp"
 #include "actors/parts/part.hpp"
-#include "cluster/keys/base64.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/service_commands.hpp"
 #include "router/documents/admin.pb.h"
@@ -50,7 +50,7 @@ typed_server(const parts::rpc_context& in, const parts::invocation& x) {
   if (x.has_flag("--descriptors"))
     if (
       auto why = take_descriptors(
-        cluster::from_any_base64(x.value_of("--descriptors")).value_or(""), result))
+        from_any_base64(x.value_of("--descriptors")).value_or(""), result))
       return why;
   return result;
 }

@@ -1,7 +1,7 @@
 /// BITFIELD, which uses a string as integers of any width.
 ///
 /// Source: Redis 7.0, bitops.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/bit_offset.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"

@@ -1,7 +1,7 @@
 /// Commands on the bits of strings.
 ///
 /// Source: Redis 7.0, bitops.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/bit_offset.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"

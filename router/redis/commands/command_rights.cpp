@@ -1,6 +1,6 @@
 #include "router/redis/commands/command_rights.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/sort_commands.hpp"
 #include "router/redis/protocol/reply.hpp"
 

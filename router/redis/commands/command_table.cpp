@@ -1,7 +1,7 @@
 #include "router/redis/commands/command_table.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 
 #include <algorithm>

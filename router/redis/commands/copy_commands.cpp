@@ -1,7 +1,7 @@
 /// Commands that copy a value: to another key, or out of the database and back.
 ///
 /// Source: Redis 7.0, db.c and cluster.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/stored_items.hpp"

@@ -4,8 +4,8 @@
 /// Source: Redis 7.0, db.c.
 #include "router/redis/commands/database_commands.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"

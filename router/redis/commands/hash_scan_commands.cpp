@@ -1,8 +1,8 @@
 /// Commands on many fields of a hash: all of them, a part, or random ones.
 ///
 /// Source: Redis 7.0, t_hash.c and db.c.
-#include "actors/base/letter_case.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"

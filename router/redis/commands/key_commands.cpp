@@ -1,7 +1,7 @@
 /// Commands for rows of any type: whether a key exists, when it expires, its deletion.
 ///
 /// Source: Redis 7.0, db.c and expire.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"

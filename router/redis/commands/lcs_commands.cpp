@@ -1,7 +1,7 @@
 /// LCS, which compares two strings.
 ///
 /// Source: Redis 7.0, t_string.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"

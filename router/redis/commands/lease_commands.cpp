@@ -2,7 +2,7 @@
 ///
 /// `values/leases.hpp` says how other writes end a lease.
 /// Source: Nishtala et al., "Scaling Memcache at Facebook" (2013), section 3.2.1.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"

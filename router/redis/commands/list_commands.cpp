@@ -1,7 +1,7 @@
 /// Commands on one list that neither pop nor block.
 ///
 /// Source: Redis 7.0, t_list.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"

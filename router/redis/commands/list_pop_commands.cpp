@@ -1,7 +1,7 @@
 /// Commands that take elements from the ends of lists, and their blocking forms.
 ///
 /// Source: Redis 7.0, t_list.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_replies.hpp"

@@ -2,7 +2,7 @@
 ///
 /// Source: Redis 7.0, object.c.
 #include "actors/base/assert.hpp"
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"

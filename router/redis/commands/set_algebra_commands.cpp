@@ -1,7 +1,7 @@
 /// Intersections, unions and differences of sets.
 ///
 /// Source: Redis 7.0, t_set.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_replies.hpp"
 #include "router/redis/values/stored_set.hpp"

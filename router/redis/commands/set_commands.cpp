@@ -1,8 +1,8 @@
 /// Commands on the members of one set, and SMOVE.
 ///
 /// Source: Redis 7.0, t_set.c and db.c.
-#include "actors/base/letter_case.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"

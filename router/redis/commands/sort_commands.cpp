@@ -3,7 +3,7 @@
 /// Source: Redis 7.0, sort.c.
 #include "router/redis/commands/sort_commands.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"

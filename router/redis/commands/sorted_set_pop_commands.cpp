@@ -1,7 +1,7 @@
 /// Commands that take the members with the lowest or highest scores out of a sorted set.
 ///
 /// Source: Redis 7.0, t_zset.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"

@@ -1,7 +1,7 @@
 /// Commands on a range of a sorted set: by rank, by score, or by the bytes of members.
 ///
 /// Source: Redis 7.0, t_zset.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"

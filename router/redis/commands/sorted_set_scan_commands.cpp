@@ -1,8 +1,8 @@
 /// Commands that read a sorted set in parts, or at random.
 ///
 /// Source: Redis 7.0, t_zset.c and db.c.
-#include "actors/base/letter_case.hpp"
 #include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"

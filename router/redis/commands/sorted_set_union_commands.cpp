@@ -1,7 +1,7 @@
 /// Unions, intersections and differences of sorted sets. A set counts as one with the scores 1.
 ///
 /// Source: Redis 7.0, t_zset.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"

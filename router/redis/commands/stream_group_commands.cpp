@@ -1,7 +1,7 @@
 /// XGROUP: the consumer groups of a stream, and their consumers.
 ///
 /// Source: Redis 7.0, t_stream.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"

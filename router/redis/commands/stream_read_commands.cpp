@@ -4,7 +4,7 @@
 /// Source: Redis 7.0, t_stream.c.
 #include "router/redis/commands/stream_read_commands.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"

@@ -1,6 +1,6 @@
 #include "router/redis/commands/stream_text.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <array>

@@ -1,7 +1,7 @@
 /// Commands on strings: their rows, their options, and what they do.
 ///
 /// Source: Redis 7.0, t_string.c.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/float_text.hpp"

@@ -1,5 +1,5 @@
 /// Commands of Redis 7.0 that troupe does not have. Their errors say so, and what to use instead.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/protocol/reply.hpp"

@@ -1,7 +1,6 @@
 #include "router/redis/databases/database_list.hpp"
 
 #include "actors/base/config.hpp"
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>

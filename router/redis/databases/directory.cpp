@@ -1,6 +1,6 @@
 #include "router/redis/databases/directory.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/databases/shard_asker.hpp"
 

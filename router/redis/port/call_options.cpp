@@ -1,6 +1,6 @@
 #include "router/redis/port/call_options.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/calls/outside_attachments.hpp"
 
 namespace troupe::router::redis {

@@ -1,6 +1,6 @@
 #include "router/redis/port/client_filter.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 namespace troupe::router::redis {

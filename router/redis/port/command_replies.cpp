@@ -1,6 +1,6 @@
 #include "router/redis/port/command_replies.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/pattern.hpp"
 

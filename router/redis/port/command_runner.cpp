@@ -1,6 +1,6 @@
 #include "router/redis/port/command_runner.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/cluster_replies.hpp"

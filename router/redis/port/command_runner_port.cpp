@@ -1,5 +1,5 @@
 /// The commands that are not on data, as far as they need more than a `client_state`.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/port/call_options.hpp"
 #include "router/redis/port/command_runner.hpp"
 #include "router/redis/port/config_commands.hpp"

@@ -1,6 +1,6 @@
 #include "router/redis/port/config_commands.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "router/redis/port/info.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "router/redis/port/port_commands.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/port/cluster_replies.hpp"
 #include "router/redis/port/command_replies.hpp"
 #include "router/redis/port/config_commands.hpp"

@@ -1,4 +1,4 @@
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/parts/awaited_rules.hpp"

@@ -1,6 +1,6 @@
 #include "router/redis/pubsub/unblock.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/hub.hpp"

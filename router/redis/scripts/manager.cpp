@@ -1,6 +1,6 @@
 #include "router/redis/scripts/manager.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/script_commands.hpp"
 #include "router/redis/lua/script_text.hpp"
 

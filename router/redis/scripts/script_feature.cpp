@@ -1,6 +1,6 @@
 #include "router/redis/scripts/script_feature.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/workers.hpp"
 #include "router/redis/commands/script_commands.hpp"

@@ -1,6 +1,5 @@
 #include "router/redis/statistics/key_rpcs.hpp"
 
-#include "actors/base/letter_case.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "actors/parts/rights_of.hpp"

@@ -1,6 +1,6 @@
 #include "router/sql/keeper/definitions.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>

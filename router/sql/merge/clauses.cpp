@@ -1,6 +1,6 @@
 #include "router/sql/merge/clauses.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/protocol/digits.hpp"
 #include "router/sql/syntax/query.hpp"

@@ -1,6 +1,6 @@
 #include "router/sql/merge/merge.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/clauses.hpp"
 #include "router/sql/merge/final_query.hpp"

@@ -1,6 +1,6 @@
 #include "router/sql/merge/tokens.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>

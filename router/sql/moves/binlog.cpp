@@ -1,6 +1,6 @@
 #include "router/sql/moves/binlog.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/keeper/channel.hpp"
 #include "router/sql/protocol/packet.hpp"
 

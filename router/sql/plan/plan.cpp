@@ -1,6 +1,6 @@
 #include "router/sql/plan/plan.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/plan/rows.hpp"
 #include "router/sql/plan/statements.hpp"
 

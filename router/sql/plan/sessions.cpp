@@ -1,5 +1,5 @@
 // Transactions, SET, USE and rights.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/plan/statements.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 

@@ -1,5 +1,5 @@
 // The settings of a session, for a statement that no single server executes as a whole.
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/plan/statements.hpp"
 
 #include <cstdlib>

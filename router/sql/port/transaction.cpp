@@ -1,6 +1,6 @@
 #include "router/sql/port/transaction.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 
 #include <algorithm>

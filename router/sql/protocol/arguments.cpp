@@ -1,6 +1,6 @@
 #include "router/sql/protocol/arguments.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <charconv>
 #include <system_error>

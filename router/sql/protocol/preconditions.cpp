@@ -1,6 +1,6 @@
 #include "router/sql/protocol/preconditions.hpp"
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>

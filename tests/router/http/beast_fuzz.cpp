@@ -1,7 +1,7 @@
 // Feeds valid messages with random damage to our parser and to that of Boost.Beast. Ours may
 // reject more. But what it accepts, Beast must read in the same way, up to the same end.
 
-#include "actors/base/letter_case.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/body.hpp"
 #include "router/http/head.hpp"
 #include "tests/support/fuzz.hpp"

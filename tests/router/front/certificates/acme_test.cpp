@@ -1,4 +1,4 @@
-#include "cluster/keys/base64.hpp"
+#include "actors/base/encoding.hpp"
 #include "router/front/certificates/orderer.hpp"
 #include "router/front/certificates/upkeep.hpp"
 #include "tests/router/front/certificates/made_certificate.hpp"
@@ -21,7 +21,7 @@ using nlohmann::json;
 const auto ca_url = std::string{"https://ca.test/"};
 
 json decoded_json(const json& x) {
-  const auto text = cluster::from_base64url(x.get<std::string>()).value();
+  const auto text = from_base64url(x.get<std::string>()).value();
   return text.empty() ? json{} : json::parse(text);
 }
 
@@ -87,7 +87,7 @@ private:
     if (path == "challenge")
       status_ = validates ? "ready" : "invalid";
     if (path == "finalize")
-      issue(cluster::from_base64url(payload["csr"].get<std::string>()).value());
+      issue(from_base64url(payload["csr"].get<std::string>()).value());
     if (path == "authz") {
       const auto status = status_ == "ready" ? "valid" : status_;
       const auto challenge = json{

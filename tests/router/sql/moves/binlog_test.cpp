@@ -1,5 +1,5 @@
+#include "actors/base/encoding.hpp"
 #include "actors/base/random.hpp"
-#include "cluster/keys/base64.hpp"
 #include "router/sql/moves/binlog.hpp"
 #include "router/sql/protocol/packet.hpp"
 
@@ -68,8 +68,7 @@ struct filtering {
         result.push_back(x.text);
         continue;
       }
-      const auto bytes
-        = cluster::from_any_base64(x.text.substr(8, x.text.size() - 9)).value();
+      const auto bytes = from_any_base64(x.text.substr(8, x.text.size() - 9)).value();
       auto has_table = false;
       for (auto in = sql::reader{bytes}; !in.rest().empty();) {
         const auto event = in.bytes(sql::reader{in.rest().substr(9)}.integer(4) - 4);
