@@ -1,6 +1,7 @@
 #include "registry/owner_table.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -16,8 +17,7 @@ std::size_t bytes_of(const entry_key& key, const owner_table::record& x) {
 } // namespace
 
 const owner_table::record* owner_table::find(const entry_key& key) const {
-  auto found = records_.find(key);
-  return found == records_.end() ? nullptr : &found->second;
+  return find_or_null(records_, key);
 }
 
 void owner_table::write(

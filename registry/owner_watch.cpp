@@ -1,6 +1,7 @@
 #include "registry/owner_watch.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 
@@ -25,8 +26,7 @@ std::string_view to_string(owner_state state) {
 }
 
 const owner_watch::owner* owner_watch::find(const node_id& node) const {
-  auto found = owners_.find(node);
-  return found == owners_.end() ? nullptr : &found->second;
+  return find_or_null(owners_, node);
 }
 
 void owner_watch::heard_of(

@@ -21,19 +21,16 @@ namespace {
 using parts::tone;
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.locator->get<cluster::stored_identity>();
+  const auto start = [&in] {
+    const auto self = in.get<cluster::stored_identity>();
     auto core = registry_core{
       in.config_of<registry_config>(), self.id, self.incarnation, in.random(),
       in.context.clock->now()};
-    const auto actor = engine.spawn(
-      make_registry, &in.context, in.locator->get<cluster::links_actor>(),
-      in.locator->get<cluster::membership_actor>(), std::move(core));
-    in.names->put(registry_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+    return in.engine->spawn(
+      make_registry, &in.context, in.get<cluster::links_actor>(),
+      in.get<cluster::membership_actor>(), std::move(core));
   };
-  return {{"registry", start}};
+  return {in.child("registry", start, registry_name)};
 }
 
 using entries = std::vector<view_entry>;
@@ -103,32 +100,20 @@ v1::ServicesQuery::Reply reply_of(const info& x) {
 void services(
   const parts::rpc_context& in, const v1::ServicesQuery& query,
   const parts::answer<v1::ServicesQuery>& to) {
-  const auto registry = in.node->locator->get<registry_actor>();
-  if (!registry) {
-    to.fail(fail(
-      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
-                       "status is ready"));
+  const auto registry = in.need<registry_actor>(to);
+  if (!registry)
     return;
-  }
-  const auto outside
-    = query.with_outside() ? in.node->locator->get<outside_rows>() : outside_rows{};
+  const auto outside = query.with_outside() ? in.get<outside_rows>() : outside_rows{};
   auto all = parts::gathering<info>::make(4, [in, query, outside, to](const info& x) {
     if (outside.add != nullptr)
       outside.add(in, query, reply_of(x), to);
     else
       to(reply_of(x));
   });
-  const auto look_up = [&](entry_kind kind, entries info::*into) {
-    in.self->request(registry, in.deadline, lookup{kind, {}})
-      .then(
-        [all, into](const entries& found) {
-          all->state.*into = found;
-          all->one_less();
-        },
-        to.failed());
-  };
-  look_up(entry_kind::provider, &info::providers);
-  look_up(entry_kind::consumer, &info::consumers);
+  in.request<registry_actor>(
+    to, lookup{entry_kind::provider, {}}, into(all, &info::providers));
+  in.request<registry_actor>(
+    to, lookup{entry_kind::consumer, {}}, into(all, &info::consumers));
   in.self
     ->request(
       registry, in.deadline,
@@ -142,17 +127,12 @@ void services(
         all->one_less();
       },
       to.failed());
-  in.self
-    ->request(
-      in.node->locator->get<cluster::membership_actor>(), in.deadline,
-      cluster::atom::members_v)
-    .then(
-      [all](const std::vector<cluster::member>& members) {
-        for (const auto& x : members)
-          all->state.names.emplace(x.node.id, x.node.name);
-        all->one_less();
-      },
-      to.failed());
+  in.request<cluster::membership_actor>(
+    to, cluster::atom::members_v, [all](const std::vector<cluster::member>& members) {
+      for (const auto& x : members)
+        all->state.names.emplace(x.node.id, x.node.name);
+      all->one_less();
+    });
 }
 
 // -- output for people
@@ -223,16 +203,13 @@ parts::shown view_services(const v1::ServicesQuery::Reply& x, const parts::invoc
   rows = parts::sorted_rows(
     rows, [](const auto&) { return true; },
     [](const auto& row) { return parts::natural_key{{row.service()}}; });
-  auto text = parts::text_table{
-    {{"SERVICE"}, {"PROVIDERS", true}, {"READY", true}, {"CONSUMERS", true}},
-    {},
-    "no services"};
+  auto text = parts::empty_table("no services");
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{row.service()},
-       {std::to_string(row.providers())},
-       {std::to_string(row.ready()), row.ready() > 0 ? tone::plain : tone::bad},
-       {std::to_string(row.consumers())}});
+    text.add(
+      {{"SERVICE", row.service()},
+       {"PROVIDERS", row.providers()},
+       {"READY", row.ready(), row.ready() > 0 ? tone::plain : tone::bad},
+       {"CONSUMERS", row.consumers()}});
   return {parts::to_json_array(rows), with_remark(std::move(text), x)};
 }
 
@@ -244,14 +221,13 @@ view_providers(const v1::ServicesQuery::Reply& x, const parts::invocation& call)
   if (!service.empty() && !known.contains(service))
     return fail(ec::not_found, x.remark().empty() ? none : none + "; " + x.remark());
   const auto rows = rows_of(x.providers(), service);
-  auto text
-    = parts::text_table{{{"SERVICE"}, {"NODE"}, {"WEIGHT", true}, {"STATE"}}, {}, none};
+  auto text = parts::empty_table(none);
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{row.service()},
-       {row.node()},
-       {std::to_string(row.weight())},
-       {row.state(), row.state() == "ready" ? tone::good : tone::warning}});
+    text.add(
+      {{"SERVICE", row.service()},
+       {"NODE", row.node()},
+       {"WEIGHT", row.weight()},
+       {"STATE", row.state(), row.state() == "ready" ? tone::good : tone::warning}});
   if (std::ranges::any_of(rows, [](const auto& row) { return !row.address().empty(); })) {
     text.columns.insert(text.columns.begin() + 2, {"SERVER"});
     for (auto i = std::size_t{0}; i < rows.size(); ++i) {
@@ -274,9 +250,9 @@ view_consumers(const v1::ServicesQuery::Reply& x, const parts::invocation& call)
   if (!service.empty() && !known.contains(service))
     return fail(ec::not_found, x.remark().empty() ? none : none + "; " + x.remark());
   const auto rows = rows_of(x.consumers(), service);
-  auto text = parts::text_table{{{"SERVICE"}, {"NODE"}}, {}, none};
+  auto text = parts::empty_table(none);
   for (const auto& row : rows)
-    text.rows.push_back({{row.service()}, {row.node()}});
+    text.add({{"SERVICE", row.service()}, {"NODE", row.node()}});
   add_column("ADDRESS", rows, &v1::ConsumerRow::address, text);
   add_column("APPLICATION", rows, &v1::ConsumerRow::application, text);
   return parts::shown{parts::to_json_array(rows), with_remark(std::move(text), x)};
@@ -322,7 +298,7 @@ parts::part registry_part() {
     .config = {schema_of<registry_config>()},
     .register_codecs = register_codecs,
     .children = children,
-    .rpcs = {parts::for_viewers(parts::answering(services))},
+    .rpcs = {parts::read_only(services)},
     .commands = commands(),
     .names = {parts::names_from<v1::ServicesQuery>("service", service_names)},
   };

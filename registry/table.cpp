@@ -1,6 +1,7 @@
 #include "registry/table.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <utility>
 
@@ -45,8 +46,7 @@ error full(const owner_id& owner, const char* limit, std::size_t value) {
 } // namespace
 
 const owner_table* table::find(const owner_id& owner) const {
-  auto found = owners_.find(owner);
-  return found == owners_.end() ? nullptr : &found->second;
+  return find_or_null(owners_, owner);
 }
 
 version table::current(const owner_id& owner) const {

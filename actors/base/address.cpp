@@ -1,6 +1,6 @@
 #include "actors/base/address.hpp"
 
-#include <charconv>
+#include "actors/base/text.hpp"
 
 namespace troupe::actors {
 
@@ -14,9 +14,9 @@ error bad_address(std::string_view text) {
 }
 
 bool parse_port(std::string_view text, std::uint16_t& result) {
-  auto* end = text.data() + text.size();
-  auto [rest, code] = std::from_chars(text.data(), end, result);
-  return !text.empty() && rest == end && code == std::errc{};
+  const auto port = parse_number<std::uint16_t>(text);
+  result = port.value_or(0);
+  return port.has_value();
 }
 
 } // namespace

@@ -17,6 +17,7 @@
 #include "actors/base/config_set.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/text.hpp"
 
 #include <chrono>
 #include <concepts>
@@ -152,9 +153,7 @@ struct config_section {
   [[nodiscard]] config_key choice(
     std::string_view key, T Config::*member, std::vector<T> choices,
     std::string_view about) const {
-    auto names = std::string{};
-    for (const auto x : choices)
-      names += (names.empty() ? "" : ", ") + print_value(x);
+    const auto names = join(choices, ", ", [](const auto& x) { return print_value(x); });
     return {
       .section = name,
       .name = key,

@@ -3,7 +3,6 @@
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 
-#include <charconv>
 #include <system_error>
 
 namespace troupe {
@@ -43,12 +42,10 @@ error read_value(std::string_view text, bool& result) {
 }
 
 error read_value(std::string_view text, double& result) {
-  auto number = 0.0;
-  const auto* end = text.data() + text.size();
-  const auto [rest, status] = std::from_chars(text.data(), end, number);
-  if (status != std::errc{} || rest != end)
+  const auto number = parse_number<double>(text);
+  if (!number)
     return unreadable(text, "is not a number");
-  result = number;
+  result = *number;
   return {};
 }
 
@@ -72,12 +69,10 @@ error read_value(std::string_view text, byte_size& result) {
 }
 
 expected<std::uint64_t> read_number(std::string_view text, std::uint64_t max) {
-  auto number = std::uint64_t{};
-  const auto* end = text.data() + text.size();
-  const auto [rest, status] = std::from_chars(text.data(), end, number);
-  if (status != std::errc{} || rest != end || number > max)
+  const auto number = parse_number<std::uint64_t>(text);
+  if (!number || *number > max)
     return unreadable(text, "is not a whole number from 0 to " + std::to_string(max));
-  return number;
+  return *number;
 }
 
 std::string print_value(const std::string& x) { return x; }

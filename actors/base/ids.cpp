@@ -1,30 +1,12 @@
 #include "actors/base/ids.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/encoding.hpp"
+
 namespace troupe {
 
-namespace {
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9')
-    return c - '0';
-  if (c >= 'a' && c <= 'f')
-    return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F')
-    return c - 'A' + 10;
-  return -1;
-}
-
-} // namespace
-
 std::string to_string(const uuid& x) {
-  constexpr auto digits = "0123456789abcdef";
-  auto result = std::string{};
-  result.reserve(32);
-  for (auto byte : x.value()) {
-    result += digits[byte >> 4];
-    result += digits[byte & 15];
-  }
-  return result;
+  return to_hex(as_text(std::as_bytes(std::span{x.value()})));
 }
 
 bool parse(std::string_view text, uuid& result) {

@@ -1,6 +1,7 @@
 #include "actors/base/log.hpp"
 
 #include "actors/base/assertion_handler.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/log_queue.hpp"
 #include "actors/base/posix_log_file.hpp"
 #include "actors/base/text.hpp"
@@ -32,7 +33,6 @@ bool parse_name(
 }
 
 void append_ascii(std::string& out, char c) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
   const auto code = static_cast<unsigned char>(c);
   if (c == '"' || c == '\\') {
     out += '\\';
@@ -41,8 +41,7 @@ void append_ascii(std::string& out, char c) {
     out += "\\n";
   } else if (code < 0x20 || code == 0x7f) {
     out += "\\u00";
-    out += digits[code >> 4];
-    out += digits[code & 0xf];
+    out += to_hex({&c, 1});
   } else {
     out += c;
   }

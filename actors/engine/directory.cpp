@@ -1,5 +1,7 @@
 #include "actors/engine/directory.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <utility>
 
 namespace troupe::actors {
@@ -22,8 +24,7 @@ void directory::clear() {
 
 caf::strong_actor_ptr directory::find(std::string_view name) const {
   auto guard = std::lock_guard{mutex_};
-  auto found = handles_.find(name);
-  return found == handles_.end() ? nullptr : found->second;
+  return find_or(handles_, name);
 }
 
 std::vector<caf::strong_actor_ptr> directory::find_all(std::string_view prefix) const {

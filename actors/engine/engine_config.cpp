@@ -65,6 +65,4 @@ const std::vector<config_key>& engine_config::keys() {
   return result;
 }
 
-error engine_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::actors

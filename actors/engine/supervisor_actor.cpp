@@ -1,6 +1,7 @@
 #include "actors/engine/supervisor_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <memory>
 #include <utility>
@@ -26,8 +27,7 @@ child_rule rule_of(const child_spec& x) {
 time_point now(self_pointer self) { return self->state.context->clock->now(); }
 
 const child_handle* find_running(const supervisor_state& state, const std::string& name) {
-  const auto found = state.running.find(name);
-  return found == state.running.end() ? nullptr : &found->second;
+  return find_or_null(state.running, name);
 }
 
 // -- performing the core's output

@@ -50,6 +50,4 @@ const std::vector<config_key>& limits_config::keys() {
   return result;
 }
 
-error limits_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::actors

@@ -33,7 +33,7 @@ class budget_watch {
 public:
   budget_watch(parts::environment& in, port_budget& budget)
       : context_{in.context}, budget_{budget}, troubles_{parts::alerts_of(*in.locator)},
-        node_{in.locator->get<parts::own_name>().text} {
+        node_{in.get<parts::own_name>().text} {
     show(
       "troupe_limits_descriptors_max", "The process's limit of file descriptors.",
       budget.plan().limit);
@@ -143,7 +143,7 @@ private:
 };
 
 std::vector<child_spec> limits_children(parts::environment& in) {
-  auto* budget = in.locator->get<port_budget*>();
+  auto* budget = in.get<port_budget*>();
   if (budget == nullptr)
     return {};
   const auto watch = std::make_shared<budget_watch>(in, *budget);

@@ -1,10 +1,10 @@
 #include "actors/os/file_lock.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <thread>
 
@@ -99,11 +99,11 @@ std::optional<pid_t> last_holder(const std::string& path) {
   auto buffer = std::array<char, 32>{};
   const auto size = ::pread(descriptor, buffer.data(), buffer.size(), 0);
   static_cast<void>(::close(descriptor)); // Opened read-only: an error loses no data.
-  auto result = pid_t{};
   if (size <= 0)
     return std::nullopt;
-  const auto parsed = std::from_chars(buffer.data(), buffer.data() + size, result);
-  return parsed.ec == std::errc{} && result > 0 ? std::optional{result} : std::nullopt;
+  auto text = std::string_view{buffer.data(), static_cast<std::size_t>(size)};
+  const auto result = take_number<pid_t>(text);
+  return result > 0 ? result : std::nullopt;
 }
 
 } // namespace troupe::actors

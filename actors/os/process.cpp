@@ -1,11 +1,11 @@
 #include "actors/os/process.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/system_error.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <filesystem>
@@ -129,14 +129,6 @@ void wait_until_visible(pid_t number) {
     std::this_thread::sleep_for(process_pause);
 }
 
-std::optional<pid_t> number_of(const std::string& name) {
-  auto result = pid_t{};
-  const auto* end = name.data() + name.size();
-  const auto parsed = std::from_chars(name.data(), end, result);
-  return parsed.ec == std::errc{} && parsed.ptr == end ? std::optional{result}
-                                                       : std::nullopt;
-}
-
 } // namespace
 
 process::~process() {
@@ -203,7 +195,7 @@ std::vector<running_process> running_processes() {
   auto problem = std::error_code{};
   auto i = std::filesystem::directory_iterator{"/proc", problem};
   for (; !problem && i != std::filesystem::directory_iterator{}; i.increment(problem))
-    if (const auto number = number_of(i->path().filename().string()))
+    if (const auto number = parse_number<pid_t>(i->path().filename().string()))
       if (auto arguments = arguments_of_process(*number); !arguments.empty())
         result.push_back({*number, std::move(arguments)});
   return result;

@@ -34,7 +34,7 @@ constexpr auto long_units = std::array{
   long_unit{86'400, "d"}, long_unit{3'600, "h"}, long_unit{60, "min"}, long_unit{1, "s"}};
 
 /// Removes zeros at the end of the fraction.
-std::string trimmed(std::string text) {
+std::string without_trailing_zeros(std::string text) {
   if (text.find('.') == std::string::npos)
     return text;
   text.erase(text.find_last_not_of('0') + 1);
@@ -90,8 +90,6 @@ std::string long_time(double seconds) {
   return result;
 }
 
-constexpr bool is_digit(char x) { return x >= '0' && x <= '9'; }
-
 /// Removes and returns the first part of `text`: a run of digits, or a single other
 /// character.
 std::string_view take_part(std::string_view& text) {
@@ -116,7 +114,7 @@ auto rank(std::string_view part) {
 std::string readable_number(double x) {
   if (!std::isfinite(x))
     return std::isnan(x) ? "-" : x > 0 ? "infinite" : "-infinite";
-  return grouped(trimmed(fixed(x, 3)));
+  return grouped(without_trailing_zeros(fixed(x, 3)));
 }
 
 std::string readable_seconds(double seconds) {

@@ -198,6 +198,13 @@ answering(void (*handler)(const rpc_context&, const Query&, const answer<Query>&
   return answering<Query>(std::function{handler});
 }
 
+/// Makes an rpc that changes nothing, and that viewers may therefore call.
+template <class Query>
+[[nodiscard]] rpc
+read_only(void (*handler)(const rpc_context&, const Query&, const answer<Query>&)) {
+  return for_viewers(answering(handler));
+}
+
 /// Collects several answers. Calls `done` with the state after the last one.
 ///
 ///     auto all = gathering<info>::make(2, [](info& x) { ... });

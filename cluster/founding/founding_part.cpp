@@ -7,18 +7,15 @@ namespace troupe::cluster {
 namespace {
 
 std::vector<actors::child_spec> founding_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto config = in.locator->get<founding_config>();
-    const auto self = in.locator->get<stored_identity>();
+  const auto start = [&in] {
+    const auto config = in.get<founding_config>();
+    const auto self = in.get<stored_identity>();
     auto core = founding{config, self.id, self.name, self.agreed, in.random.fork()};
-    const auto actor = in.spawn_blocking(
-      make_founding, &in.context, in.locator->get<disk*>(),
-      in.locator->get<links_actor>(), std::move(core), duration{config.retry_interval});
-    in.names->put(founding_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+    return in.spawn_blocking(
+      make_founding, &in.context, in.get<disk*>(), in.get<links_actor>(), std::move(core),
+      duration{config.retry_interval});
   };
-  return {{"founding", start}};
+  return {in.child("founding", start, founding_name)};
 }
 
 } // namespace

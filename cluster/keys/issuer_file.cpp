@@ -1,6 +1,7 @@
 #include "cluster/keys/issuer_file.hpp"
 
 #include "actors/base/config_key.hpp"
+#include "actors/base/text.hpp"
 #include "actors/toml/reader.hpp"
 #include "cluster/keys/keys.hpp"
 #include "cluster/keys/published_keys.hpp"
@@ -32,9 +33,7 @@ void read_issuer_keys(const toml_entry& from, token_issuer& to) {
       from.need("public_key").reject(sentence_of(keys.error()));
     to.keys = std::move(*keys);
   } else if (from.has("jwks_uri")) {
-    to.jwks_uri = issuer_value(from, "jwks_uri");
-    to.jwks_uri.erase(to.jwks_uri.find_last_not_of(" \t\r\n") + 1);
-    to.jwks_uri.erase(0, to.jwks_uri.find_first_not_of(" \t\r\n"));
+    to.jwks_uri = trimmed(issuer_value(from, "jwks_uri"), " \t\r\n");
     if (const auto why = check_key_url(to.jwks_uri))
       from.need("jwks_uri").reject(sentence_of(why));
   } else {

@@ -1,13 +1,14 @@
 #include "cluster/keys/keys.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "cluster/keys/prefixes.hpp"
 #include "cluster/model/uuid_wire.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include <openssl/evp.h>
@@ -20,30 +21,10 @@ namespace {
 constexpr auto secret_bytes = std::size_t{32};
 constexpr auto key_id_digits = std::size_t{8};
 constexpr auto name_bytes_max = std::size_t{64};
-constexpr auto digits = std::string_view{"0123456789abcdef"};
 
-std::string to_hex(std::string_view bytes) {
-  auto result = std::string{};
-  for (const auto x : bytes) {
-    const auto byte = static_cast<unsigned char>(x);
-    result += digits[byte >> 4];
-    result += digits[byte & 15];
-  }
-  return result;
-}
-
-std::optional<std::string> from_hex(std::string_view text) {
-  if (text.size() != 2 * secret_bytes)
-    return std::nullopt;
-  auto result = std::string{};
-  for (std::size_t i = 0; i < text.size(); i += 2) {
-    const auto high = digits.find(text[i]);
-    const auto low = digits.find(text[i + 1]);
-    if (high == digits.npos || low == digits.npos)
-      return std::nullopt;
-    result += static_cast<char>(high << 4 | low);
-  }
-  return result;
+std::optional<std::string> secret_from_hex(std::string_view text) {
+  const auto is_canonical = text.size() == 2 * secret_bytes && text == lower_case(text);
+  return is_canonical ? from_hex(text) : std::nullopt;
 }
 
 std::string hmac(const secret& key, std::string_view text) {
@@ -93,9 +74,8 @@ std::vector<std::string_view> split(std::string_view text, char at) {
 }
 
 bool read_time(std::string_view text, std::int64_t& out) {
-  const auto* end = text.data() + text.size();
-  const auto [rest, failure] = std::from_chars(text.data(), end, out);
-  return failure == std::errc{} && rest == end && out >= 0;
+  out = parse_number<std::int64_t>(text).value_or(-1);
+  return out >= 0;
 }
 
 /// Reads an identity without its first part.
@@ -189,7 +169,7 @@ expected<key_ring> key_ring::parse(std::string_view text) {
     if (const auto other = find_other_encoding(line))
       return wrong("cannot be read: " + other->sentence);
     const auto end = line.rfind(':');
-    const auto value = from_hex(line.substr(end + 1));
+    const auto value = secret_from_hex(line.substr(end + 1));
     if (end == line.npos || !value)
       return wrong("is no key; make one with 'troupe key init' or 'troupe key make'");
     if (const auto prefix = cluster_prefix_of(line); !prefix.empty()) {

@@ -192,7 +192,7 @@ void link::come_up(output& out, time_point now) {
   association_->up = true;
   told_up_ = true;
   lost_at_.reset();
-  backoff_ = config_.redial_min;
+  backoff_.reset();
   last_used_ = now;
   for (auto& state : association_->lanes)
     state.last_heard = state.last_frame = now;
@@ -296,7 +296,8 @@ void link::drop_association(output& out, const error& why, time_point now) {
   end_association(out, why, now);
   // A peer that refuses because there is another association will use that one. Wait for
   // it.
-  auto patient = code_of(why) == ec::already_exists && backoff_ < config_.redial_max;
+  auto patient
+    = code_of(why) == ec::already_exists && backoff_.peek() < config_.redial_max;
   if (!lost_at_ && !patient)
     fail_waiting(
       out, fail(ec::unreachable, "the peer cannot be reached: " + sentence_of(why)));
@@ -304,8 +305,8 @@ void link::drop_association(output& out, const error& why, time_point now) {
 }
 
 void link::back_off(time_point now) {
-  redial_at_ = now + random_.between(backoff_ / 2, backoff_);
-  backoff_ = std::min<duration>(backoff_ * 2, config_.redial_max);
+  const auto pause = backoff_.next();
+  redial_at_ = now + random_.between(pause / 2, pause);
 }
 
 void link::fail_waiting(output& out, const error& why) {

@@ -25,7 +25,7 @@ link::link(
   const link_config& config, local_identity self, node_id peer, std::string address,
   random_source random)
     : config_{config}, self_{std::move(self)}, peer_{peer}, address_{std::move(address)},
-      random_{random}, backoff_{config.redial_min} {}
+      random_{random}, backoff_{config.redial_min, config.redial_max} {}
 
 std::string_view to_string(link_news_kind x) {
   switch (x) {

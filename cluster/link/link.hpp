@@ -39,6 +39,7 @@
 /// protocol.
 #pragma once
 
+#include "actors/base/backoff.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
@@ -324,7 +325,7 @@ private:
   time_point last_used_;
   time_point redial_at_;
   time_point swept_at_;
-  duration backoff_{};
+  backoff backoff_;
   bool announced_ = false;      // `announce_leave` was called.
   bool answer_dropped_ = false; // An answer for the peer may have been dropped.
   bool left_ = false;

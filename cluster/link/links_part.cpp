@@ -7,19 +7,16 @@ namespace troupe::cluster {
 namespace {
 
 std::vector<actors::child_spec> links_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto start = [&in] {
     const auto* shared = in.make<link_environment>(link_environment{
-      &in.context, in.locator->get<actors::transport*>(),
-      in.locator->get<const actors::message_codecs*>(), in.names,
-      parts::alerts_of(*in.locator), in.locator->get<parts::awaited_rules>()});
-    auto local = in.locator->get<local_identity>();
+      &in.context, in.get<actors::transport*>(), in.get<const actors::message_codecs*>(),
+      in.names, parts::alerts_of(*in.locator), in.get<parts::awaited_rules>()});
+    auto local = in.get<local_identity>();
     local.process = in.random() | 1U;
-    const auto links = engine.spawn(
+    return in.engine->spawn(
       make_links, shared, in.config_of<link_config>(), local, in.random.fork());
-    in.locator->put(links);
-    return actors::child_handle{links};
   };
-  return {{"links", start}};
+  return {in.child("links", start)};
 }
 
 } // namespace

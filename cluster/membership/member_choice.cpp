@@ -1,5 +1,6 @@
 #include "cluster/membership/member_choice.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/model/member_meta.hpp"
 
@@ -34,9 +35,7 @@ members_in(const std::string& zone, const std::vector<member>& all) {
   });
   if (!result.empty())
     return result;
-  auto known = std::string{};
-  for (const auto& x : zones)
-    known += (known.empty() ? "" : ", ") + x;
+  const auto known = join(zones, ", ");
   return fail(
     ec::not_found,
     "no node is in zone '" + zone + "'; "
@@ -44,9 +43,9 @@ members_in(const std::string& zone, const std::vector<member>& all) {
 }
 
 error ambiguous(const std::string& text, const std::vector<member>& found) {
-  auto ids = std::string{};
-  for (const auto& x : found)
-    ids += (ids.empty() ? "" : ", ") + to_string(x.node.id).substr(0, id_digits_shown);
+  const auto ids = join(found, ", ", [](const auto& x) {
+    return to_string(x.node.id).substr(0, id_digits_shown);
+  });
   return fail(
     ec::invalid_argument,
     std::to_string(found.size()) + " nodes are called " + text

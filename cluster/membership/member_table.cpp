@@ -1,6 +1,7 @@
 #include "cluster/membership/member_table.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <optional>
 #include <tuple>
@@ -152,8 +153,7 @@ void member_table::tell_conflicts(
 }
 
 const member* member_table::find(const node_id& id) const {
-  auto found = members_.find(id);
-  return found == members_.end() ? nullptr : &found->second;
+  return find_or_null(members_, id);
 }
 
 } // namespace troupe::cluster

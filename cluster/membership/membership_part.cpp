@@ -18,24 +18,21 @@ namespace {
 using parts::tone;
 
 std::vector<actors::child_spec> membership_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    auto seeds = in.locator->get<seed_list>().addresses;
-    for (auto& x : read_seeds(*in.locator->get<disk*>()))
+  const auto start = [&in] {
+    auto seeds = in.get<seed_list>().addresses;
+    for (auto& x : read_seeds(*in.get<disk*>()))
       seeds.push_back(std::move(x));
     auto core = membership{
-      in.config_of<membership_config>(), in.locator->get<member>(), seeds, in.random()};
-    const auto actor = engine.spawn(
-      make_membership, &in.context, in.locator->get<links_actor>(), std::move(core));
-    in.names->put(membership_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+      in.config_of<membership_config>(), in.get<member>(), seeds, in.random()};
+    return in.engine->spawn(
+      make_membership, &in.context, in.get<links_actor>(), std::move(core));
   };
   const auto start_keeper = [&in](caf::actor_system&) {
     return expected<actors::child_handle>{in.spawn_blocking(
-      make_seed_store, &in.context, in.locator->get<disk*>(),
-      in.locator->get<member>().node.id, in.locator->get<membership_actor>())};
+      make_seed_store, &in.context, in.get<disk*>(), in.get<member>().node.id,
+      in.get<membership_actor>())};
   };
-  return {{"membership", start}, {"seed-keeper", start_keeper}};
+  return {in.child("membership", start, membership_name), {"seed-keeper", start_keeper}};
 }
 
 struct info {
@@ -68,30 +65,22 @@ v1::MembersQuery::Reply reply_of(const info& x, const node_id& self) {
 void members(
   const parts::rpc_context& in, const v1::MembersQuery&,
   const parts::answer<v1::MembersQuery>& to) {
-  const auto membership = in.node->locator->get<membership_actor>();
+  const auto membership = in.get<membership_actor>();
   if (!membership) {
     to({}); // The node has not joined yet, and knows no members.
     return;
   }
-  const auto self = in.node->locator->get<member>().node.id;
+  const auto self = in.get<member>().node.id;
   auto all = parts::gathering<info>::make(
     2, [to, self](const info& x) { to(reply_of(x, self)); });
-  in.self->request(membership, in.deadline, atom::members_v)
-    .then(
-      [all](const std::vector<member>& x) {
-        all->state.members = x;
-        all->one_less();
-      },
-      to.failed());
-  in.self->request(in.node->locator->get<links_actor>(), in.deadline, atom::list_links_v)
-    .then(
-      [all](const std::vector<link_summary>& links) {
-        for (const auto& x : links)
-          if (x.up)
-            all->state.linked.insert(x.peer.id);
-        all->one_less();
-      },
-      to.failed());
+  in.request<membership_actor>(to, atom::members_v, into(all, &info::members));
+  in.request<links_actor>(
+    to, atom::list_links_v, [all](const std::vector<link_summary>& links) {
+      for (const auto& x : links)
+        if (x.up)
+          all->state.linked.insert(x.peer.id);
+      all->one_less();
+    });
 }
 
 tone tone_of(std::string_view state) {
@@ -100,14 +89,6 @@ tone tone_of(std::string_view state) {
   if (state == "suspect")
     return tone::warning;
   return state == "dead" ? tone::bad : tone::faint;
-}
-
-template <class Texts>
-std::string joined(const Texts& xs) {
-  auto result = std::string{};
-  for (const auto& x : xs)
-    result += (result.empty() ? "" : ",") + x;
-  return result;
 }
 
 parts::table_cell version_cell(const v1::MemberRow& x, bool with_commit) {
@@ -138,39 +119,25 @@ parts::shown view(const std::vector<v1::MemberRow>& rows) {
   for (const auto& row : rows)
     if (row.has_commit())
       commits.insert(row.commit());
-  auto text = parts::text_table{
-    {{"NAME"},
-     {"STATE"},
-     {"INCARNATION", true},
-     {"LINK"},
-     {"RESP"},
-     {"HTTP"},
-     {"OPEN"},
-     {"ZONE"},
-     {"ROLES"},
-     {"INJECT"},
-     {"VERSION"},
-     {"DISK FREE", true}},
-    {},
-    "no members"};
+  auto text = parts::empty_table("no members");
   for (const auto& row : rows)
-    text.rows.push_back(
-      {name_cell(row, rows),
-       {row.state(), tone_of(row.state())},
-       {std::to_string(row.incarnation())},
-       {row.link()},
-       {row.resp()},
-       {row.http()},
-       {row.self()     ? "self"
-        : row.linked() ? "yes"
-                       : "no"},
-       {row.zone().empty() ? "-" : row.zone()},
-       {row.roles_size() == static_cast<int>(all_node_roles().size())
-          ? "all"
-          : joined(row.roles())},
-       {row.inject() ? "allowed" : ""},
-       version_cell(row, commits.size() > 1),
-       free_disk_cell(row)});
+    text.add(
+      {{"NAME", name_cell(row, rows)},
+       {"STATE", row.state(), tone_of(row.state())},
+       {"INCARNATION", row.incarnation()},
+       {"LINK", row.link()},
+       {"RESP", row.resp()},
+       {"HTTP", row.http()},
+       {"OPEN", row.self()     ? "self"
+                : row.linked() ? "yes"
+                               : "no"},
+       {"ZONE", row.zone().empty() ? "-" : row.zone()},
+       {"ROLES", row.roles_size() == static_cast<int>(all_node_roles().size())
+                   ? "all"
+                   : join(row.roles(), ",")},
+       {"INJECT", row.inject() ? "allowed" : ""},
+       {"VERSION", version_cell(row, commits.size() > 1)},
+       {">DISK FREE", free_disk_cell(row)}});
   return {parts::to_json_array(rows), std::move(text)};
 }
 

@@ -1,9 +1,9 @@
 #include "cluster/model/member_meta.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::cluster {
 
@@ -66,10 +66,7 @@ std::string encode(const member_meta& x) {
     words.push_back(std::string{resp_word} + std::to_string(*x.resp_cluster_port));
   for (const auto& [set, where] : x.resp_ports)
     words.emplace_back(resp_port_word).append(set).append("=").append(where);
-  auto result = std::string{};
-  for (const auto& word : words)
-    result += (result.empty() ? "" : " ") + word;
-  return result;
+  return join(words, " ");
 }
 
 member_meta decode_member_meta(std::string_view text) {
@@ -86,9 +83,8 @@ member_meta decode_member_meta(std::string_view text) {
     else if (word.starts_with(roles_word))
       result.roles = roles_in(word.substr(roles_word.size()));
     else if (word.starts_with(resp_word))
-      std::from_chars(
-        word.data() + resp_word.size(), word.data() + word.size(),
-        result.resp_cluster_port.emplace());
+      result.resp_cluster_port
+        = parse_number<std::uint16_t>(word.substr(resp_word.size())).value_or(0);
     else if (const auto middle = word.find('=');
              word.starts_with(resp_port_word) && middle != word.npos)
       result.resp_ports.emplace(

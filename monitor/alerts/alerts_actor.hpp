@@ -6,6 +6,7 @@
 /// stopped. The others raise only what no master can: see own_alerts.hpp.
 #pragma once
 
+#include "actors/base/backoff.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
 #include "actors/parts/rpc.hpp"
@@ -204,7 +205,7 @@ private:
   std::map<std::uint64_t, unsigned> repeats_; // How often an own alert has ended.
 
   std::unique_ptr<router::webhook_post> posting_;
-  duration pause_{}; // After a post that has failed.
+  backoff backoff_{std::chrono::seconds{1}, std::chrono::minutes{1}}; // For failed posts.
   time_point post_again_at_{};
   std::optional<alert_repeater> repeater_;
   std::unique_ptr<router::webhook_post> testing_;

@@ -361,7 +361,7 @@ void check_cluster(
       all->one_less();
     };
   };
-  const auto progress = in.node->locator->get<std::shared_ptr<replica_progress>>();
+  const auto progress = in.get<std::shared_ptr<replica_progress>>();
   in.ask(storage::v1::ShardsQuery{}, take([progress](cluster_info& info, const auto& x) {
            for (const auto& row : x.shards()) {
              info.shards.push_back(monitor::info_of(row));
@@ -394,7 +394,7 @@ void prompt(
     return cluster::ask_peer<PromptCheck>(
       in, master, {}, peer_deadline,
       [to](const expected<PromptCheck::Reply>&) { to({}); });
-  if (const auto actor = in.node->locator->get<alerts_actor>())
+  if (const auto actor = in.get<alerts_actor>())
     caf::anon_send(actor, check_soon{});
   to({});
 }
@@ -411,7 +411,7 @@ parts::part alerts_part() {
     .prepare = prepare_webhook,
     .children = alerts_children,
     .rpcs
-    = {parts::for_viewers(parts::answering(check_cluster)), parts::for_viewers(parts::answering(check_node)), parts::for_viewers(parts::answering(list_failing_jobs)), parts::for_viewers(parts::answering(prompt))},
+    = {parts::read_only(check_cluster), parts::read_only(check_node), parts::read_only(list_failing_jobs), parts::read_only(prompt)},
     .check_files = check_webhook_files,
   };
   add_alerts_command(result);

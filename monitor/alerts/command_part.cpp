@@ -18,93 +18,70 @@ namespace {
 using namespace alerts::v1;
 using parts::tone;
 
-const auto not_joined = fail(
-  ec::wrong_state,
-  "this node has not joined its cluster yet; try again when its status is ready");
-
 void list(
   const parts::rpc_context& in, const AlertsQuery& query,
   const parts::answer<AlertsQuery>& to) {
-  const auto actor = in.node->locator->get<alerts_actor>();
-  if (!actor)
-    return to.fail(not_joined);
   auto timeout = duration{in.deadline * 3 / 4};
   if (query.has_patience_ms())
     timeout = std::min<duration>(timeout, std::chrono::milliseconds{query.patience_ms()});
-  in.self->request(actor, in.deadline, list_alerts{timeout})
-    .then(
-      [to](const alert_list& x) {
-        auto reply = AlertsQuery::Reply{};
-        for (const auto& each : x.alerts)
-          *reply.add_alerts() = row_of(each);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<alerts_actor>(to, list_alerts{timeout}, [to](const alert_list& x) {
+    auto reply = AlertsQuery::Reply{};
+    for (const auto& each : x.alerts)
+      *reply.add_alerts() = row_of(each);
+    to(std::move(reply));
+  });
 }
 
 void acknowledge(
   const parts::rpc_context& in, const AcknowledgeAlert& x,
   const parts::answer<AcknowledgeAlert>& to) {
-  const auto actor = in.node->locator->get<alerts_actor>();
-  if (!actor)
-    return to.fail(not_joined);
   const auto id = read_number(x.id(), std::numeric_limits<std::uint64_t>::max());
   if (!id)
     return to.fail(
       fail(ec::invalid_argument, "'" + x.id() + "' is not the number of an alert"));
   // A name that is proven counts more.
   const auto author = !in.who.empty() ? in.who : x.author();
-  in.self
-    ->request(
-      actor, in.deadline, acknowledge_alert{*id, author.empty() ? "somebody" : author})
-    .then(
-      [to](const alert& changed) {
-        auto reply = AcknowledgeAlert::Reply{};
-        *reply.mutable_alert() = row_of(changed);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<alerts_actor>(
+    to, acknowledge_alert{*id, author.empty() ? "somebody" : author},
+    [to](const alert& changed) {
+      auto reply = AcknowledgeAlert::Reply{};
+      *reply.mutable_alert() = row_of(changed);
+      to(std::move(reply));
+    });
 }
 
 void post_test(
   const parts::rpc_context& in, const TestWebhook& x,
   const parts::answer<TestWebhook>& to) {
-  const auto self = in.node->locator->get<cluster::stored_identity>().name.value();
+  const auto self = in.get<cluster::stored_identity>().name.value();
   const auto author = !in.who.empty() ? in.who : x.author();
   if (!x.node().empty() && x.node() != self) {
     auto order = TestWebhook{};
     order.set_author(author);
     return cluster::ask_member(in, x.node(), order, to);
   }
-  const auto actor = in.node->locator->get<alerts_actor>();
-  if (!actor)
-    return to.fail(not_joined);
   auto reply = TestWebhook::Reply{};
   reply.set_node(self);
   reply.set_format(std::string{to_string(in.node->config_of<alerts_config>().format)});
-  in.self
-    ->request(
-      actor, in.deadline,
-      test_webhook{author.empty() ? "somebody" : author, in.deadline * 3 / 4})
-    .then([to, reply](caf::ok_atom) { to(reply); }, to.failed());
+  in.request<alerts_actor>(
+    to, test_webhook{author.empty() ? "somebody" : author, in.deadline * 3 / 4},
+    [to, reply](caf::ok_atom) { to(reply); });
 }
 
 // -- the command
 
 parts::text_table table_of(const std::vector<AlertRow>& rows) {
-  auto result = parts::text_table{
-    {{"ID"}, {"SEVERITY"}, {"SINCE (UTC)"}, {"ALERT"}, {"ACKNOWLEDGED BY"}},
-    {},
-    "no alerts"};
+  auto result = parts::empty_table("no alerts");
   for (const auto& row : rows) {
     auto since = row.since().substr(0, row.since().find('.'));
     std::ranges::replace(since, 'T', ' ');
-    result.rows.push_back(
-      {{row.id()},
-       {row.severity(), row.severity() == "critical" ? tone::bad : tone::warning},
-       {std::move(since)},
-       {row.text()},
-       {row.acknowledged_by()}});
+    result.add(
+      {{"ID", row.id()},
+       {"SEVERITY", row.severity(),
+        row.severity() == "critical" ? tone::bad : tone::warning},
+       {"SINCE (UTC)", since},
+       {"ALERT", row.text()},
+       {"ACKNOWLEDGED BY", row.acknowledged_by()}});
   }
   return result;
 }
@@ -120,7 +97,7 @@ void run_webhook_test(
       return to(y.error());
     const auto text = "the webhook has accepted a test alert from " + y->node()
                       + ", in the format " + y->format();
-    to(parts::shown{parts::to_json(*y), {{{}}, {{{text}}}, {}}});
+    to(parts::shown{parts::to_json(*y), parts::one_line(text)});
   });
 }
 
@@ -160,7 +137,7 @@ error run_alerts(
 } // namespace
 
 void add_alerts_command(parts::part& to) {
-  to.rpcs.push_back(parts::for_viewers(parts::answering(list)));
+  to.rpcs.push_back(parts::read_only(list));
   to.rpcs.push_back(parts::answering(acknowledge));
   to.rpcs.push_back(parts::answering(post_test));
   to.commands.push_back(

@@ -13,9 +13,6 @@ namespace troupe::monitor {
 
 namespace {
 
-constexpr auto post_pause_min = duration{std::chrono::seconds{1}};
-constexpr auto post_pause_max = duration{std::chrono::minutes{1}};
-
 /// For posts that are never sent twice.
 std::string single_key(std::string_view prefix, wall_point now) {
   return fmt::format("{}-{}", prefix, now.time_since_epoch().count());
@@ -97,7 +94,7 @@ void alerts_actor_state::on(const webhook_answer& x) {
       "an alert could not be posted; check alerts.webhook", "alert", x.to.about.id,
       "text", x.to.about.what.text);
   if (!x.failure || gives_up) {
-    pause_ = {};
+    backoff_.reset();
     if (x.kind == post_kind::repeat)
       repeater_->accepted(now());
     else if (x.kind == post_kind::stored)
@@ -106,8 +103,7 @@ void alerts_actor_state::on(const webhook_answer& x) {
       own_posts_.pop_front();
     return post_next();
   }
-  pause_ = std::clamp(2 * pause_, post_pause_min, post_pause_max);
-  post_again_at_ = now() + pause_;
+  post_again_at_ = now() + backoff_.next();
   environment_.context->log.warn(
     "the webhook has not accepted an alert; it is posted again", "alert", x.to.about.id,
     "why", x.failure);

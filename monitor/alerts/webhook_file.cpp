@@ -23,8 +23,7 @@ constexpr auto authorities_bytes_max = std::uintmax_t{16} * 1'024 * 1'024;
 
 /// Without the blanks around it, and the quotes that it has in a command of curl or in YAML.
 std::string_view bare_header_text(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-  text = text.substr(0, text.find_last_not_of(" \t") + 1);
+  text = trimmed(text, " \t");
   const auto is_quoted = (text.starts_with('"') || text.starts_with('\''))
                          && text.find(text.front(), 1) == text.size() - 1;
   return is_quoted ? text.substr(1, text.size() - 2) : text;

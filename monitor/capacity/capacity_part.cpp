@@ -87,22 +87,17 @@ capacity_environment environment_of(const parts::environment& in) {
           query.add_consumer_ids(id);
         find_load(self, *names, query, deadline, done);
       };
-  result.registry = in.locator->get<registry::registry_actor>();
-  result.router = in.locator->get<const router::service_client_environment*>()->router;
-  result.journal = in.locator->get<journal_actor>();
+  result.registry = in.get<registry::registry_actor>();
+  result.router = in.get<const router::service_client_environment*>()->router;
+  result.journal = in.get<journal_actor>();
   return result;
 }
 
 std::vector<actors::child_spec> capacity_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(make_capacity, environment_of(in));
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {{"capacity", start}};
+  const auto start
+    = [&in] { return in.engine->spawn(make_capacity, environment_of(in)); };
+  return {in.child("capacity", start)};
 }
-
-double seconds(duration x) { return std::chrono::duration<double>{x}.count(); }
 
 // -- the load
 
@@ -122,7 +117,7 @@ executed_calls(const metrics_registry& metrics, const std::string& service) {
 void own_load(
   const parts::rpc_context& in, const OwnLoadQuery& x,
   const parts::answer<OwnLoadQuery>& to) {
-  const auto actor = in.node->locator->get<capacity_actor>();
+  const auto actor = in.get<capacity_actor>();
   const auto executed = executed_calls(*in.node->context.metrics, x.service());
   in.self->request(actor, in.deadline, response_time_query{x.service(), x.provider()})
     .then(
@@ -130,7 +125,7 @@ void own_load(
         auto reply = OwnLoadQuery::Reply{};
         reply.set_executed(executed);
         if (found.average)
-          reply.set_response_seconds(seconds(*found.average));
+          reply.set_response_seconds(to_seconds(*found.average));
         to(std::move(reply));
       },
       to.failed());
@@ -181,22 +176,14 @@ void load(
 
 // -- probes
 
-const auto no_cluster_yet = fail(
-  ec::wrong_state,
-  "this node has not joined its cluster yet; try again when its status is ready");
-
 void probe(
   const parts::rpc_context& in, const ProbeCapacity& x,
   const parts::answer<ProbeCapacity>& to) {
-  const auto actor = in.node->locator->get<capacity_actor>();
-  if (!actor)
-    return to.fail(no_cluster_yet);
   auto request
     = probe_capacity{x.service(), std::nullopt, in.who.empty() ? x.author() : in.who};
   if (x.threshold_ns() > 0)
     request.threshold = duration{x.threshold_ns()};
-  in.self->request(actor, in.deadline, std::move(request))
-    .then([to](caf::ok_atom) { to({}); }, to.failed());
+  in.request<capacity_actor>(to, std::move(request), [to](caf::ok_atom) { to({}); });
 }
 
 CapacityRow row_of(const probe_status& x) {
@@ -213,15 +200,15 @@ CapacityRow row_of(const probe_status& x) {
     result.set_low_per_second(x.found->low_per_second);
     result.set_high_per_second(x.found->high_per_second);
     result.set_instance_per_second(x.found->instance_per_second);
-    result.set_threshold_seconds(seconds(x.found->threshold));
-    result.set_usual_seconds(seconds(x.found->usual));
+    result.set_threshold_seconds(to_seconds(x.found->threshold));
+    result.set_usual_seconds(to_seconds(x.found->usual));
   }
   for (const auto& step : x.steps) {
     auto& row = *result.add_steps();
     row.set_share(step.share);
     if (step.length > duration{})
-      row.set_per_second(static_cast<double>(step.calls) / seconds(step.length));
-    row.set_response_seconds(seconds(step.response_time));
+      row.set_per_second(static_cast<double>(step.calls) / to_seconds(step.length));
+    row.set_response_seconds(to_seconds(step.response_time));
   }
   return result;
 }
@@ -229,18 +216,12 @@ CapacityRow row_of(const probe_status& x) {
 void show(
   const parts::rpc_context& in, const CapacityQuery&,
   const parts::answer<CapacityQuery>& to) {
-  const auto actor = in.node->locator->get<capacity_actor>();
-  if (!actor)
-    return to.fail(no_cluster_yet);
-  in.self->request(actor, in.deadline, list_probes{})
-    .then(
-      [to](const probe_list& x) {
-        auto reply = CapacityQuery::Reply{};
-        for (const auto& each : x.probes)
-          *reply.add_probes() = row_of(each);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<capacity_actor>(to, list_probes{}, [to](const probe_list& x) {
+    auto reply = CapacityQuery::Reply{};
+    for (const auto& each : x.probes)
+      *reply.add_probes() = row_of(each);
+    to(std::move(reply));
+  });
 }
 
 // -- the command
@@ -310,7 +291,7 @@ error run_capacity(
       return to(begun.error());
     in.self
       ->request(
-        in.node->locator->get<capacity_actor>(), in.deadline,
+        in.get<capacity_actor>(), in.deadline,
         await_probe{service, std::min(in.deadline * 3 / 4, answer_max)})
       .then(
         [to](const probe_status& ended) {
@@ -335,8 +316,8 @@ parts::part capacity_part() {
     .restarts_with = {"journal"},
     .children = capacity_children,
     .rpcs
-    = {parts::answering(probe), parts::for_viewers(parts::answering(show)),
-       parts::for_viewers(parts::answering(load)), parts::for_viewers(parts::answering(own_load))},
+    = {parts::answering(probe), parts::read_only(show),
+       parts::read_only(load), parts::read_only(own_load)},
     .commands
     = {{.name = "capacity",
         .parameters = {{"ACTION"}, {"SERVICE", "service"}},

@@ -74,7 +74,7 @@ std::vector<actors::child_spec> health_children(parts::environment& in) {
   in.context.metrics
     ->make_gauge(
       "troupe_build_info", "Always 1. The label has the version of the program.",
-      {{"version", in.locator->get<parts::program>().version}})
+      {{"version", in.get<parts::program>().version}})
     .set(1);
   return {
     {"gauges", [&in](auto&) { return start_gauges(in); }},
@@ -86,7 +86,7 @@ void check_masters(
   const parts::rpc_context& in, const parts::answer<health::v1::DataHealthQuery>& to) {
   using storage::v1::OwnShardsQuery;
   using shard_numbers = std::set<std::uint32_t>;
-  const auto* data = in.node->locator->get<const router::snapshot_cell*>();
+  const auto* data = in.get<const router::snapshot_cell*>();
   const auto map = data != nullptr ? data->read()->map : nullptr;
   if (!map || map->ranges().empty())
     return to.fail(fail(ec::wrong_state, "this node knows no shards yet"));
@@ -122,7 +122,7 @@ void check_restore_and_masters(
   const parts::answer<health::v1::DataHealthQuery>& to) {
   in.self
     ->request(
-      in.node->locator->get<registry::registry_actor>(), master_deadline,
+      in.get<registry::registry_actor>(), master_deadline,
       registry::lookup{registry::entry_kind::config, router::restore_entry_key})
     .then(
       [in, to](const std::vector<registry::view_entry>& entries) {
@@ -143,7 +143,7 @@ parts::part health_part() {
     .stage = parts::part_stage::member,
     .needs = {"data", "registry", "shards"},
     .children = health_children,
-    .rpcs = {parts::for_viewers(parts::answering(check_restore_and_masters))},
+    .rpcs = {parts::read_only(check_restore_and_masters)},
   };
 }
 

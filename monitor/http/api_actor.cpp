@@ -120,7 +120,7 @@ void api_state::run(const api_command& x) {
       if (body)
         done(read_answer(what, *body));
       else if (ends_us && body.error() == ec::deadline_exceeded)
-        done({200, R"({"node":)" + parts::json_text(config_.node) + "}"});
+        done({200, parts::json_object({{"node", config_.node}})});
       else if (must_not_change && !is_viewer && body.error() == ec::unauthorized)
         done(answer_of(
           fail(

@@ -11,8 +11,8 @@ api_answer answer_of(const error& why) {
 
 api_answer answer_of(const error& why, unsigned status) {
   return {
-    status, R"({"code":)" + parts::json_text(to_string(code_of(why))) + R"(,"message":)"
-              + parts::json_text(sentence_of(why)) + "}"};
+    status, parts::json_object(
+              {{"code", to_string(code_of(why))}, {"message", sentence_of(why)}})};
 }
 
 std::string body_of(const api_answer& x) {

@@ -1,6 +1,6 @@
 #include "monitor/http/api_request.hpp"
 
-#include "router/http/characters.hpp"
+#include "actors/base/encoding.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -18,23 +18,11 @@ std::string_view take_until(std::string_view& rest, char separator) {
 }
 
 expected<std::string> unescaped(std::string_view text) {
-  auto result = std::string{};
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      result += text[i];
-      continue;
-    }
-    const auto digits = text.substr(i + 1, 2);
-    const auto high = digits.size() == 2 ? router::hex_digit(digits[0]) : -1;
-    const auto low = digits.size() == 2 ? router::hex_digit(digits[1]) : -1;
-    if (high < 0 || low < 0)
-      return fail(
-        ec::invalid_argument,
-        "'" + std::string{text} + "' has a wrong escape; write a percent sign as %25");
-    result += static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  return result;
+  if (auto result = percent_decode(text))
+    return std::move(*result);
+  return fail(
+    ec::invalid_argument,
+    "'" + std::string{text} + "' has a wrong escape; write a percent sign as %25");
 }
 
 } // namespace

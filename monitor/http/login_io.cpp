@@ -62,8 +62,8 @@ log_in(const parts::environment& in, const port_request& x) {
   in.context.log.info("login", "who", done->who.name, "from", x.client.address());
   return answer(
     x,
-    {200, R"({"name":)" + parts::json_text(done->who.name) + R"(,"role":)"
-            + parts::json_text(cluster::to_string(done->who.role)) + "}"},
+    {200, parts::json_object(
+            {{"name", done->who.name}, {"role", cluster::to_string(done->who.role)}})},
     {cookie(x, done->key, done->life)});
 }
 

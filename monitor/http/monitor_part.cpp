@@ -16,24 +16,17 @@ namespace troupe::monitor {
 namespace {
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start_api
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto api = engine.spawn(
+  const auto start_api = [&in] {
+    return in.engine->spawn(
       make_api, &in.context, in.names,
       api_config{
-        in.locator->get<cluster::stored_identity>().name.value(),
+        in.get<cluster::stored_identity>().name.value(),
         in.config_of<http_port_config>().command_deadline});
-    in.locator->put(api);
-    return actors::child_handle{api};
   };
-  const auto start_history
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto history
-      = engine.spawn(make_metrics_history, &in.context, metrics_history_config{});
-    in.locator->put(history);
-    return actors::child_handle{history};
+  const auto start_history = [&in] {
+    return in.engine->spawn(make_metrics_history, &in.context, metrics_history_config{});
   };
-  return {{"history", start_history}, {"api", start_api}};
+  return {in.child("history", start_history), in.child("api", start_api)};
 }
 
 // -- questions
@@ -100,15 +93,11 @@ v1::StatsQuery::Reply reply_of(const metrics_window& window) {
 void stats(
   const parts::rpc_context& in, const v1::StatsQuery& x,
   const parts::answer<v1::StatsQuery>& to) {
-  if (x.minutes() == 0) {
-    to(reply_of(in.node->context.metrics->snapshot()));
-    return;
-  }
-  in.self
-    ->request(
-      in.node->locator->get<metrics_history_actor>(), in.deadline,
-      window_query{x.minutes()})
-    .then([to](const metrics_window& window) { to(reply_of(window)); }, to.failed());
+  if (x.minutes() == 0)
+    return to(reply_of(in.node->context.metrics->snapshot()));
+  in.request<metrics_history_actor>(
+    to, window_query{x.minutes()},
+    [to](const metrics_window& window) { to(reply_of(window)); });
 }
 
 // -- output for people
@@ -207,7 +196,7 @@ parts::part monitor_part() {
     .config = {schema_of<http_port_config>()},
     .children = children,
     .open_port = open_http_port,
-    .rpcs = {parts::for_viewers(parts::answering(stats))},
+    .rpcs = {parts::read_only(stats)},
     .commands
     = {{.name = "stats",
         .parameters = {{"PREFIX", "metric"}},

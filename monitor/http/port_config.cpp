@@ -72,6 +72,4 @@ const std::vector<config_key>& http_port_config::keys() {
   return result;
 }
 
-error http_port_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::monitor

@@ -28,8 +28,8 @@ constexpr auto direct_nodes_max = 16;
 
 OwnFactsQuery::Reply own_info(const parts::environment& in, const std::string& commit) {
   auto result = OwnFactsQuery::Reply{};
-  result.set_id(to_string(in.locator->get<cluster::stored_identity>().id));
-  result.set_version(in.locator->get<parts::program>().version);
+  result.set_id(to_string(in.get<cluster::stored_identity>().id));
+  result.set_version(in.get<parts::program>().version);
   result.set_commit(commit);
   // From the metrics, because asking a disk that hangs would stop the loop.
   auto levels = std::map<std::string, std::uint64_t>{};
@@ -94,13 +94,13 @@ void gather_info(
 void show_node_info(parts::environment& in) {
   if (in.loops == nullptr)
     return;
-  const auto self = in.locator->get<cluster::member>();
+  const auto self = in.get<cluster::member>();
   in.context.metrics
     ->make_gauge(
       "troupe_node_info", "Always 1. The labels say which node this is.",
       {{"node", self.node.name.value()},
        {"zone", cluster::decode_member_meta(self.meta).zone},
-       {"cluster_name", in.locator->get<cluster::local_identity>().cluster_name}})
+       {"cluster_name", in.get<cluster::local_identity>().cluster_name}})
     .set(1);
 }
 
@@ -115,7 +115,7 @@ parts::part inventory_part(const std::string& commit) {
     .name = "inventory",
     .prepare = show_node_info,
     .rpcs
-    = {parts::for_viewers(parts::answering(gather_info)), parts::for_viewers(parts::answering<OwnFactsQuery>(tell_info))},
+    = {parts::read_only(gather_info), parts::for_viewers(parts::answering<OwnFactsQuery>(tell_info))},
   };
 }
 

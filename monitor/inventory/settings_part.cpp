@@ -128,7 +128,7 @@ void gather_settings(
 void compare_with_members(
   const parts::rpc_context& in, SettingsQuery query, const OwnSettingsQuery::Reply& own,
   const parts::answer<SettingsQuery>& to) {
-  const auto self = in.node->locator->get<cluster::stored_identity>().name.value();
+  const auto self = in.get<cluster::stored_identity>().name.value();
   if (query.node().empty())
     query.set_node(self);
   const auto all = parts::gathering<gathered_settings>::make(
@@ -140,14 +140,9 @@ void compare_with_members(
         to.fail(reply.error());
     });
   all->state.answers.emplace(self, settings_from_wire(own));
-  in.ask(
-    cluster::v1::MembersQuery{},
-    [in, all, to](const expected<cluster::v1::MembersQuery::Reply>& x) {
-      if (x)
-        gather_settings(in, *x, all);
-      else
-        to.fail(x.error());
-    });
+  in.ask(to, cluster::v1::MembersQuery{}, [in, all](const auto& x) {
+    gather_settings(in, x, all);
+  });
 }
 
 // -- the command
@@ -178,16 +173,13 @@ std::string other_values(const SettingRow& x, const std::string& node) {
 
 parts::shown view_settings(const SettingsQuery::Reply& x, const parts::invocation&) {
   using parts::tone;
-  auto text = parts::text_table{
-    {{"SETTING"}, {"VALUE"}, {"DEFAULT"}, {"DIFFERS ON"}},
-    {},
-    "no setting differs between the nodes"};
+  auto text = parts::empty_table("no setting differs between the nodes");
   for (const auto& row : x.settings())
-    text.rows.push_back(
-      {{row.name(), row.differs() ? tone::warning : tone::plain},
-       {readable_setting(row.value())},
-       {row.value() == row.default_() ? "" : row.default_(), tone::faint},
-       {row.differs() ? other_values(row, x.node()) : "", tone::warning}});
+    text.add(
+      {{"SETTING", row.name(), row.differs() ? tone::warning : tone::plain},
+       {"VALUE", readable_setting(row.value())},
+       {"DEFAULT", row.value() == row.default_() ? "" : row.default_(), tone::faint},
+       {"DIFFERS ON", row.differs() ? other_values(row, x.node()) : "", tone::warning}});
   if (!x.unknown_nodes().empty())
     text.notes.push_back(
       {fmt::format("unknown, and not compared: {}", fmt::join(x.unknown_nodes(), ", ")),

@@ -1,10 +1,10 @@
 #include "monitor/journal/journal_actor.hpp"
 
+#include "actors/base/text.hpp"
 #include "monitor/journal/journal_wire.hpp"
 #include "router/data/ask_data.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <utility>
 
@@ -33,10 +33,7 @@ std::string key_of_page(std::uint64_t number) {
 }
 
 std::uint64_t number_in(const std::optional<storage::row>& x) {
-  auto result = std::uint64_t{0};
-  if (x)
-    std::from_chars(x->bytes.data(), x->bytes.data() + x->bytes.size(), result);
-  return result;
+  return x ? parse_number<std::uint64_t>(x->bytes).value_or(0) : 0;
 }
 
 } // namespace

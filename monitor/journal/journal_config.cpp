@@ -14,6 +14,4 @@ const std::vector<config_key>& journal_config::keys() {
   return result;
 }
 
-error journal_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::monitor

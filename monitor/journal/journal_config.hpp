@@ -13,9 +13,6 @@ struct journal_config {
   std::chrono::milliseconds keep{std::chrono::days{30}};
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::monitor

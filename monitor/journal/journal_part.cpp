@@ -33,12 +33,11 @@ constexpr auto shown_count = std::uint32_t{200}; // Without --minutes.
 
 std::vector<actors::child_spec> journal_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.locator->get<cluster::stored_identity>();
+    const auto self = in.get<cluster::stored_identity>();
     const auto actor = engine.spawn(
       make_journal,
       journal_environment{
-        &in.context, in.locator->get<router::data_client_actor>(),
-        in.config_of<journal_config>(),
+        &in.context, in.get<router::data_client_actor>(), in.config_of<journal_config>(),
         to_string(self.id) + "/" + std::to_string(self.incarnation.value())
           + (in.restart_count > 0 ? "." + std::to_string(in.restart_count) : "") + "/"});
     in.locator->put(actor);
@@ -78,11 +77,6 @@ expected<std::optional<event_kind>> read_kind(const std::string& text) {
 void events(
   const parts::rpc_context& in, const EventsQuery& x,
   const parts::answer<EventsQuery>& to) {
-  const auto actor = in.node->locator->get<journal_actor>();
-  if (!actor)
-    return to.fail(fail(
-      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
-                       "status is ready"));
   const auto kind = read_kind(x.kind());
   if (!kind)
     return to.fail(kind.error());
@@ -92,22 +86,19 @@ void events(
                   - std::min(
                     std::chrono::minutes{x.minutes()},
                     std::chrono::floor<std::chrono::minutes>(duration_max));
-  in.self->request(actor, in.deadline, std::move(query))
-    .then(
-      [to](const journal_excerpt& found) {
-        auto reply = EventsQuery::Reply{};
-        for (const auto& event : found.events) {
-          auto& row = *reply.add_events();
-          row.set_time(iso_time(event.time));
-          row.set_kind(std::string{to_string(event.kind)});
-          row.set_node(event.node);
-          row.set_subject(event.subject);
-          row.set_text(event.text);
-          row.set_author(event.author);
-        }
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<journal_actor>(to, std::move(query), [to](const journal_excerpt& found) {
+    auto reply = EventsQuery::Reply{};
+    for (const auto& event : found.events) {
+      auto& row = *reply.add_events();
+      row.set_time(iso_time(event.time));
+      row.set_kind(std::string{to_string(event.kind)});
+      row.set_node(event.node);
+      row.set_subject(event.subject);
+      row.set_text(event.text);
+      row.set_author(event.author);
+    }
+    to(std::move(reply));
+  });
 }
 
 // -- the command
@@ -143,16 +134,15 @@ tone tone_of(std::string_view kind) {
 }
 
 parts::shown view_events(const EventsQuery::Reply& x, const parts::invocation&) {
-  auto text
-    = parts::text_table{{{"TIME (UTC)"}, {"KIND"}, {"EVENT"}, {"BY"}}, {}, "no events"};
+  auto text = parts::empty_table("no events");
   for (const auto& row : x.events()) {
     auto time = row.time().substr(0, row.time().find('.'));
     std::ranges::replace(time, 'T', ' ');
-    text.rows.push_back(
-      {{std::move(time)},
-       {row.kind(), tone_of(row.kind())},
-       {row.text()},
-       {row.author()}});
+    text.add(
+      {{"TIME (UTC)", time},
+       {"KIND", row.kind(), tone_of(row.kind())},
+       {"EVENT", row.text()},
+       {"BY", row.author()}});
   }
   return {parts::to_json_array(x.events()), std::move(text)};
 }
@@ -179,7 +169,7 @@ parts::part journal_part() {
     .needs = {"data"},
     .config = {schema_of<journal_config>()},
     .children = journal_children,
-    .rpcs = {parts::for_viewers(parts::answering(events))},
+    .rpcs = {parts::read_only(events)},
     .commands
     = {{.name = "journal", .flags = {{age_flag, "N"}, {kind_flag, "KIND"}, {node_flag, "NODE"}}, .about = "show what happened in the cluster, and who did what", .details = details, .run = parts::showing(ask_events, view_events)}},
   };

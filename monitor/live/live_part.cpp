@@ -48,17 +48,14 @@ std::vector<actors::child_spec> live_children(parts::environment& in) {
         done(y ? expected<std::string>{y->keeper()} : expected<std::string>{y.error()});
       });
   };
-  const auto start
-    = [&in, pass](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto self = in.locator->get<cluster::stored_identity>();
-    const auto actor = engine.spawn(
+  const auto start = [&in, pass] {
+    const auto self = in.get<cluster::stored_identity>();
+    return in.engine->spawn(
       make_live,
       live_environment{
         &in.context, to_string(self.id) + "/" + to_string(self.incarnation), pass});
-    in.locator->put(actor);
-    return actors::child_handle{actor};
   };
-  return {{"live", start}};
+  return {in.child("live", start)};
 }
 
 error records_no_seconds() {
@@ -71,7 +68,7 @@ error records_no_seconds() {
 void tell_known_seconds(
   const parts::rpc_context& in, const v1::KnownSecondsQuery& x,
   const parts::answer<v1::KnownSecondsQuery>& to) {
-  const auto actor = in.node->locator->get<live_actor>();
+  const auto actor = in.get<live_actor>();
   if (!actor)
     return to.fail(records_no_seconds());
   in.self->request(actor, in.deadline, seconds_query{x.first()})
@@ -88,7 +85,7 @@ void tell_known_seconds(
 void keep_seconds(
   const parts::rpc_context& in, const v1::KeepSeconds& x,
   const parts::answer<v1::KeepSeconds>& to) {
-  const auto actor = in.node->locator->get<live_actor>();
+  const auto actor = in.get<live_actor>();
   if (!actor)
     return to.fail(records_no_seconds());
   auto what = from_wire(x.what());
@@ -115,12 +112,11 @@ keeper_candidates(const std::vector<cluster::member>& members, const node_id& se
 void pass_seconds(
   const parts::rpc_context& in, const v1::PassSeconds& x,
   const parts::answer<v1::PassSeconds>& to) {
-  const auto membership = in.node->locator->get<cluster::membership_actor>();
+  const auto membership = in.get<cluster::membership_actor>();
   if (!membership)
     return to.fail(records_no_seconds());
   const auto send = [in, x, to](const std::vector<cluster::member>& members) {
-    const auto all
-      = keeper_candidates(members, in.node->locator->get<cluster::stored_identity>().id);
+    const auto all = keeper_candidates(members, in.get<cluster::stored_identity>().id);
     if (all.empty())
       return to({});
     const auto& keeper = all[x.skip() % all.size()];
@@ -250,7 +246,7 @@ parts::part live_part() {
     .needs = {"membership"},
     .children = live_children,
     .rpcs
-    = {parts::for_viewers(parts::answering(sum_up_seconds)),
+    = {parts::read_only(sum_up_seconds),
        parts::among_nodes(parts::answering(tell_known_seconds)),
        parts::among_nodes(parts::answering(pass_seconds)),
        parts::among_nodes(parts::answering(keep_seconds))},

@@ -1,6 +1,7 @@
 #include "monitor/series/names.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 
@@ -40,9 +41,7 @@ expected<series_definition> find_series(std::string_view name) {
   const auto found = std::ranges::find(all, name, &series_definition::name);
   if (found != all.end())
     return *found;
-  auto known = std::string{};
-  for (const auto& x : all)
-    known.append(known.empty() ? "" : ", ").append(x.name);
+  const auto known = join(all, ", ", [](const auto& x) { return x.name; });
   return fail(
     ec::invalid_argument,
     "there is no series '" + std::string{name} + "'; there are " + known);

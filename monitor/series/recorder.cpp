@@ -1,6 +1,7 @@
 #include "monitor/series/recorder.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -42,8 +43,7 @@ const std::map<std::string_view, metric_source>& sources() {
 }
 
 std::string label_in(const metric_labels& labels, std::string_view name) {
-  const auto found = labels.find(std::string{name});
-  return found == labels.end() ? std::string{} : found->second;
+  return find_or(labels, std::string{name});
 }
 
 std::uint32_t minute_at(wall_point x) {

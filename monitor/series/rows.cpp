@@ -1,5 +1,6 @@
 #include "monitor/series/rows.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <concepts>
@@ -7,12 +8,6 @@
 namespace troupe::monitor {
 
 namespace {
-
-template <std::unsigned_integral T>
-void append_big_endian(std::string& out, T x) {
-  for (auto shift = 8 * sizeof(T); shift > 0; shift -= 8)
-    out += static_cast<char>(static_cast<std::uint8_t>(x >> (shift - 8)));
-}
 
 // The approximate memory of a group without its rows.
 constexpr auto group_bytes = std::size_t{128};
@@ -29,14 +24,14 @@ std::string series_key(
   auto result = std::string{step == series_step::minute ? "mm" : "mh"};
   const auto& id = node.value().value();
   result.append(id.begin(), id.end());
-  append_big_endian(result, at.value());
-  append_big_endian(result, number);
+  append_big_endian(result, at.value(), sizeof(at.value()));
+  append_big_endian(result, number, sizeof(number));
   return result.append(service);
 }
 
 std::string directory_key(std::uint32_t day) {
   auto result = std::string{"md"};
-  append_big_endian(result, day);
+  append_big_endian(result, day, sizeof(day));
   return result;
 }
 

@@ -26,6 +26,4 @@ const std::vector<config_key>& series_config::keys() {
   return result;
 }
 
-error series_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::monitor

@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
 namespace troupe::monitor {
 
 namespace {
@@ -27,10 +29,10 @@ struct series_tools {
   explicit series_tools(const parts::environment& in)
       : environment{
         &in.context,
-        in.locator->get<troupe::disk*>(),
-        in.locator->get<cluster::stored_identity>(),
-        in.locator->get<router::data_client_actor>(),
-        in.locator->get<storage::shards_actor>(),
+        in.get<troupe::disk*>(),
+        in.get<cluster::stored_identity>(),
+        in.get<router::data_client_actor>(),
+        in.get<storage::shards_actor>(),
         in.config_of<series_config>(),
         in.loops != nullptr ? read_process_usage : nullptr} {}
 
@@ -43,24 +45,17 @@ struct series_tools {
 };
 
 std::vector<actors::child_spec> series_children(parts::environment& in) {
-  const auto start_writer = [&in, made = std::make_shared<const series_tools*>()](
-                              auto&) -> expected<actors::child_handle> {
+  const auto start_writer = [&in, made = std::make_shared<const series_tools*>()] {
     auto& tools = *made;
     if (tools == nullptr)
       tools = in.make<series_tools>(in);
-    const auto writer
-      = in.spawn_blocking(make_series, &tools->environment, in.random.fork());
-    in.locator->put(writer);
-    return actors::child_handle{writer};
+    return in.spawn_blocking(make_series, &tools->environment, in.random.fork());
   };
-  const auto start_reader
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto reader = engine.spawn(
-      make_series_reader, &in.context, in.locator->get<router::data_client_actor>());
-    in.locator->put(reader);
-    return actors::child_handle{reader};
+  const auto start_reader = [&in] {
+    return in.engine->spawn(
+      make_series_reader, &in.context, in.get<router::data_client_actor>());
   };
-  return {{"series", start_writer}, {"series-reader", start_reader}};
+  return {in.child("series", start_writer), in.child("series-reader", start_reader)};
 }
 
 // -- the question
@@ -178,17 +173,13 @@ void series(
   const parts::rpc_context& in, const v1::SeriesQuery& x,
   const parts::answer<v1::SeriesQuery>& to) {
   const auto what = chart_of(x);
-  if (!what) {
-    to.fail(what.error());
-    return;
-  }
+  if (!what)
+    return to.fail(what.error());
   const auto window = window_of(
     in.node->config_of<series_config>(), in.node->context.clock->wall_time(), x.minutes(),
     x.hours(), false);
-  if (!window) {
-    to.fail(window.error());
-    return;
-  }
+  if (!window)
+    return to.fail(window.error());
   auto question = series_question{
     .step = window->step,
     .first = window->first,
@@ -244,13 +235,9 @@ std::string readable_time(std::int64_t seconds) {
   const auto day = std::chrono::floor<std::chrono::days>(time);
   const auto date = std::chrono::year_month_day{day};
   const auto clock = std::chrono::hh_mm_ss{time - day};
-  const auto two = [](auto x) {
-    const auto text = std::to_string(x);
-    return text.size() < 2 ? "0" + text : text;
-  };
-  return two(static_cast<unsigned>(date.month())) + "-"
-         + two(static_cast<unsigned>(date.day())) + " " + two(clock.hours().count()) + ":"
-         + two(clock.minutes().count());
+  return fmt::format(
+    "{:02}-{:02} {:02}:{:02}", unsigned{date.month()}, unsigned{date.day()},
+    clock.hours().count(), clock.minutes().count());
 }
 
 parts::shown view_series(const v1::SeriesQuery::Reply& x, const parts::invocation&) {
@@ -313,7 +300,7 @@ parts::part series_part() {
     .needs = {"data"},
     .config = {schema_of<series_config>()},
     .children = series_children,
-    .rpcs = {parts::for_viewers(parts::answering(series))},
+    .rpcs = {parts::read_only(series)},
     .commands = series_commands(),
     .names = {{"series", series_names}},
   };

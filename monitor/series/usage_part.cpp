@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
 #include "monitor/series/admin.pb.h"
 #include "monitor/series/parts.hpp"
@@ -43,10 +44,8 @@ void usage(
   const auto window = window_of(
     in.node->config_of<series_config>(), in.node->context.clock->wall_time(), x.minutes(),
     x.hours(), true);
-  if (!provider || !window) {
-    to.fail(provider ? window.error() : provider.error());
-    return;
-  }
+  if (!provider || !window)
+    return to.fail(provider ? window.error() : provider.error());
   auto question = series_question{
     .step = window->step,
     .first = window->first,
@@ -89,34 +88,24 @@ expected<v1::UsageQuery> ask_usage(const parts::invocation& x) {
 }
 
 std::string error_counts(const v1::UsageRow& x) {
-  auto result = std::string{};
-  for (const auto& each : x.errors())
-    result += (result.empty() ? "" : ", ") + each.code() + " "
-              + parts::readable_number(static_cast<double>(each.count()));
-  return result;
+  return join(x.errors(), ", ", [](const auto& each) {
+    return each.code() + " " + parts::readable_number(static_cast<double>(each.count()));
+  });
 }
 
 parts::shown view_usage(const v1::UsageQuery::Reply& x, const parts::invocation& call) {
   const auto by_method = !call.arguments.empty();
-  auto text = parts::text_table{
-    {{by_method ? "METHOD" : "SERVICE"},
-     {"CALLS", true},
-     {"IN PROGRESS", true},
-     {"P50", true},
-     {"P99", true},
-     {"P99.9", true},
-     {"ERRORS"}},
-    {},
-    "no calls in the last " + parts::readable_seconds(x.seconds())};
+  auto text
+    = parts::empty_table("no calls in the last " + parts::readable_seconds(x.seconds()));
   for (const auto& row : x.rows())
-    text.rows.push_back(
-      {{by_method ? row.method() : row.service()},
-       {parts::readable_number(static_cast<double>(row.calls()))},
-       {parts::readable_number(row.concurrency())},
-       {parts::readable_seconds(row.p50_seconds())},
-       {parts::readable_seconds(row.p99_seconds())},
-       {parts::readable_seconds(row.p999_seconds())},
-       {error_counts(row), tone::bad}});
+    text.add(
+      {{by_method ? "METHOD" : "SERVICE", by_method ? row.method() : row.service()},
+       {">CALLS", parts::readable_number(static_cast<double>(row.calls()))},
+       {">IN PROGRESS", parts::readable_number(row.concurrency())},
+       {">P50", parts::readable_seconds(row.p50_seconds())},
+       {">P99", parts::readable_seconds(row.p99_seconds())},
+       {">P99.9", parts::readable_seconds(row.p999_seconds())},
+       {"ERRORS", error_counts(row), tone::bad}});
   add_problems({x.problems().begin(), x.problems().end()}, text);
   return {parts::to_json(x), std::move(text)};
 }
@@ -127,7 +116,7 @@ parts::part usage_part() {
   return {
     .name = "usage",
     .needs = {"series"},
-    .rpcs = {parts::for_viewers(parts::answering(usage))},
+    .rpcs = {parts::read_only(usage)},
     .commands
     = {{.name = "usage",
         .parameters = {{"SERVICE", "service"}},

@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
 #include "monitor/stats/admin.pb.h"
 #include "monitor/stats/parts.hpp"
@@ -94,11 +95,10 @@ std::vector<v1::TrafficRow> rows_of(const v1::StatsQuery::Reply& x) {
 }
 
 std::string errors_of(const v1::TrafficRow& x) {
-  auto result = std::string{};
-  for (const auto& error : x.errors())
-    result += (result.empty() ? "" : ", ") + error.code() + " "
-              + parts::readable_number(static_cast<double>(error.count()));
-  return result;
+  return join(x.errors(), ", ", [](const auto& error) {
+    return error.code() + " "
+           + parts::readable_number(static_cast<double>(error.count()));
+  });
 }
 
 parts::shown view_traffic(const v1::StatsQuery::Reply& x, const parts::invocation& call) {
@@ -109,27 +109,18 @@ parts::shown view_traffic(const v1::StatsQuery::Reply& x, const parts::invocatio
     [](const auto& row) {
       return parts::natural_key{{row.service(), row.method(), row.side()}};
     });
-  auto text = parts::text_table{
-    {{"SERVICE"},
-     {"METHOD"},
-     {"SIDE"},
-     {"A MINUTE", true},
-     {"IN PROGRESS", true},
-     {"P50", true},
-     {"P99", true},
-     {"ERRORS"}},
-    {},
-    "no calls in the last " + parts::readable_seconds(x.window_seconds())};
+  auto text = parts::empty_table(
+    "no calls in the last " + parts::readable_seconds(x.window_seconds()));
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{row.service()},
-       {row.method()},
-       {row.side()},
-       {parts::readable_number(row.per_minute())},
-       {parts::readable_number(row.in_progress())},
-       {row.calls() > 0 ? parts::readable_seconds(row.p50_seconds()) : ""},
-       {row.calls() > 0 ? parts::readable_seconds(row.p99_seconds()) : ""},
-       {errors_of(row), tone::bad}});
+    text.add(
+      {{"SERVICE", row.service()},
+       {"METHOD", row.method()},
+       {"SIDE", row.side()},
+       {">A MINUTE", parts::readable_number(row.per_minute())},
+       {">IN PROGRESS", parts::readable_number(row.in_progress())},
+       {">P50", row.calls() > 0 ? parts::readable_seconds(row.p50_seconds()) : ""},
+       {">P99", row.calls() > 0 ? parts::readable_seconds(row.p99_seconds()) : ""},
+       {"ERRORS", errors_of(row), tone::bad}});
   return {parts::to_json_array(rows), std::move(text)};
 }
 
