@@ -1,8 +1,6 @@
 troupe_library(NAME registry
   SOURCES
-    codecs_wire.cpp
     entries.cpp
-    gossip.cpp
     key.cpp
     owner_table.cpp
     owner_watch.cpp

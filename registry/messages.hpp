@@ -1,8 +1,8 @@
 /// The messages of the registry actor.
 #pragma once
 
-#include "registry/catalog_news.hpp"
 #include "registry/registry_core.hpp"
+#include "registry/sync.hpp"
 
 #include <cstdint>
 #include <string>

@@ -3,6 +3,7 @@
 #include "actors/base/assert.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace troupe::registry {
@@ -267,6 +268,240 @@ provider_census registry_core::census() const {
         result[owner.node()].push_back(key.name);
   }
   return result;
+}
+
+// -- The messages between registries: the second half of registry_core.cpp.
+
+registry_core::output registry_core::sync_with(const node_id& peer, time_point now) {
+  auto t = turn{now, {}, {}};
+  t.out.sends.push_back({peer, {.deltas = {}, .have = whole_digest()}});
+  return finish(t);
+}
+
+void registry_core::gossip(turn& t) {
+  auto peers = std::vector<node_id>{};
+  for (const auto& [node, known] : watch_.owners())
+    if (known.state == owner_state::up || known.state == owner_state::vouched)
+      peers.push_back(node);
+  for (const auto& peer : draw(std::move(peers), config_.gossip_fanout))
+    t.out.sends.push_back({peer, {.deltas = {}, .have = whole_digest()}});
+}
+
+std::vector<node_id>
+registry_core::draw(std::vector<node_id> peers, std::size_t count_max) {
+  if (peers.size() <= count_max)
+    return peers;
+  for (std::size_t i = 0; i < count_max; ++i)
+    std::swap(peers[i], peers[i + random_.below(peers.size() - i)]);
+  peers.resize(count_max);
+  return peers;
+}
+
+digest registry_core::whole_digest() const {
+  auto result = digest{digest::scope::all, {}};
+  for (const auto& [node, known] : watch_.owners())
+    if (known.state == owner_state::left)
+      result.versions[owner_id{node}] = version::end_of(known.incarnation.value());
+  for (const auto& [owner, x] : table_.owners())
+    result.versions[owner] = x.current();
+  return result;
+}
+
+registry_core::output
+registry_core::heard(const node_id& peer, const sync_message& message, time_point now) {
+  auto t = turn{now, {}, {}};
+  auto reply = sync_message{};
+  auto asks = digest{digest::scope::listed, {}};
+  auto advanced = false;
+  for (const auto& delta : message.deltas) {
+    auto before = version_of(delta.owner);
+    auto starts_later = take_in(peer, delta, t) == verdict::gap;
+    advanced = advanced || version_of(delta.owner) != before;
+    // A rejected delta is not requested again: it would be rejected again.
+    if (starts_later || (message.ack && version_of(delta.owner) >= delta.to))
+      asks.versions[delta.owner] = version_of(delta.owner);
+  }
+  if (message.have) {
+    note_progress(peer, *message.have);
+    answer(peer, *message.have, reply);
+    if (message.have->about == digest::scope::all)
+      ask_for_missing(peer, *message.have, asks, t);
+  }
+  if (message.more && advanced)
+    reply.have = whole_digest();
+  else if (!asks.versions.empty())
+    reply.have = std::move(asks);
+  if (!reply.empty())
+    t.out.sends.push_back({peer, std::move(reply)});
+  return finish(t);
+}
+
+verdict registry_core::take_in(const node_id& peer, const owner_delta& delta, turn& t) {
+  if (delta.owner == self()) {
+    check_own(peer, delta.to, t);
+    return verdict::old;
+  }
+  if (left_by(delta.owner, delta.to.era))
+    return verdict::old;
+  auto merged = table_.merge(delta, t.now);
+  if (!merged) {
+    t.out.reports.push_back({peer, delta.owner, std::move(merged.error())});
+    return verdict::old;
+  }
+  if (merged->what == verdict::merged && !delta.owner.is_catalog())
+    watch_.heard_of(delta.owner.node(), incarnation{delta.to.era}, t.now);
+  for (const auto& key : merged->changed)
+    refresh(delta.owner, key, t);
+  return merged->what;
+}
+
+void registry_core::check_own(const node_id& peer, version claimed, turn& t) {
+  if (claimed <= version_of(self()))
+    return;
+  t.out.reports.push_back(
+    {peer, self(),
+     fail(
+       ec::already_exists, "the peer has version " + to_string(claimed)
+                             + " of this node's entries, but this node has written only "
+                             + to_string(version_of(self()))
+                             + "; is another node running on a copy of its data "
+                               "directory?")});
+}
+
+void registry_core::answer(const node_id& peer, const digest& have, sync_message& reply) {
+  auto start = table_.owners().begin();
+  // Start with a random owner: a busy one must not use up the limit each time.
+  std::advance(start, random_.below(table_.owners().size()));
+  auto offer = table_.lacking(
+    have, start->first, [this](const owner_id& owner) { return relayed(owner); });
+  for (const auto& delta : offer.deltas) {
+    if (auto* known = progress_of(peer, delta.owner))
+      known->sent = delta.to;
+    // This may be the rest of a message of `remind`, which has to be confirmed.
+    reply.ack
+      = reply.ack || (have.about == digest::scope::listed && delta.owner == self());
+  }
+  reply.deltas = std::move(offer.deltas);
+  reply.more = offer.more;
+}
+
+void registry_core::ask_for_missing(
+  const node_id& peer, const digest& have, digest& asks, turn& t) {
+  for (const auto& [owner, theirs] : have.versions) {
+    if (owner == self())
+      check_own(peer, theirs, t);
+    else if (wanted(owner, theirs))
+      asks.versions[owner] = version_of(owner);
+  }
+}
+
+registry_core::progress*
+registry_core::progress_of(const node_id& peer, const owner_id& owner) {
+  const auto* known = watch_.find(peer);
+  if (known == nullptr || !known->served())
+    return nullptr;
+  if (owner.is_catalog())
+    return &peers_[peer].catalog;
+  return owner == self() ? &peers_[peer].own : nullptr;
+}
+
+void registry_core::note_progress(const node_id& peer, const digest& have) {
+  for (const auto& owner : {self(), owner_id::catalog()}) {
+    auto* known = progress_of(peer, owner);
+    if (known == nullptr)
+      continue;
+    auto listed = have.versions.find(owner);
+    if (listed != have.versions.end())
+      *known = {listed->second, listed->second};
+    else if (have.about == digest::scope::all)
+      *known = {};
+  }
+}
+
+void registry_core::push_directly(
+  const owner_id& owner, const std::vector<entry_key>& keys, turn& t) {
+  auto wanted = std::set<node_id>{};
+  for (const auto& key : keys)
+    wanted.merge(consumers_of(key));
+  for (const auto& peer : draw({wanted.begin(), wanted.end()}, config_.push_fanout_max))
+    push_to(peer, owner, false, t);
+}
+
+void registry_core::push_to(
+  const node_id& peer, const owner_id& owner, bool ack, turn& t) {
+  auto* known = progress_of(peer, owner);
+  if (known == nullptr)
+    return;
+  const auto& written = *table_.find(owner);
+  auto delta = written.delta_since(known->sent, config_.delta_bytes_max);
+  if (!delta)
+    return;
+  known->sent = delta->to;
+  auto message = sync_message{.deltas = {}, .have = {}, .more = false, .ack = ack};
+  message.more = delta->to < written.current();
+  message.deltas.push_back(std::move(*delta));
+  t.out.sends.push_back({peer, std::move(message)});
+}
+
+std::set<node_id> registry_core::consumers_of(const entry_key& key) const {
+  auto result = std::set<node_id>{};
+  for (const auto& wanted : {pattern{key.kind, key.name}, pattern{key.kind, {}}}) {
+    const auto entry = consumer_key(wanted);
+    result.merge(view_.owners(entry.kind, entry.name, entry.instance));
+  }
+  result.erase(self_);
+  return result;
+}
+
+std::set<node_id> registry_core::behind(entry_kind kind) const {
+  auto result = std::set<node_id>{};
+  for (const auto& [key, x] : table_.find(self())->records())
+    if (x.live() && key.kind == kind)
+      result.merge(consumers_of(key));
+  std::erase_if(result, [&](const node_id& node) {
+    auto known = peers_.find(node);
+    return known != peers_.end() && known->second.own.confirmed >= version_of(self());
+  });
+  return result;
+}
+
+registry_core::output registry_core::remind(entry_kind kind, time_point now) {
+  auto t = turn{now, {}, {}};
+  const auto late = behind(kind);
+  for (const auto& peer : draw({late.begin(), late.end()}, config_.push_fanout_max)) {
+    if (auto* known = progress_of(peer, self()))
+      known->sent = known->confirmed; // What was sent since then may be lost.
+    push_to(peer, self(), true, t);
+  }
+  return finish(t);
+}
+
+bool registry_core::left_by(const owner_id& owner, std::uint64_t era) const {
+  if (owner.is_catalog())
+    return false;
+  const auto* known = watch_.find(owner.node());
+  return known != nullptr && known->state == owner_state::left
+         && era <= known->incarnation.value();
+}
+
+bool registry_core::wanted(const owner_id& owner, version offered) const {
+  if (offered.is_end() || offered <= version_of(owner))
+    return false;
+  if (owner.is_catalog())
+    return true;
+  const auto* known = watch_.find(owner.node());
+  return known == nullptr || offered.era > known->incarnation.value()
+         || known->state == owner_state::unknown || known->served();
+}
+
+bool registry_core::relayed(const owner_id& owner) const {
+  if (owner.is_catalog() || owner == self())
+    return true;
+  // Entries of dead owners are not passed on. Otherwise the nodes would exchange them again
+  // and again, and each time the retention would start anew.
+  const auto* known = watch_.find(owner.node());
+  return known != nullptr && known->served()
+         && version_of(owner).era >= known->incarnation.value();
 }
 
 } // namespace troupe::registry

@@ -182,7 +182,7 @@ private:
   [[nodiscard]] provider_census census() const;
   [[nodiscard]] expected<output> tell_catalog(const owner_delta& delta, time_point now);
 
-  // gossip.cpp: messages to and from other nodes.
+  // registry_core.cpp: messages to and from other nodes.
   void gossip(turn& t);
   void push_directly(const owner_id& owner, const std::vector<entry_key>& keys, turn& t);
   void push_to(const node_id& peer, const owner_id& owner, bool ack, turn& t);

@@ -3,7 +3,6 @@
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
 #include "registry/admin.pb.h"
-#include "registry/codecs_wire.hpp"
 #include "registry/outside_rows_wire.hpp"
 #include "registry/parts.hpp"
 #include "registry/provider_controls.hpp"

@@ -1,5 +1,6 @@
 #include "registry/registry_wire.hpp"
 
+#include "registry/messages.hpp"
 #include "registry/registry.pb.h"
 
 #include <algorithm>
@@ -261,6 +262,13 @@ expected<provider_entry> decode_provider(byte_view bytes) {
       {field.method(), field.name(), field.number(),
        static_cast<field_kind>(field.kind())});
   return result;
+}
+
+void register_codecs(actors::message_codecs& codecs) {
+  codecs.add<sync_message>(
+    "troupe.registry.sync", actors::lane::control,
+    [](const sync_message& x) { return std::string{as_text(encode(x))}; },
+    [](std::string_view bytes) { return decode_sync(as_bytes(bytes)); });
 }
 
 } // namespace troupe::registry

@@ -6,6 +6,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
+#include "actors/remote/codec.hpp"
 #include "registry/entries.hpp"
 #include "registry/sync.hpp"
 
@@ -17,5 +18,8 @@ namespace troupe::registry {
 /// All deltas of the result satisfy `check_shape`.
 [[nodiscard]] expected<sync_message> decode_sync(byte_view bytes);
 [[nodiscard]] expected<provider_entry> decode_provider(byte_view bytes);
+
+/// Lets this folder's messages cross links.
+void register_codecs(actors::message_codecs& codecs);
 
 } // namespace troupe::registry

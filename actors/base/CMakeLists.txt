@@ -1,7 +1,6 @@
 troupe_library(NAME actors_base
   SOURCES
     address.cpp
-    any_case.cpp
     assert.cpp
     bytes.cpp
     config.cpp

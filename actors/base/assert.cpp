@@ -1,7 +1,5 @@
 #include "actors/base/assert.hpp"
 
-#include "actors/base/assertion_handler.hpp"
-
 #include <cstdio>
 #include <cstdlib>
 

@@ -9,6 +9,20 @@ namespace troupe {
 /// Prints file, line and condition on stderr, then aborts.
 [[noreturn]] void assertion_failed(const char* condition, const char* file, int line);
 
+/// Lets a process report a failed assertion before it aborts.
+struct failed_assertion {
+  const char* condition;
+  const char* file;
+  int line;
+};
+
+/// Is called on the thread whose assertion failed.
+using assertion_handler = void (*)(const failed_assertion&);
+
+/// Replaces the handler of the process; null, the default, reports nothing. Call it while
+/// there is one thread.
+void set_assertion_handler(assertion_handler handler);
+
 } // namespace troupe
 
 #define TROUPE_ASSERT(condition)                                                         \

@@ -1,6 +1,6 @@
 #include "actors/base/log.hpp"
 
-#include "actors/base/assertion_handler.hpp"
+#include "actors/base/assert.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/base/log_queue.hpp"
 #include "actors/base/posix_log_file.hpp"

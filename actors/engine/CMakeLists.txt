@@ -1,10 +1,8 @@
 troupe_library(NAME actors_engine
   SOURCES
     asio_loop.cpp
-    asio_probes.cpp
     asio_queue.cpp
     asio_scheduler.cpp
-    asio_turn_end.cpp
     asio_watchdog.cpp
     asio_workers.cpp
     behavior.cpp
@@ -16,6 +14,5 @@ troupe_library(NAME actors_engine
     posix_cores.cpp
     supervisor.cpp
     supervisor_actor.cpp
-    supervisor_config.cpp
     system_config.cpp
   DEPS troupe::actors_base Boost::headers)

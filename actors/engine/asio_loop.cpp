@@ -2,9 +2,10 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/posix_thread.hpp"
-#include "actors/engine/asio_probes.hpp"
+#include "actors/engine/asio_watchdog.hpp"
 #include "actors/engine/home.hpp"
 #include "actors/engine/node_clock.hpp"
+#include "actors/engine/turn_end.hpp"
 
 #include <algorithm>
 #include <future>
@@ -13,6 +14,7 @@
 
 #include <boost/asio/post.hpp>
 #include <caf/logger.hpp>
+#include <caf/mailbox_element.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
@@ -44,6 +46,14 @@ const char* name_of(const caf::resumable& job) {
   if (job.subtype() != caf::resumable::scheduled_actor)
     return "unknown";
   return static_cast<const caf::scheduled_actor&>(job).name();
+}
+
+event_loop::task sending(caf::strong_actor_ptr receiver, caf::message content) {
+  return [receiver = std::move(receiver), content = std::move(content)]() mutable {
+    receiver->enqueue(
+      caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, std::move(content)),
+      nullptr);
+  };
 }
 
 } // namespace
@@ -503,6 +513,23 @@ caf::execution_unit* home_for_app(event_loops* loops) {
 
 caf::execution_unit* home_for_data(const event_loops* loops, std::size_t number) {
   return loops != nullptr ? &loops->of_data(number) : nullptr;
+}
+
+void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content) {
+  auto send = sending(std::move(receiver), std::move(content));
+  if (auto* loop = event_loop::current())
+    loop->at_turn_end(std::move(send));
+  else
+    send();
+}
+
+void send_when_idle(
+  caf::strong_actor_ptr receiver, caf::message content, duration timeout) {
+  auto send = sending(std::move(receiver), std::move(content));
+  if (auto* loop = event_loop::current())
+    loop->when_idle(std::move(send), timeout);
+  else
+    send();
 }
 
 } // namespace troupe::actors

@@ -7,6 +7,7 @@
 #include "actors/base/time.hpp"
 #include "actors/engine/asio_loop.hpp"
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -44,5 +45,23 @@ private:
   std::condition_variable_any never_;
   std::jthread thread_; // Last, because it uses the other members.
 };
+
+/// Finds the loops of this process that no longer run anything.
+///
+/// It counts probes, and not time. So a process that was paused as a whole does not seem to hang.
+class event_loop;
+
+inline constexpr auto probe_interval = std::chrono::seconds{1};
+
+/// `may_hang`: its hang only fails the health check.
+void add_probed_loop(event_loop& x, bool may_hang);
+void remove_probed_loop(const event_loop& x);
+
+/// Call it once in each `probe_interval`. Returns for how long a loop has not answered, of those
+/// that must not hang.
+[[nodiscard]] std::chrono::seconds probe_loops();
+
+/// Whether any loop has not answered for some seconds. Any thread may call this.
+[[nodiscard]] bool has_hanging_loop();
 
 } // namespace troupe::actors

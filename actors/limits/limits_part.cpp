@@ -1,10 +1,10 @@
 #include "actors/limits/limits_config.hpp"
 #include "actors/limits/parts.hpp"
-#include "actors/limits/posix_descriptors.hpp"
+#include "actors/limits/posix_resources.hpp"
 #include "actors/limits/ticker_actor.hpp"
 #include "actors/net/port_budget.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -10,7 +10,6 @@ troupe_library(NAME actors_net
     port_server_io.cpp
     socket_poller_io.cpp
     socket_stream_io.cpp
-    tidy_pem.cpp
     tls_identity.cpp
     tls_io.cpp
   DEPS troupe::actors_engine OpenSSL::SSL)

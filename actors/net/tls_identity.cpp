@@ -1,7 +1,6 @@
 #include "actors/net/tls_identity.hpp"
 
 #include "actors/base/text.hpp"
-#include "actors/net/tidy_pem.hpp"
 
 #include <algorithm>
 #include <array>
@@ -249,6 +248,27 @@ expected<std::vector<tls_identity>> identities_in(const std::vector<pem_text>& t
     if (is_spare_key(x, all))
       return pem_mistake("{} has a key, but its certificate is missing", x.name);
   return result;
+}
+
+std::string tidy_pem(std::string_view text) {
+  constexpr auto order_mark = std::string_view{"\xEF\xBB\xBF"};
+  constexpr auto begin = std::string_view{"-----BEGIN "};
+  auto result = std::string{};
+  for (auto rest = text; !rest.empty();) {
+    const auto is_line_start = result.empty() || result.back() == '\n';
+    if (rest.starts_with(order_mark)) {
+      rest.remove_prefix(order_mark.size());
+      continue;
+    }
+    if (rest.starts_with(begin) && result.ends_with("-----"))
+      result += '\n';
+    if (
+      !rest.starts_with("\r\n")
+      && !(is_line_start && (rest[0] == ' ' || rest[0] == '\t')))
+      result += rest[0] == '\r' ? '\n' : rest[0];
+    rest.remove_prefix(1);
+  }
+  return result + '\n';
 }
 
 } // namespace troupe::actors

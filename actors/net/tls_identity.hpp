@@ -54,4 +54,8 @@ read_pem_files(const std::vector<std::string>& paths);
 [[nodiscard]] expected<std::vector<tls_identity>>
 identities_in(const std::vector<pem_text>& texts);
 
+/// Removes what editors and `cat` leave: byte-order marks, carriage returns, indentation, and a
+/// missing line end between two blocks.
+[[nodiscard]] std::string tidy_pem(std::string_view text);
+
 } // namespace troupe::actors

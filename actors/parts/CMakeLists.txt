@@ -11,7 +11,6 @@ troupe_library(NAME actors_parts LEVEL 1
   COLD
     command.cpp
     document.cpp
-    command_form_wire.cpp
     parts.proto
     shell_wire.cpp
   DEPS troupe::actors_engine troupe::actors_remote nlohmann_json::nlohmann_json)

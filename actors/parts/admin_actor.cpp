@@ -2,7 +2,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/read_only.hpp"
+#include "actors/parts/messages.hpp"
 #include "actors/parts/rights_of.hpp"
 
 #include <algorithm>

@@ -140,4 +140,7 @@ template <class Query>
 [[nodiscard]] std::vector<rpc>
 shell_rpcs(std::vector<command> commands, std::vector<name_source> names);
 
+/// As `flag::value`: the shell reads the file, and the command gets its content in Base64.
+inline constexpr auto binary_file_value = std::string_view{"FILE.pb"};
+
 } // namespace troupe::parts

@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
@@ -32,6 +33,10 @@ using admin_actor = caf::typed_actor<
 
 /// The name under which other nodes find a node's admin actor.
 inline constexpr auto admin_name = "admin";
+
+/// At the end of `admin_request::method`: the node answers only what it would answer to a viewer,
+/// also in the questions that follow from this one. It hides nothing that the key may see.
+inline constexpr auto read_only_mark = std::string_view{"?read-only"};
 
 } // namespace troupe::parts
 

@@ -8,5 +8,5 @@ troupe_library(NAME actors_remote
     json_wire.cpp
     reference_table.cpp
     remote.cpp
-    transport_error.cpp
+    transport.cpp
   DEPS troupe::actors_access protobuf::libprotobuf)

@@ -20,6 +20,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
@@ -151,6 +152,21 @@ public:
   virtual void dial(const address& where, dial_id id, duration deadline, dial_owner owner)
     = 0;
 };
+
+// -- The errors of transports, so that all transports report them with the same text.
+
+/// A dial failed. `reason` includes the remedy.
+[[nodiscard]] error dial_error(const address& where, std::string_view reason);
+
+[[nodiscard]] error dial_refused(const address& where);
+[[nodiscard]] error dial_unanswered(const address& where, duration deadline);
+[[nodiscard]] error dial_unresolved(const address& where, std::string_view reason);
+
+[[nodiscard]] error listen_in_use(const address& where);
+
+/// `peer` is the `peer()` of the connection.
+[[nodiscard]] error closed_by(const std::string& peer);
+[[nodiscard]] error broken(const std::string& peer, std::string_view reason);
 
 } // namespace troupe::actors
 

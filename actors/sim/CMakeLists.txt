@@ -3,7 +3,5 @@ troupe_library(NAME actors_sim LEVEL 1
     clock.cpp
     disk.cpp
     network.cpp
-    network_faults.cpp
-    network_hosts.cpp
     transport.cpp
   DEPS troupe::actors_engine troupe::actors_remote)

@@ -2,5 +2,4 @@ troupe_library(NAME cluster_authority
   COLD
     authority.cpp
     own_certificate_io.cpp
-    posix_own_hosts.cpp
   DEPS troupe::actors_net troupe::cluster_keys)

@@ -73,4 +73,8 @@ private:
   std::thread thread_;
 };
 
+/// Returns localhost, the host name and the addresses of the interfaces, in a stable order. Uses
+/// no DNS, but can wait for the kernel while interfaces change.
+[[nodiscard]] std::vector<std::string> hosts_of_machine();
+
 } // namespace troupe::cluster

@@ -1,6 +1,6 @@
 #include "cluster/founding/founding_actor.hpp"
 #include "cluster/founding/identity_store.hpp"
-#include "cluster/founding/parts.hpp"
+#include "cluster/link/parts.hpp"
 
 namespace troupe::cluster {
 

@@ -6,7 +6,6 @@ troupe_library(NAME cluster_keys
     keys.cpp
     own_keys.cpp
     public_key.cpp
-    revocations.cpp
     tls_channel.cpp
     token.cpp
   COLD issuer_file.cpp published_keys.cpp

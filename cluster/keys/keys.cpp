@@ -4,11 +4,12 @@
 #include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
-#include "cluster/keys/prefixes.hpp"
+#include "cluster/keys/keys.hpp"
 #include "cluster/model/uuid_wire.hpp"
 
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <utility>
 
 #include <openssl/evp.h>
@@ -291,6 +292,27 @@ expected<std::string> key_ring::make(const key_owner& x) const {
   const auto identity = identity_of(key.id, x);
   return std::string{personal_prefix} + identity + ":"
          + to_hex(hmac(key.value, identity));
+}
+
+void revocations::read(std::string_view text) {
+  const auto guard = std::lock_guard{mutex_};
+  auto lines = std::istringstream{std::string{text}};
+  for (auto line = std::string{}; std::getline(lines, line);) {
+    auto words = std::istringstream{line};
+    auto name = std::string{};
+    auto until = std::int64_t{0};
+    if (words >> name >> until)
+      until_[name] = std::max(until_[name], until);
+  }
+  ++version_;
+}
+
+bool revocations::covers(const key_owner& x) const {
+  if (x.role == key_role::node)
+    return false;
+  const auto guard = std::lock_guard{mutex_};
+  const auto found = until_.find(x.name);
+  return found != until_.end() && x.issued <= found->second;
 }
 
 } // namespace troupe::cluster

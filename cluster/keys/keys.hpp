@@ -18,13 +18,34 @@
 #include "actors/base/ids.hpp"
 #include "actors/base/secret.hpp"
 
+#include <algorithm>
+#include <array>
+#include <atomic>
 #include <cstdint>
+#include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::cluster {
+
+// -- How the text of each kind of key begins.
+
+inline constexpr auto cluster_prefix = std::string_view{"troupe-cluster-key:"};
+inline constexpr auto next_prefix = std::string_view{"troupe-next-cluster-key:"};
+inline constexpr auto former_prefix = std::string_view{"troupe-former-cluster-key:"};
+inline constexpr auto personal_prefix = std::string_view{"troupe-key:"};
+inline constexpr auto authority_prefix = std::string_view{"#troupe-authority:"};
+
+/// Whether a key of any cluster is somewhere in `text`. It need not be valid.
+[[nodiscard]] inline bool contains_key(std::string_view text) {
+  return std::ranges::any_of(
+    std::array{
+      cluster_prefix, next_prefix, former_prefix, personal_prefix, authority_prefix},
+    [text](std::string_view x) { return text.find(x) != std::string_view::npos; });
+}
 
 using actors::key_role;
 
@@ -135,5 +156,23 @@ private:
 
 /// Returns the line of a new cluster key. `random` are 32 bytes.
 [[nodiscard]] std::string cluster_key_line(std::string_view random);
+
+/// Keys that are not valid any more, although they have not expired. Thread-safe.
+class revocations {
+public:
+  /// Adds revocations. Each line of `text` has a name and a time in seconds since 1970: the keys
+  /// of this name that were issued until then are revoked. Skips lines of another form.
+  void read(std::string_view text);
+
+  [[nodiscard]] bool covers(const key_owner& x) const;
+
+  /// Grows with each change.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+private:
+  mutable std::mutex mutex_; // Guards the map.
+  std::map<std::string, std::int64_t, std::less<>> until_;
+  std::atomic<std::uint64_t> version_ = 0;
+};
 
 } // namespace troupe::cluster

@@ -8,7 +8,6 @@
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
 #include "cluster/keys/keys.hpp"
-#include "cluster/keys/revocations.hpp"
 
 #include <atomic>
 #include <cstdint>

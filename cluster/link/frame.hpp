@@ -136,7 +136,7 @@ using link_frame = std::variant<
 inline constexpr std::uint32_t link_version_min = 1;
 inline constexpr std::uint32_t link_version_max = 3;
 
-/// From this version on, a payload has a fixed header (fixed_payload.hpp).
+/// From this version on, a payload has a fixed header (link_wire.hpp).
 inline constexpr std::uint32_t fixed_payload_version = 3;
 
 /// Returns the credit that a message uses: its size and a fixed overhead. This is never

@@ -1,8 +1,7 @@
 #include "cluster/link/greeter.hpp"
 
 #include "cluster/keys/keys.hpp"
-#include "cluster/link/first_version.hpp"
-#include "cluster/link/reachability.hpp"
+#include "cluster/link/handshake.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 /// refusal that says how to fix the problem and closes the connection.
 ///
 /// A peer with link version 1 may be of either of two releases. The greeter finds out which
-/// one before it offers the connection (first_version.hpp).
+/// one before it offers the connection (handshake.hpp).
 ///
 /// Pure. One instance per process. Not thread-safe.
 #pragma once

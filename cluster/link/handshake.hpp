@@ -8,10 +8,12 @@
 #include "actors/access/peer_proof.hpp"
 #include "actors/base/error.hpp"
 #include "cluster/link/frame.hpp"
+#include "cluster/model/peer.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace troupe::cluster {
 
@@ -51,5 +53,65 @@ judge(const local_identity& self, const hello& ours, const welcome& theirs);
 /// Returns the highest version that both ends support, or none.
 [[nodiscard]] std::optional<std::uint32_t>
 common_version(std::uint32_t their_min, std::uint32_t their_max);
+
+// -- Keeps nodes that only their own machine can dial out of a cluster of several machines.
+//
+// Such a node could join, because it dials the others itself. But two of them could not reach
+// each other, and would notice that only when one becomes a master.
+
+/// Fails if one of two nodes is still joining, one advertises a loopback address, and `remote`,
+/// the other end of their connection, is another kind of IP address. Members are never refused,
+/// because they may have replicas.
+///
+/// The code is ec::invalid_config if the dialler has that address, and else ec::unreachable.
+[[nodiscard]] error judge_addresses(
+  const local_identity& self, const link_offer& theirs, std::string_view remote);
+
+// -- How a node refuses a process that runs with a copy of another process's data directory, and
+// how that process recognises the refusal.
+//
+// A refusal consists of a code and a sentence, and `ec::stale_incarnation` has other uses. So
+// the sentences are part of the protocol (docs/internals/formats/link.md).
+
+enum class copy_sign : std::uint8_t {
+  ended,       ///< A later incarnation is known.
+  used_twice,  ///< Another process has had this incarnation.
+  still_lives, ///< An earlier incarnation still answers, at another address.
+};
+
+/// Tells a process from one that runs with a copy of its data directory.
+struct process_mark {
+  troupe::incarnation incarnation;
+  std::uint64_t process = 0;
+};
+
+/// `detail` is appended to the sentence.
+[[nodiscard]] error
+refuse_copy(const peer_identity& who, copy_sign sign, const std::string& detail);
+
+/// Returns why `self` was taken for a copy; none if the error has another reason.
+[[nodiscard]] std::optional<copy_sign>
+copy_sign_in(const error& why, const peer_identity& self);
+
+// -- Tells the two releases apart that have link version 1.
+//
+// This program works with nodes and shells of 0c2b9207, and not with those of 7d9aa6a.
+// Their hellos and welcomes are equal, byte for byte. Only the words differ with which they
+// refuse a version. So the greeter provokes such a refusal, by not offering version 1.
+// docs/internals/formats/link.md has the exchange.
+
+/// The first version that names its release without doubt.
+inline constexpr std::uint32_t distinct_link_version = 2;
+
+/// Whether a node of 7d9aa6a has refused the versions of a hello.
+[[nodiscard]] bool is_of_7d9aa6a(const refuse& x);
+
+/// Why there is no link with a node of 7d9aa6a. Both ends show it.
+[[nodiscard]] error node_of_7d9aa6a();
+
+/// A shell does not listen, so it cannot be asked in the handshake. Its first request shows
+/// its release. Returns the answer to a client's message of a `type` that has no codec:
+/// `unknown`, unless the client is of 7d9aa6a.
+[[nodiscard]] error explain_unknown_type(std::string_view type, error unknown);
 
 } // namespace troupe::cluster

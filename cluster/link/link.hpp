@@ -44,7 +44,6 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/remote/transport.hpp"
-#include "cluster/link/copies.hpp"
 #include "cluster/link/events.hpp"
 #include "cluster/link/frame.hpp"
 #include "cluster/link/handshake.hpp"
@@ -263,7 +262,7 @@ private:
 
   static std::size_t index(actors::lane x) { return x == actors::lane::control ? 0 : 1; }
 
-  // association.cpp
+  // link.cpp
   void want_association(output& out, time_point now);
   void take_inbound(
     output& out, connection_id connection, const link_offer& offer, time_point now);

@@ -7,7 +7,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "actors/parts/alerts.hpp"
-#include "actors/parts/awaited_rules.hpp"
+#include "actors/parts/node_values.hpp"
 #include "actors/remote/codec.hpp"
 #include "actors/remote/delivery.hpp"
 #include "actors/remote/reference_table.hpp"

@@ -1,4 +1,4 @@
-/// Link frames to bytes and back. They are Protobuf, except those of fixed_payload.hpp.
+/// Link frames to bytes and back. They are Protobuf, except those of link_wire.hpp.
 #pragma once
 
 #include "actors/base/bytes.hpp"
@@ -17,5 +17,25 @@ void append_frame(
 
 /// Fails with ec::malformed for bytes that `append_frame` cannot have written.
 [[nodiscard]] expected<link_frame> decode_link_frame(std::string_view bytes);
+
+// -- The form of a `payload` frame from link version 3 on: a fixed header, followed by the texts.
+//
+//     [u8 0][u8 kind][u8 0: number, 1: name][u8 0][u32 bytes of type]
+//     [u64 number of the target, or bytes of its name][u64 from][u64 call]
+//     [name][type][content]
+//
+// Integers are little-endian. No Protobuf message begins with a zero byte, so the first byte
+// tells this form from all other frames (docs/internals/formats/link.md).
+
+/// Appends `x` as one frame (cluster/link/framing.hpp).
+void append_fixed_payload(byte_buffer& out, const payload& x);
+
+[[nodiscard]] inline bool is_fixed_payload(std::string_view body) {
+  return body.starts_with('\0');
+}
+
+/// Fails with ec::malformed for a body that `append_fixed_payload` cannot have written.
+/// @pre `is_fixed_payload(body)`.
+[[nodiscard]] expected<link_frame> decode_fixed_payload(std::string_view body);
 
 } // namespace troupe::cluster

@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The parts of a node that connect it with its cluster.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -8,5 +8,18 @@ namespace troupe::cluster {
 /// Connections to other nodes. Needs `local_identity`, `actors::transport*` and
 /// `const actors::message_codecs*` in the locator; publishes `links_actor`.
 [[nodiscard]] parts::part links_part();
+
+/// Agrees with the other founders on a new cluster. Needs `founding_config`,
+/// `stored_identity` and `disk*` in the locator; publishes `founding_actor`.
+[[nodiscard]] parts::part founding_part();
+
+/// The list of members. Needs `member`, this node itself, `seed_list` and `disk*` on the
+/// board; publishes `membership_actor`.
+[[nodiscard]] parts::part membership_part();
+
+/// Addresses to dial first.
+struct seed_list {
+  std::vector<std::string> addresses;
+};
 
 } // namespace troupe::cluster

@@ -1,7 +1,5 @@
 troupe_library(NAME cluster_membership
   SOURCES
-    claims.cpp
-    gossip.cpp
     gossip_queue.cpp
     member_choice.cpp
     member_table.cpp
@@ -10,7 +8,6 @@ troupe_library(NAME cluster_membership
     membership_config.cpp
     membership_invariants.cpp
     membership_wire.cpp
-    probe.cpp
     probe_ring.cpp
     suspicion.cpp
   COLD

@@ -1,6 +1,6 @@
 #include "cluster/membership/membership_actor.hpp"
 
-#include "cluster/link/copies.hpp"
+#include "cluster/link/handshake.hpp"
 
 #include <utility>
 

@@ -1,10 +1,10 @@
 #include "actors/parts/view.hpp"
 #include "cluster/link/messages.hpp"
+#include "cluster/link/parts.hpp"
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/membership_actor.hpp"
 #include "cluster/membership/membership_config.hpp"
 #include "cluster/membership/membership_wire.hpp"
-#include "cluster/membership/parts.hpp"
 #include "cluster/membership/seed_store_actor.hpp"
 #include "cluster/model/member_meta.hpp"
 

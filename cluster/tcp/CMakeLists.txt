@@ -1,6 +1,5 @@
 troupe_library(NAME cluster_tcp
   SOURCES
-    asio_admission.cpp
     asio_dial.cpp
     asio_listener.cpp
     asio_residents.cpp

@@ -1,7 +1,7 @@
 #include "cluster/tcp/asio_dial.hpp"
 
 #include "actors/net/asio_error.hpp"
-#include "actors/remote/transport_error.hpp"
+#include "actors/remote/transport.hpp"
 
 #include <algorithm>
 #include <utility>

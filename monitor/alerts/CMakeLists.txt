@@ -14,7 +14,6 @@ troupe_library(NAME monitor_alerts
     cluster_news.cpp
     command_part.cpp
     own_alerts.cpp
-    posts_actor.cpp
     shard_info.cpp
     webhook_file.cpp
   DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol

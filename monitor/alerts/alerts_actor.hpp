@@ -169,7 +169,7 @@ private:
 
   void report(std::vector<notice> all);
 
-  // In posts_actor.cpp.
+  // Posts to the webhook.
   [[nodiscard]] bool can_post() const {
     return environment_.webhook.url && environment_.sockets != nullptr;
   }

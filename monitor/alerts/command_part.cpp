@@ -1,9 +1,9 @@
 // What people ask the alerts.
 #include "actors/base/config_value.hpp"
-#include "cluster/membership/ask_member_actor.hpp"
+#include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/alerts/alerts.pb.h"
 #include "monitor/alerts/alerts_actor.hpp"
-#include "monitor/alerts/parts.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -4,7 +4,7 @@
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/capacity/capacity.pb.h"
 #include "monitor/capacity/capacity_actor.hpp"
-#include "monitor/capacity/parts.hpp"
+#include "monitor/stats/parts.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/service_client.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/engine/node_clock.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
-#include "actors/parts/own_name.hpp"
+#include "actors/parts/node_values.hpp"
 #include "monitor/health/catch_up_wire.hpp"
 #include "storage/shards/storage_config.hpp"
 

@@ -1,6 +1,5 @@
 #include "monitor/health/tls_expiry.hpp"
 
-#include "actors/net/tidy_pem.hpp"
 #include "actors/net/tls_identity.hpp"
 
 #include <filesystem>

@@ -1,7 +1,6 @@
 troupe_library(NAME monitor_http LEVEL 1
   SOURCES
     api_actor.cpp
-    api_answer.cpp
     api_io.cpp
     api_request.cpp
     api_wire.cpp

@@ -1,6 +1,6 @@
 #include "monitor/http/api_actor.hpp"
 
-#include "actors/parts/read_only.hpp"
+#include "actors/parts/messages.hpp"
 
 #include <chrono>
 #include <memory>

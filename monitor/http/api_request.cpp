@@ -1,6 +1,8 @@
 #include "monitor/http/api_request.hpp"
 
 #include "actors/base/encoding.hpp"
+#include "actors/parts/command.hpp"
+#include "router/calls/service_http.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -57,6 +59,20 @@ expected<api_request> read_api_request(std::string_view text) {
     return std::move(flags.error());
   result.flags = std::move(*flags);
   return result;
+}
+
+api_answer answer_of(const error& why) {
+  return answer_of(why, router::status_of(code_of(why)));
+}
+
+api_answer answer_of(const error& why, unsigned status) {
+  return {
+    status, parts::json_object(
+              {{"code", to_string(code_of(why))}, {"message", sentence_of(why)}})};
+}
+
+std::string body_of(const api_answer& x) {
+  return x.status == 200 ? x.json + "\n" : R"({"error":)" + x.json + "}\n";
 }
 
 } // namespace troupe::monitor

@@ -30,4 +30,18 @@ struct api_request {
 /// Reads the query of a URL: "watch=members&watch=status". Fails in the same way.
 [[nodiscard]] expected<named_values> read_query(std::string_view text);
 
+/// Answers of the node's API.
+struct api_answer {
+  unsigned status = 200;
+  std::string json; ///< If the status is not 200: {"code":"...","message":"..."}
+};
+
+[[nodiscard]] api_answer answer_of(const error& why);
+
+/// The same with another status than usual for this error.
+[[nodiscard]] api_answer answer_of(const error& why, unsigned status);
+
+/// Returns the body of the response.
+[[nodiscard]] std::string body_of(const api_answer& x);
+
 } // namespace troupe::monitor

@@ -2,9 +2,8 @@
 #pragma once
 
 #include "actors/access/peer_proof.hpp"
-#include "actors/parts/command_form_wire.hpp"
 #include "actors/parts/rpc.hpp"
-#include "monitor/http/api_answer.hpp"
+#include "actors/parts/shell_wire.hpp"
 #include "monitor/http/api_request.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 #include "monitor/http/console_io.hpp"
 
 #include "monitor/console/embedded_file.hpp"
-#include "monitor/http/api_answer.hpp"
+#include "monitor/http/api_request.hpp"
 #include "router/http/handler_io.hpp"
 #include "router/http/response.hpp"
 

@@ -1,6 +1,6 @@
 #include "monitor/http/health_io.hpp"
 
-#include "actors/engine/asio_probes.hpp"
+#include "actors/engine/asio_watchdog.hpp"
 #include "monitor/health/catch_up_actor.hpp"
 #include "monitor/health/data_check_actor.hpp"
 

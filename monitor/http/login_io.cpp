@@ -1,7 +1,7 @@
 #include "monitor/http/login_io.hpp"
 
 #include "cluster/keys/client_keys.hpp"
-#include "monitor/http/api_answer.hpp"
+#include "monitor/http/api_request.hpp"
 #include "monitor/http/client_fields.hpp"
 #include "monitor/http/port_config.hpp"
 #include "router/http/cookies.hpp"

@@ -2,11 +2,11 @@
 #include "actors/parts/view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "monitor/http/api_actor.hpp"
-#include "monitor/http/parts.hpp"
 #include "monitor/http/port_config.hpp"
 #include "monitor/http/port_io.hpp"
 #include "monitor/stats/admin.pb.h"
 #include "monitor/stats/metrics_history_actor.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <chrono>
 #include <variant>

@@ -2,10 +2,10 @@
 
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_budget.hpp"
-#include "actors/parts/awaited_rules.hpp"
+#include "actors/parts/node_values.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "cluster/keys/client_keys.hpp"
-#include "monitor/http/api_answer.hpp"
+#include "monitor/http/api_request.hpp"
 #include "monitor/http/client_fields.hpp"
 #include "monitor/http/event_streams_io.hpp"
 #include "monitor/http/login_io.hpp"

@@ -9,7 +9,7 @@
 
 #include "actors/access/peer_proof.hpp"
 #include "actors/base/time.hpp"
-#include "monitor/http/api_answer.hpp"
+#include "monitor/http/api_request.hpp"
 
 #include <compare>
 #include <cstddef>

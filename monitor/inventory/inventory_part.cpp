@@ -2,7 +2,7 @@
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "cluster/model/member_meta.hpp"
-#include "monitor/inventory/parts.hpp"
+#include "monitor/stats/parts.hpp"
 #include "router/data/snapshot_cell.hpp"
 
 #include <chrono>

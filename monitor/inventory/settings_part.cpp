@@ -2,7 +2,8 @@
 #include "cluster/membership/admin.pb.h"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "monitor/inventory/inventory.pb.h"
-#include "monitor/inventory/parts.hpp"
+#include "monitor/inventory/setting_rules.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <algorithm>
 #include <chrono>

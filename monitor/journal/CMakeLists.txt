@@ -7,6 +7,5 @@ troupe_library(NAME monitor_journal
     journal_config.cpp
     journal_part.cpp
     journal_wire.cpp
-    page.cpp
     queue.cpp
   DEPS troupe::router_data)

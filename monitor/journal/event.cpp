@@ -2,6 +2,9 @@
 
 #include <array>
 #include <cstddef>
+#include <set>
+#include <string_view>
+#include <utility>
 
 namespace troupe::monitor {
 
@@ -30,6 +33,27 @@ std::span<const event_kind> all_event_kinds() { return known_kinds; }
 std::string_view to_string(event_kind x) {
   const auto index = static_cast<std::size_t>(x) - 1;
   return index < names.size() ? names.at(index) : "unknown"; // Of a newer version.
+}
+
+std::vector<journal_page> with_events(
+  const journal_page& previous, journal_page current,
+  const std::vector<journal_event>& events) {
+  auto known = std::set<std::string>{};
+  for (const auto* page : {&previous, &std::as_const(current)})
+    for (const auto& x : page->events)
+      known.insert(x.id);
+  const auto before = known.size();
+  auto result = std::vector{std::move(current)};
+  for (const auto& x : events) {
+    if (!known.insert(x.id).second)
+      continue;
+    if (result.back().events.size() >= journal_page::events_max)
+      result.push_back({result.back().number + 1, {}});
+    result.back().events.push_back(x);
+  }
+  if (known.size() == before)
+    result.clear();
+  return result;
 }
 
 } // namespace troupe::monitor

@@ -11,7 +11,6 @@
 #include "monitor/journal/catalog_side_rows.hpp"
 #include "monitor/journal/event.hpp"
 #include "monitor/journal/journal_config.hpp"
-#include "monitor/journal/page.hpp"
 #include "monitor/journal/queue.hpp"
 #include "router/data/data_client_actor.hpp"
 

@@ -6,7 +6,7 @@
 #include "cluster/founding/identity_store.hpp"
 #include "monitor/journal/journal.pb.h"
 #include "monitor/journal/journal_actor.hpp"
-#include "monitor/journal/parts.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "monitor/journal/page.hpp"
+#include "monitor/journal/event.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,6 +1,5 @@
 troupe_library(NAME monitor_live LEVEL 1
   SOURCES
-    cluster_seconds.cpp
     live.proto
     live_wire.cpp
     seconds.cpp

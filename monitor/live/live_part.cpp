@@ -2,10 +2,10 @@
 #include "actors/parts/ask_admin_actor.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
-#include "monitor/live/cluster_seconds.hpp"
 #include "monitor/live/live_actor.hpp"
 #include "monitor/live/live_wire.hpp"
-#include "monitor/live/parts.hpp"
+#include "monitor/live/seconds.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -11,7 +11,6 @@ troupe_library(NAME monitor_series LEVEL 1
     series_reader_actor.cpp
     series_wire.cpp
     table.cpp
-    window.cpp
     writer.cpp
   COLD
     admin.proto

@@ -7,6 +7,10 @@
 /// Pure: the caller sends the requests, in any order and several at a time.
 #pragma once
 
+#include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
+#include "monitor/series/rows.hpp"
+#include "monitor/series/series_config.hpp"
 #include "monitor/series/table.hpp"
 
 #include <cstddef>
@@ -14,6 +18,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::monitor {
@@ -61,5 +66,26 @@ private:
   std::vector<series_run> runs_;
   std::deque<request> requests_;
 };
+
+/// The time that a question about metrics covers.
+struct series_window {
+  series_step step{};
+  std::uint32_t first = 0; ///< The number of the first minute or hour.
+  std::uint32_t count = 0;
+  std::uint32_t seconds = 0;
+
+  friend bool operator==(const series_window&, const series_window&) = default;
+};
+
+/// Returns the last complete `minutes` or `hours`; without both, the last 60 minutes. Fails
+/// with ec::invalid_argument if they are not stored any more, or if both are given.
+/// @param running Whether the running hour is one of the hours.
+[[nodiscard]] expected<series_window> window_of(
+  const series_config& config, wall_point now, std::uint32_t minutes, std::uint32_t hours,
+  bool running);
+
+/// Returns whether `side` is that of the provider. Empty is the caller's. Fails with
+/// ec::invalid_argument.
+[[nodiscard]] expected<bool> is_provider(std::string_view side);
 
 } // namespace troupe::monitor

@@ -1,10 +1,10 @@
 #include "actors/parts/view.hpp"
 #include "monitor/series/admin.pb.h"
-#include "monitor/series/parts.hpp"
 #include "monitor/series/posix_process_usage.hpp"
+#include "monitor/series/query.hpp"
 #include "monitor/series/series_actor.hpp"
 #include "monitor/series/series_commands.hpp"
-#include "monitor/series/window.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <algorithm>
 #include <chrono>

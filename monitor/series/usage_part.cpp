@@ -1,9 +1,9 @@
 #include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
 #include "monitor/series/admin.pb.h"
-#include "monitor/series/parts.hpp"
+#include "monitor/series/query.hpp"
 #include "monitor/series/series_commands.hpp"
-#include "monitor/series/window.hpp"
+#include "monitor/stats/parts.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,11 +1,53 @@
-/// The part of a node that this folder has.
+/// The parts of a node that monitor it and its cluster: metrics, journal, alerts and health.
 #pragma once
 
 #include "actors/parts/part.hpp"
+
+#include <string>
+#include <vector>
 
 namespace troupe::monitor {
 
 /// Shows the calls of services on a node.
 [[nodiscard]] parts::part traffic_part();
+
+/// Writes the metrics of the node to the shards, and shows those of all nodes over time.
+/// Publishes `series_actor` and `series_reader_actor`.
+[[nodiscard]] parts::part series_part();
+
+/// Shows the calls of all services in the cluster, from the same metrics.
+[[nodiscard]] parts::part usage_part();
+
+/// Records the requests of each second, and shows those of the whole cluster.
+[[nodiscard]] parts::part live_part();
+
+/// Records the events of the cluster. Publishes `journal_actor`.
+[[nodiscard]] parts::part journal_part();
+
+/// Raises alerts and posts them. Publishes `alerts_actor`.
+[[nodiscard]] parts::part alerts_part();
+
+/// Adds the command `alerts` and its questions to that part.
+void add_alerts_command(parts::part& to);
+
+/// Publishes `data_check_actor`. Simulated nodes, which have no HTTP port, get no actors.
+[[nodiscard]] parts::part health_part();
+
+/// Probes the capacity of services. Publishes `capacity_actor`.
+[[nodiscard]] parts::part capacity_part();
+
+/// Answers the questions of the service `cluster::v1::MemberFacts`.
+[[nodiscard]] parts::part inventory_part(const std::string& commit);
+
+struct node_setting;
+
+/// Returns all settings with their plain values. Only the program knows all of its parts.
+using settings_lister = std::vector<node_setting> (*)(const config_set&);
+
+[[nodiscard]] parts::part settings_part(settings_lister list);
+
+/// The node's metrics: over time, for people, and on the HTTP port, which also reports
+/// `parts::health`.
+[[nodiscard]] parts::part monitor_part();
 
 } // namespace troupe::monitor

@@ -1,4 +1,3 @@
-#include "actors/base/any_case.hpp"
 #include "actors/base/config_key.hpp"
 
 #include <chrono>

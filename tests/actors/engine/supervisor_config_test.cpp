@@ -1,4 +1,4 @@
-#include "actors/engine/supervisor_config.hpp"
+#include "actors/engine/supervisor.hpp"
 
 #include <chrono>
 

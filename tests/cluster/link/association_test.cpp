@@ -1,5 +1,5 @@
 // Tests how a link gets an association, and which one it keeps.
-#include "cluster/link/copies.hpp"
+#include "cluster/link/handshake.hpp"
 #include "tests/cluster/link/link_fixture.hpp"
 
 #include <doctest/doctest.h>

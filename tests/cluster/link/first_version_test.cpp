@@ -1,5 +1,5 @@
-#include "cluster/link/first_version.hpp"
 #include "cluster/link/greeter.hpp"
+#include "cluster/link/handshake.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,4 +1,4 @@
-#include "cluster/link/reachability.hpp"
+#include "cluster/link/handshake.hpp"
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #include "actors/base/iso_time.hpp"
+#include "monitor/journal/event.hpp"
 #include "monitor/journal/journal_wire.hpp"
-#include "monitor/journal/page.hpp"
 #include "monitor/journal/queue.hpp"
 
 #include <chrono>

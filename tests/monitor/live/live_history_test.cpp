@@ -1,7 +1,7 @@
-#include "monitor/live/cluster_seconds.hpp"
 #include "monitor/live/live_history.hpp"
 #include "monitor/live/live_wire.hpp"
 #include "monitor/live/request_meter.hpp"
+#include "monitor/live/seconds.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,4 +1,4 @@
-#include "monitor/series/window.hpp"
+#include "monitor/series/query.hpp"
 
 #include <chrono>
 

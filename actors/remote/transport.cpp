@@ -1,4 +1,4 @@
-#include "actors/remote/transport_error.hpp"
+#include "actors/remote/transport.hpp"
 
 #include "actors/base/config.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/limits/posix_memory.hpp"
+#include "actors/limits/posix_resources.hpp"
 
 #include "actors/base/posix_cgroups.hpp"
 
@@ -6,7 +6,9 @@
 #include <filesystem>
 #include <fstream>
 #include <limits>
+#include <system_error>
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 namespace troupe::actors {
@@ -53,6 +55,27 @@ std::uint64_t memory_budget_bytes(std::uint64_t wanted_bytes) {
   if (wanted_bytes > 0)
     return wanted_bytes;
   return std::min(machine_memory_bytes() / 2, usable_memory_bytes());
+}
+
+std::size_t raise_descriptor_limit() {
+  constexpr auto usual = rlim_t{1'024};
+  constexpr auto most = rlim_t{1} << 30U; // For RLIM_INFINITY.
+  auto limit = rlimit{usual, usual};
+  if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
+    const auto raised = rlimit{limit.rlim_max, limit.rlim_max};
+    if (setrlimit(RLIMIT_NOFILE, &raised) == 0)
+      limit = raised;
+  }
+  return std::min(limit.rlim_cur, most);
+}
+
+std::optional<std::size_t> count_open_descriptors() {
+  auto failure = std::error_code{};
+  auto result = std::size_t{0};
+  auto i = std::filesystem::directory_iterator{"/proc/self/fd", failure};
+  for (; !failure && i != std::filesystem::directory_iterator{}; i.increment(failure))
+    ++result;
+  return failure ? std::nullopt : std::optional{result};
 }
 
 } // namespace troupe::actors
