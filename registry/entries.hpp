@@ -1,4 +1,4 @@
-/// The values of the entries that the runtime itself writes: providers.
+/// The entries of the service registry that describe the providers of services.
 ///
 /// The registry stores values as bytes; `registry_wire.hpp` encodes these structs.
 #pragma once
@@ -54,7 +54,7 @@ using wall_time = std::chrono::sys_time<std::chrono::milliseconds>;
 struct provider_entry {
   service_name service;
   node_id node;
-  troupe::incarnation incarnation;  ///< Of the node's process.
+  troupe::incarnation incarnation;  ///< Identifies the node's process.
   std::string actor;                ///< The provider's name in its node's directory.
   std::vector<std::string> methods; ///< Empty: all methods of the interface.
   std::uint32_t weight = 100;       ///< Relative to other providers; 0: no calls.
@@ -75,7 +75,7 @@ struct provider_entry {
   std::string host{};
   std::map<std::string, std::string, std::less<>> tags{};
 
-  /// Of a server that the node has adopted; else empty. Entries of several nodes with the same
+  /// Names a server that the node has adopted; else empty. Entries of several nodes with the same
   /// name are one provider. `host` and `tags` are then those of the server.
   std::string server_name{};
   std::string server_address{};

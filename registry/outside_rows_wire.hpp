@@ -6,7 +6,7 @@
 
 namespace troupe::registry {
 
-/// In the locator.
+/// The registry of Dubbo publishes it in the locator.
 struct outside_rows {
   /// Adds its rows to the reply, and answers with it. May be null.
   void (*add)(

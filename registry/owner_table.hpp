@@ -1,4 +1,4 @@
-/// One node's copy of the entries of one owner.
+/// One node's copy of the registry entries that one owner, a node or the catalog, has written.
 ///
 /// The copy has a version v, which never decreases. For each key whose newest write is at
 /// most v, the copy contains that write, except for tombstones at or before `floor`.

@@ -1,4 +1,4 @@
-/// Decides whose entries are served, from membership's reports and from probes.
+/// Decides which nodes' registry entries are served, from membership's reports and from probes.
 ///
 /// Normally the entries of an owner are served while membership reports its incarnation as
 /// alive. Reports of deaths are verified first if more than `vanished_ratio_max` of all

@@ -1,4 +1,4 @@
-/// The subscribers on this node: what each one wants, and which pushes it has acknowledged.
+/// The registry's subscribers on this node: what each one wants, and which pushes it has acknowledged.
 ///
 /// A subscriber receives a snapshot, then changes. Its pushes are numbered from 1 without
 /// gaps. A subscriber with `unacked_max` unacknowledged pushes receives nothing more until it

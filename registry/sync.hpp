@@ -72,7 +72,7 @@ struct sync_message {
 
 /// An upper bound of an entry's size on the wire. All byte limits of the registry use it.
 [[nodiscard]] std::size_t wire_bytes(const entry_key& key, std::size_t value_bytes);
-/// The same for an `owner_delta` without its entries.
+/// Returns the size of an `owner_delta` without its entries.
 inline constexpr std::size_t owner_delta_bytes = 128;
 [[nodiscard]] std::size_t wire_bytes(const owner_delta& delta);
 

@@ -1,4 +1,4 @@
-/// The entries that readers see: the live entries of all owners that are served, by name.
+/// The registry entries that readers see: the live entries of all owners that are served, by name.
 ///
 /// `registry_core` keeps it equal to its table and its owner watch. Cost: O(log entries).
 #pragma once

@@ -19,8 +19,8 @@ enum class key_role : std::uint8_t {
 
 struct peer_proof {
   key_role role = key_role::none;
-  std::string name{};    ///< Of the person or program that the key was made for.
-  std::string address{}; ///< From where it has connected.
+  std::string name{};                ///< The person or program that the key was made for.
+  std::string address{};             ///< From where it has connected.
   std::vector<std::string> groups{}; ///< That its token names: "staff@login".
 
   friend bool operator==(const peer_proof&, const peer_proof&) = default;

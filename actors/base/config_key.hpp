@@ -71,10 +71,10 @@ struct config_key {
   [[nodiscard]] std::string variable() const;     ///< TROUPE_SECTION_NAME
   [[nodiscard]] std::string_view summary() const; ///< The first sentence of `about`.
 
-  /// The same key with a short flag.
+  /// Returns this key with a short flag.
   [[nodiscard]] config_key with_flag(std::string_view short_flag) const;
 
-  /// The same key with an alias. @pre `other_name` has the form section.name.
+  /// Returns this key with an alias. @pre `other_name` has the form section.name.
   [[nodiscard]] config_key with_alias(std::string_view other_name) const;
 
   /// The key whose section and name are those of `alias`. It sets the same value.
@@ -199,7 +199,7 @@ struct config_section {
 [[nodiscard]] error
 check_ranges(const std::vector<config_key>& keys, const config_set& all);
 
-/// The same of one config struct: the first line of its `validate()`.
+/// Checks the ranges of one config struct. Its `validate()` begins with this call.
 template <class Config>
 [[nodiscard]] error
 check_ranges(const std::vector<config_key>& keys, const Config& config) {

@@ -89,7 +89,7 @@ inline constexpr auto last_ec = ec::caller_limit;
 /// Creates an error. `what` says in a sentence what failed and how to fix it.
 [[nodiscard]] error fail(ec code, std::string what);
 
-/// The same, about `subject`: the name of a setting or a node, for code that has to know it.
+/// Makes an error about `subject`: the name of a setting or a node, for code that has to know it.
 /// It crosses links only with `ec::app_failed`.
 [[nodiscard]] error fail(ec code, std::string what, std::string subject);
 

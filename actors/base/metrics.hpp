@@ -202,7 +202,7 @@ public:
   histogram& make_histogram(
     const std::string& name, const std::string& help, metric_labels labels = {});
 
-  /// The same, but the metric ends with its last owner. Owners may outlive the registry.
+  /// Makes a metric that ends with its last owner. Owners may outlive the registry.
   [[nodiscard]] std::shared_ptr<counter>
   own_counter(const std::string& name, const std::string& help, metric_labels labels);
   [[nodiscard]] std::shared_ptr<gauge>

@@ -1,6 +1,6 @@
 /// A hash whose collisions nobody finds who does not know its key.
 ///
-/// For tables whose keys strangers choose: with a plain checksum they could choose keys that
+/// For tables whose keys clients choose: with a plain checksum they could choose keys that
 /// all fall into one place, and make each access slow.
 /// Source: Aumasson, Bernstein, "SipHash: a fast short-input PRF", 2012. This is SipHash-2-4.
 #pragma once

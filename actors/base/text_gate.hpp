@@ -15,14 +15,14 @@ namespace troupe {
 struct text_limits {
   std::size_t bytes_max = std::size_t{256} << 20;
   std::size_t depth_max = 100;
-  /// Of JSON. Protobuf takes some microseconds for each value of a `Struct`.
+  /// This limit applies to JSON. Protobuf takes some microseconds for each value of a `Struct`.
   std::size_t values_max = std::numeric_limits<std::size_t>::max();
 };
 
 /// Fails with ec::invalid_argument, and names the limit.
 [[nodiscard]] error check_json(std::string_view text, const text_limits& most = {});
 
-/// The same. Each part of a dotted key is a level. `line` gets the place of the mistake.
+/// Checks TOML. Each part of a dotted key is a level. `line` gets the place of the mistake.
 [[nodiscard]] error
 check_toml(std::string_view text, std::size_t& line, const text_limits& most = {});
 

@@ -54,7 +54,7 @@ public:
   /// The loop that the calling thread runs; null if it runs none.
   [[nodiscard]] static event_loop* current();
 
-  /// For the sockets of this loop, which runs their handlers.
+  /// Sockets of this context have their handlers run by this loop.
   /// @pre this is a data loop. Those of the app have no sockets.
   [[nodiscard]] boost::asio::io_context& sockets();
 
@@ -184,7 +184,7 @@ private:
     = std::chrono::steady_clock::duration::max();
 
   // For the node's loop:
-  std::atomic<int> awake_count_ = 0; // Of the other data loops.
+  std::atomic<int> awake_count_ = 0; // How many other data loops are awake.
   std::atomic<bool> awaits_idle_
     = false; // The last of them that falls asleep wakes this one.
 

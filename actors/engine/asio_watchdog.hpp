@@ -1,4 +1,4 @@
-/// Notices actors that keep a loop busy for too long.
+/// Notices event loops that an actor keeps busy for too long, or that hang.
 ///
 /// A handler cannot be interrupted, and everything else on its loop waits for it. Leases
 /// and heartbeats of the node last for a few hundred milliseconds only.
@@ -40,16 +40,14 @@ private:
   const event_loops& loops_;
   duration turn_max_;
   report tell_;
-  std::vector<sight> last_; // Of each loop.
+  std::vector<sight> last_; // Each loop has one.
   std::mutex mutex_;
   std::condition_variable_any never_;
   std::jthread thread_; // Last, because it uses the other members.
 };
 
-/// Finds the loops of this process that no longer run anything.
-///
-/// It counts probes, and not time. So a process that was paused as a whole does not seem to hang.
-class event_loop;
+// -- Probes find the loops that no longer run anything. They are counted, and not timed, so a
+// process that was paused as a whole does not seem to hang.
 
 inline constexpr auto probe_interval = std::chrono::seconds{1};
 

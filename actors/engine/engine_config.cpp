@@ -11,7 +11,7 @@ namespace {
 // More have not been measured. Links, and the log of all shards, limit what they could gain.
 constexpr auto default_data_loops_max = std::size_t{8};
 
-// The same if `engine.loops` is set: those who set it want loops for their app.
+// This value applies instead if `engine.loops` is set: those who set it want loops for their app.
 constexpr auto chosen_data_loops_max = std::size_t{4};
 
 } // namespace

@@ -1,4 +1,4 @@
-/// Where actors run.
+/// Chooses the event loop on which an actor runs.
 ///
 /// Each actor has a home for its whole life: one of the loops of its process
 /// (actors/engine/asio_loop.hpp). An actor that another one spawns gets the home of its parent.

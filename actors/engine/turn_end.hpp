@@ -12,7 +12,7 @@ namespace troupe::actors {
 /// left to run in this turn. Outside of loops, as in simulations, it sends at once.
 void send_at_turn_end(caf::strong_actor_ptr receiver, caf::message content);
 
-/// The same when no data loop has anything to do, or soon after `timeout`.
+/// Sends the message when no data loop has anything to do, or soon after `timeout`.
 /// @pre the calling thread runs the node's loop, or none.
 void send_when_idle(
   caf::strong_actor_ptr receiver, caf::message content, duration timeout);

@@ -28,7 +28,7 @@ public:
     clock.after(self, delay, caf::tick_atom_v, ++number_);
   }
 
-  /// The same for an actor that is known by its handle.
+  /// Plans a tick for an actor that is known by its handle.
   void plan(const caf::strong_actor_ptr& actor, node_clock& clock, time_point when) {
     if (when >= planned_)
       return;

@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 constexpr auto budget_interval = 250ms;
 constexpr auto idle_budget_interval = 4s;
 
-// The trouble stands for so long after the last refusal.
+// The alert stands for so long after the last refusal.
 constexpr auto refusal_memory = 10s;
 
 constexpr auto descriptors_low = "descriptors_low";

@@ -1,4 +1,4 @@
-/// What the operating system says about sockets, in our words.
+/// Converts Asio's socket errors to the reasons that troupe's messages give.
 #pragma once
 
 #include <string>

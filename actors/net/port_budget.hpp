@@ -31,7 +31,7 @@ inline constexpr auto port_kinds
 
 /// How a node divides its descriptors.
 struct descriptor_plan {
-  std::size_t limit = 0;           ///< Of the process.
+  std::size_t limit = 0;           ///< The limit of the whole process.
   std::size_t files_per_store = 0; ///< That one database keeps open at most.
   std::size_t reserved = 0;        ///< For storage, links to nodes, and the process.
 };
@@ -78,7 +78,7 @@ private:
 
   port_budget* budget_ = nullptr;
   const client_quota* quota_ = nullptr; // Set for the account of one address.
-  port_account* whole_ = nullptr;       // The same. All leases count there, too.
+  port_account* whole_ = nullptr;       // All leases count there, too.
   bool has_servers_ = false;
   std::atomic<bool> is_open_ = false;
   std::atomic<std::size_t> used_ = 0;

@@ -72,7 +72,7 @@ private:
   duration backoff_;
   callbacks tell_;
   tcp::acceptor acceptor_;
-  tcp::endpoint peer_; // Of the connection that is being accepted.
+  tcp::endpoint peer_; // The peer that is being accepted.
   boost::asio::steady_timer backoff_timer_;
   std::uint16_t port_ = 0;
   bool accepting_ = false;

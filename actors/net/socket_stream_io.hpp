@@ -64,7 +64,7 @@ public:
 
   /// Takes over a connected socket. Returns false if the connection is broken.
   [[nodiscard]] bool open(boost::asio::ip::tcp::socket socket);
-  /// The same for a socket of any family that does not block. Sets no options.
+  /// Takes a non-blocking socket of any family. Sets no options.
   [[nodiscard]] bool open(int descriptor);
   [[nodiscard]] bool is_open() const { return descriptor_ >= 0; }
 
@@ -72,7 +72,7 @@ public:
   void encrypt(std::shared_ptr<const tls_certificates> keys) {
     tls_.emplace(std::move(keys), descriptor_);
   }
-  /// The same as the client of a server. Takes over `ssl`.
+  /// Starts TLS as the client of a server. Takes over `ssl`.
   void encrypt_as_client(SSL* ssl) { tls_.emplace(ssl, descriptor_); }
   /// @pre `is_encrypted()`
   void offer_http2() { tls_->offer_http2(); }

@@ -41,7 +41,7 @@ private:
 
 /// Whether a process holds the lock of `path`. False when the file does not exist or
 /// cannot be opened. The check itself locks the file for a moment, so `take` should be
-/// called with some patience.
+/// called with a timeout.
 [[nodiscard]] bool is_locked(const std::string& path);
 
 /// Waits for at most `timeout` until nobody has a lock on `path`, not even a shared one. Returns

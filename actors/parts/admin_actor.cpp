@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The minimum leaves time for questions that the handler asks other nodes in turn.
+// The minimum leaves time for rpcs that the handler asks other nodes in turn.
 constexpr auto deadline_min = duration{10ms};
 constexpr auto deadline_max = duration{10min};
 
@@ -88,7 +88,7 @@ void admin_state::answer(const admin_request& x, const receiver<std::string>& do
     done(std::move(why));
     return;
   }
-  // What a question leads to is also asked by the same person.
+  // What an rpc leads to is also asked by the same person.
   auto others = [this, deadline = x.deadline, who = x.who, mark](
                   const std::string& method, const std::string& body,
                   const receiver<std::string>& to) {
@@ -100,7 +100,7 @@ void admin_state::answer(const admin_request& x, const receiver<std::string>& do
     x.body, done);
 }
 
-/// Returns an error if the sender's key does not permit the question. Logs who changes
+/// Returns an error if the sender's key does not permit the rpc. Logs who changes
 /// something.
 error admin_state::refusal(const rpc& what, const admin_request& x) {
   if (!x.who)

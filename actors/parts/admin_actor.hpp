@@ -1,6 +1,6 @@
-/// Answers the questions of shells, other programs and other nodes.
+/// Answers the rpcs of shells, other programs and other nodes.
 ///
-/// The actor finds the handler of a question by the name of the rpc. When the actor is
+/// The actor finds the handler of an rpc by the name of the rpc. When the actor is
 /// restarted, only the answers in progress are lost.
 #pragma once
 

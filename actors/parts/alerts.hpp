@@ -1,6 +1,6 @@
-/// What is wrong on this node, as the part that has noticed it says.
+/// The alert conditions that the parts of this node report.
 ///
-/// Each trouble becomes an alert, and a problem in `status`, for as long as it stands. So a
+/// The monitor raises each reported alert, and `status` shows it, until the part ends it. So a
 /// part can alert without knowing the monitor, which is above it.
 #pragma once
 
@@ -31,13 +31,13 @@ struct alert {
 /// Thread-safe.
 class alerts {
 public:
-  /// Further troubles are dropped, until one ends.
+  /// Further alerts are dropped, until one ends.
   static constexpr std::size_t count_max = 1024;
 
-  /// Replaces the trouble with the same condition and subject, if there is one.
+  /// Replaces the alert with the same condition and subject, if there is one.
   void raise(alert x);
 
-  /// Has no effect if there is no such trouble.
+  /// Has no effect if there is no such alert.
   void end(std::string_view condition, std::string_view subject);
 
   /// Ordered by condition and subject.
@@ -48,7 +48,7 @@ private:
   std::map<std::pair<std::string, std::string>, alert> standing_;
 };
 
-/// Returns the troubles of the node that `values` belongs to, never null.
+/// Returns the alerts of the node that `values` belongs to, never null.
 [[nodiscard]] std::shared_ptr<alerts> alerts_of(locator& values);
 
 } // namespace troupe::parts

@@ -1,4 +1,4 @@
-/// Lets any actor ask the questions that its node answers (rpc.hpp).
+/// Lets any actor call the rpcs that its node answers (rpc.hpp).
 #pragma once
 
 #include "actors/base/error.hpp"

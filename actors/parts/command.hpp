@@ -1,6 +1,6 @@
 /// Describes the shell commands of a node as data. Each part defines its own commands.
 ///
-/// A typical command asks one question and shows the reply:
+/// A typical command calls one rpc and shows the reply:
 ///
 ///     {.name = "members", .about = "list the members of the cluster",
 ///      .run = showing(ask_members, view_members)}
@@ -79,7 +79,7 @@ struct command {
   command_run run{};
 };
 
-/// Makes a `command_run` that sends the question returned by `ask`, and converts the
+/// Makes a `command_run` that sends the rpc returned by `ask`, and converts the
 /// reply with `view`.
 template <class Query, class Shown>
 [[nodiscard]] command_run showing(
@@ -99,7 +99,7 @@ template <class Query, class Shown>
   };
 }
 
-/// The same for a question without fields.
+/// Makes a `command_run` whose request has no fields.
 template <class Query, class Shown>
 [[nodiscard]] command_run
 showing(Shown (*view)(const typename Query::Reply&, const invocation&)) {
@@ -115,7 +115,7 @@ struct name_source {
     names;
 };
 
-/// Makes a source that extracts the names from the reply to a question without fields.
+/// Makes a source that extracts the names from the reply to an rpc without fields.
 template <class Query>
 [[nodiscard]] name_source names_from(
   std::string_view kind, std::vector<std::string> (*names)(

@@ -55,8 +55,9 @@ struct document_form {
 };
 
 struct document {
-  std::string_view name;         ///< Of its entry in the catalog.
-  std::string_view journal_kind; ///< Of the event for a change; see `journal_note`.
+  std::string_view name; ///< The key of its entry in the catalog.
+  std::string_view
+    journal_kind; ///< A change is journaled as this kind; see `journal_note`.
 
   /// Empty: people cannot set the text, because its part writes it.
   document_check check{};
@@ -83,7 +84,7 @@ struct document_list {
 /// Makes a check that runs on a worker.
 [[nodiscard]] document_check checked_by(std::function<error(const std::string&)> check);
 
-/// The same from a function that takes a text and returns an `expected`.
+/// Makes the check from a function that takes a text and returns an `expected`.
 template <class Parse>
 [[nodiscard]] document_check parsed_by(Parse parse_text) {
   return checked_by([parse_text](const std::string& text) {

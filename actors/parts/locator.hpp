@@ -1,4 +1,4 @@
-/// Lets the parts of a node share values, at most one of each type.
+/// A service locator: the parts of a node share values through it, at most one of each type.
 ///
 /// A part publishes the handles of its actors here, and other values that later parts
 /// need. Values are found by type, so there is no common struct that lists them all.

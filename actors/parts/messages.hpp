@@ -13,7 +13,7 @@
 
 namespace troupe::parts {
 
-/// A question to a node, in serialized form (see rpc.hpp).
+/// An rpc to a node, in serialized form (see rpc.hpp).
 struct admin_request {
   std::string method;
   std::string body;
@@ -28,14 +28,14 @@ struct admin_reply {
 
 using admin_actor = caf::typed_actor<
   // Sent by shells, other programs and other nodes. Fails with ec::not_found when the
-  // node does not know the question, or with the error of its handler.
+  // node does not know the rpc, or with the error of its handler.
   caf::replies_to<admin_request>::with<admin_reply>>;
 
 /// The name under which other nodes find a node's admin actor.
 inline constexpr auto admin_name = "admin";
 
 /// At the end of `admin_request::method`: the node answers only what it would answer to a viewer,
-/// also in the questions that follow from this one. It hides nothing that the key may see.
+/// also in the rpcs that follow from this one. It hides nothing that the key may see.
 inline constexpr auto read_only_mark = std::string_view{"?read-only"};
 
 } // namespace troupe::parts

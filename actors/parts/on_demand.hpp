@@ -1,4 +1,4 @@
-/// Lets a part that only answers questions start its actors with the first one.
+/// Lets a part that only answers rpcs start its actors with the first one.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -9,7 +9,7 @@
 
 namespace troupe::parts {
 
-/// In the locator, and used only on the node's loop. The node adds the functions.
+/// The parts that have not started yet. It is used only on the node's loop. The node adds the functions.
 struct unused_parts {
   std::map<std::string, std::function<void()>> starts;
 };

@@ -2,7 +2,7 @@
 /// describes itself in one value of the type `part`.
 ///
 /// From these descriptions the node derives its settings, supervisor tree, message
-/// codecs, questions, shell commands and documents. apps/node/parts.cpp lists all parts. A
+/// codecs, rpcs, shell commands and documents. apps/node/parts.cpp lists all parts. A
 /// new feature is a folder with a part in it, and one line in that list.
 #pragma once
 

@@ -18,7 +18,7 @@ rights_of(std::string_view name, const locator* on) {
   return book ? book->of(name) : nullptr;
 }
 
-/// The same with the groups that the client's token has.
+/// Also considers the groups that the client's token has.
 [[nodiscard]] inline actors::rights_ptr
 rights_of(const actors::peer_proof& who, const locator* on) {
   const auto book

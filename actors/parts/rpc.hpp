@@ -1,10 +1,10 @@
-/// Defines the questions that a node answers.
+/// Defines the admin rpcs of a node, which shells, the HTTP API and other nodes call.
 ///
-/// A question is an rpc of a Protobuf service that a part declares. Its request has a
+/// An admin rpc belongs to a Protobuf service that a part declares. Its request has a
 /// nested message `Reply`. The part provides a handler for each request:
 ///
 ///     void members(
-///       const asked& in, const v1::MembersQuery& x, answer<v1::MembersQuery> to);
+///       const rpc_context& in, const v1::MembersQuery& x, answer<v1::MembersQuery> to);
 ///     part.rpcs = {answering(members)};
 ///
 /// Handlers run in the node's admin actor and must not block. They can send requests to
@@ -37,7 +37,7 @@ struct environment;
 template <class T>
 using receiver = std::function<void(expected<T>)>;
 
-/// Sends the answer to a question. Must be called exactly once, on any of its copies.
+/// Sends the answer to an rpc. Must be called exactly once, on any of its copies.
 template <class Query>
 class answer {
 public:
@@ -48,7 +48,7 @@ public:
   void operator()(reply x) const { to_(std::move(x)); }
   void fail(const error& why) const { to_(why); }
 
-  /// An error handler for requests: reports their errors as the answer to this question.
+  /// An error handler for requests: reports their errors as the answer to this rpc.
   [[nodiscard]] auto failed() const {
     return [to = to_](const error& why) { to(why); };
   }
@@ -65,7 +65,7 @@ private:
 [[nodiscard]] bool parse(std::string_view bytes, google::protobuf::MessageLite& result);
 [[nodiscard]] std::string serialize(const google::protobuf::MessageLite& x);
 
-/// Answers a question of this node, given the rpc's name and the serialized request.
+/// Answers an rpc of this node, given the rpc's name and the serialized request.
 using rpc_router = std::function<void(
   const std::string& method, const std::string& body, receiver<std::string> done)>;
 
@@ -77,7 +77,7 @@ struct rpc_context {
   admin_actor::pointer self = nullptr; ///< Sends requests to other actors.
   const environment* node = nullptr;   ///< The environment of the admin actor.
   duration deadline{};                 ///< How long the caller waits for the answer.
-  rpc_router others;                   ///< Answers other questions of this node.
+  rpc_router others;                   ///< Answers other rpcs of this node.
   std::string who{}; ///< The name in the asker's key. Empty: the key is that of a node.
   bool is_viewer = false; ///< A viewer must see no tokens, and learn nothing about files.
 
@@ -138,33 +138,33 @@ struct rpc {
   /// The request as text, for the log.
   std::function<std::string(const std::string& body)> print{};
 
-  // Nodes and operators may ask all questions, with the exception of those for nodes only.
+  // Nodes and operators may call all rpcs, with the exception of those for nodes only.
   bool for_viewers = false;
   bool for_apps = false;
   bool for_nodes_only = false;
   bool for_tokens = false; ///< Only keys with the role `join` may ask it, and no other.
 };
 
-/// Keeps a question from operators, and its content from the log.
+/// Keeps an rpc from operators, and its content from the log.
 [[nodiscard]] inline rpc among_nodes(rpc x) {
   x.for_nodes_only = true;
   x.print = [](const std::string&) { return std::string{}; };
   return x;
 }
 
-/// Lets viewers ask a question that changes nothing.
+/// Lets viewers call an rpc that changes nothing.
 [[nodiscard]] inline rpc for_viewers(rpc x) {
   x.for_viewers = true;
   return x;
 }
 
-/// Lets apps ask a question about services and data.
+/// Lets apps call an rpc about services and data.
 [[nodiscard]] inline rpc using_services(rpc x) {
   x.for_apps = true;
   return x;
 }
 
-/// Makes a question from its handler.
+/// Makes an rpc from its handler.
 template <class Query>
 [[nodiscard]] rpc answering(
   std::function<void(const rpc_context&, const Query&, const answer<Query>&)> handler) {

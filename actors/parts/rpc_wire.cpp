@@ -1,4 +1,4 @@
-// Conversion between questions and Protobuf messages.
+// Conversion between rpcs and Protobuf messages.
 #include "actors/base/assert.hpp"
 #include "actors/parts/rpc.hpp"
 

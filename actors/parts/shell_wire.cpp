@@ -1,4 +1,4 @@
-// Answers the questions of the service Shell.
+// Answers the rpcs of the service Shell.
 #include "actors/parts/shell_wire.hpp"
 
 #include <algorithm>
@@ -179,7 +179,7 @@ shell_rpcs(std::vector<command> commands, std::vector<name_source> names) {
         const rpc_context& in, const v1::NamesQuery& x,
         const answer<v1::NamesQuery>& to) { complete(names, in, x, to); }),
   };
-  // Everybody may use the shell. The questions that a command asks are restricted.
+  // Everybody may use the shell. The rpcs that a command asks are restricted.
   for (auto& x : result)
     x = for_viewers(using_services(std::move(x)));
   return result;

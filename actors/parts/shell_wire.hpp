@@ -21,7 +21,7 @@ namespace troupe::parts {
 /// Returns the form of a command: "members [NAME]", "stats [PREFIX] [--minutes N]".
 [[nodiscard]] std::string usage_of(const v1::Command& x);
 
-/// The same without the flags.
+/// Returns the usage without the flags.
 [[nodiscard]] std::string short_usage_of(const v1::Command& x);
 
 /// Returns the parameter to which the argument with this index belongs. Null when there

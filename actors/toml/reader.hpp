@@ -4,7 +4,7 @@
 /// that it needs. The first mistake ends that function, and becomes an error that names
 /// the file, the line, the key and what would be correct.
 ///
-///     const auto trouble = read_toml(text, {.path = path}, [&](const toml_entry& root) {
+///     const auto failure = read_toml(text, {.path = path}, [&](const toml_entry& root) {
 ///       root.allow_only({"name", "count"});
 ///       result.name = root.need("name").text();
 ///       if (const auto count = root.find("count"))
@@ -88,7 +88,7 @@ public:
   /// The value in the form that `config_key::read` parses; nothing if it is not of `kind`.
   [[nodiscard]] std::optional<std::string> as_setting(key_kind kind) const;
 
-  /// The same, but rejects a value of another kind, and calls it `name`.
+  /// This form rejects a value of another kind, and calls it `name`.
   [[nodiscard]] std::string setting(key_kind kind, std::string_view name) const;
 
   /// Unwraps what a parser has made of the value, or rejects it with the parser's error.
@@ -174,7 +174,7 @@ private:
 /// `text` without a byte order mark, and with LF for each CRLF.
 [[nodiscard]] std::string normalised_text(std::string_view text);
 
-/// The same for a file that is parsed elsewhere. Refuses the encodings that `read_toml`
+/// Prepares a file that is parsed elsewhere. Refuses the encodings that `read_toml`
 /// refuses, with the same words.
 [[nodiscard]] expected<std::string>
 checked_text(std::string_view text, const toml_report& report);

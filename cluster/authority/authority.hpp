@@ -43,7 +43,7 @@ public:
   /// What clients must trust.
   [[nodiscard]] std::string root_pem() const;
 
-  /// Of the root, as browsers and OpenSSL show it: SHA-256, "3F:9C:...".
+  /// Returns the root's fingerprint, as browsers and OpenSSL show it: SHA-256, "3F:9C:...".
   [[nodiscard]] std::string fingerprint() const;
 
   /// Returns a new certificate, the root and a new private key, in PEM. Takes less than a

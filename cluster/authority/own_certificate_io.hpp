@@ -65,7 +65,7 @@ private:
   std::int64_t hosts_asked_at_ = 0;
   bool hosts_wanted_ = false;
   bool ended_ = false;
-  secret seed_; // Of `authority_`.
+  secret seed_; // `authority_` is derived from it.
   certificate_authority authority_;
   certificate_spec order_; // The last one.
   std::shared_ptr<const actors::tls_certificates> current_;

@@ -1,4 +1,4 @@
-/// Lets the values of founding be messages.
+/// Registers as CAF messages the structs with which nodes found a cluster.
 #pragma once
 
 #include "cluster/founding/founding.hpp"

@@ -37,7 +37,7 @@ public:
   [[nodiscard]] expected<actors::peer_proof>
   admit(std::string_view text, bool is_private, std::string_view peer);
 
-  /// The same for a port that serves everybody. Returns an empty name if `text` is no token of
+  /// Identifies a client of a port that serves everybody. Returns an empty name if `text` is no token of
   /// a known issuer.
   [[nodiscard]] expected<std::string>
   user_of(std::string_view text, std::string_view peer);
@@ -45,7 +45,7 @@ public:
   /// Accepts the tokens of these issuers, and no others.
   void issuers_are(std::vector<token_issuer> x);
 
-  /// For the part that fetches the keys of issuers.
+  /// The part that fetches the keys of issuers uses this.
   [[nodiscard]] issuer_registry& issuers() { return issuers_; }
 
   struct login {

@@ -19,8 +19,8 @@ namespace troupe::cluster {
 /// Thread-safe.
 class issuer_registry {
 public:
-  /// Who fetches the keys. Its functions are called under the lock of the book, so they must
-  /// neither block nor use the book.
+  /// Who fetches the keys. Its functions are called under the lock of the registry, so they must
+  /// neither block nor use the registry.
   struct listener {
     std::function<void(const std::vector<token_issuer>&)> issuers_changed{};
     /// A token has a signature that no key of this URL has made.

@@ -66,7 +66,7 @@ struct key_owner {
   std::int64_t issued = 0;
   std::int64_t expires = 0;          ///< 0: never.
   std::string cluster_key{};         ///< The id of the cluster key that it belongs to.
-  std::vector<std::string> groups{}; ///< Of the user of a token.
+  std::vector<std::string> groups{}; ///< The groups of a token's user.
 
   friend bool operator==(const key_owner&, const key_owner&) = default;
 };

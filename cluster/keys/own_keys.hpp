@@ -31,7 +31,7 @@ struct key_file_path {
 /// read it. A file of root may be readable by its group, as secrets in containers are.
 [[nodiscard]] expected<std::shared_ptr<tls_keys>> load_keys(const std::string& file);
 
-/// The same for a program that has no setting for the file.
+/// This form is for a program that has no setting for the file.
 [[nodiscard]] expected<std::shared_ptr<tls_keys>> keys_of_environment();
 
 /// The random bytes of a new cluster key.
@@ -47,7 +47,7 @@ struct key_file_path {
 /// Its owner, group and mode stay. `path` may be a link; for root, only one of its own.
 [[nodiscard]] error replace_key_file(const std::string& path, const std::string& text);
 
-/// The same for a file that need not exist. Afterwards only this user can read it.
+/// Writes a key file that need not exist. Afterwards only this user can read it.
 [[nodiscard]] error write_key_file(const std::string& path, const std::string& text);
 
 } // namespace troupe::cluster

@@ -25,7 +25,7 @@ struct key_document {
   std::vector<public_key> keys{}; ///< Those that can sign tokens.
   std::string why_none{};         ///< If a set has no such key.
 
-  /// Of the provider's configuration. Empty in a set of keys.
+  /// The provider's configuration states it. Empty in a set of keys.
   std::string jwks_uri{};
   std::string issuer{};
 };

@@ -1,4 +1,4 @@
-/// What a link tells its owner.
+/// The events that the link to another node reports to the actor that owns all links.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -37,7 +37,7 @@ public:
   /// Appends the next bytes of the stream.
   void feed(byte_view bytes);
 
-  /// The same, but without a copy if no partial frame is buffered.
+  /// Takes the bytes without a copy if no partial frame is buffered.
   void adopt(byte_buffer bytes);
 
   /// Returns the body of the next frame, or none if it is incomplete. The view is valid

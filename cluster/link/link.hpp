@@ -241,7 +241,7 @@ private:
     time_point since;
     std::string where;
     std::array<lane_state, 2> lanes;
-    std::uint64_t process = 0; // Of the peer.
+    std::uint64_t process = 0; // The peer's `local_identity::process`.
     std::uint32_t version = 0;
   };
 
@@ -257,7 +257,7 @@ private:
 
   struct outbox {
     std::deque<waiting> messages;
-    std::uint64_t bytes = 0; // Of the messages without reserved space.
+    std::uint64_t bytes = 0; // Counts the messages without reserved space.
   };
 
   static std::size_t index(actors::lane x) { return x == actors::lane::control ? 0 : 1; }

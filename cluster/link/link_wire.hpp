@@ -1,4 +1,4 @@
-/// Link frames to bytes and back. They are Protobuf, except those of link_wire.hpp.
+/// Link frames to bytes and back. They are Protobuf, except `payload` frames (see below).
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -120,7 +120,7 @@ private:
   std::unique_ptr<actors::listener> listener_;
   std::map<node_id, peer_entry> peers_;
   std::map<node_id, std::string> addresses_;
-  // Of members whose links have ended. To restore a snapshot takes longer than a link lasts.
+  // Remembers members whose links have ended. To restore a snapshot takes longer than a link lasts.
   std::map<node_id, std::shared_ptr<latest_process>> latest_processes_;
   std::map<caf::actor_addr, std::set<node_id>> pins_; // By owner. Null for no sender.
   std::map<caf::actor_addr, node_id> link_actors_;

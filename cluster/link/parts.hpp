@@ -13,8 +13,8 @@ namespace troupe::cluster {
 /// `stored_identity` and `disk*` in the locator; publishes `founding_actor`.
 [[nodiscard]] parts::part founding_part();
 
-/// The list of members. Needs `member`, this node itself, `seed_list` and `disk*` on the
-/// board; publishes `membership_actor`.
+/// The list of members. Needs `member`, this node itself, `seed_list` and `disk*` in the
+/// locator; publishes `membership_actor`.
 [[nodiscard]] parts::part membership_part();
 
 /// Addresses to dial first.

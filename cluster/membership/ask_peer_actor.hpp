@@ -18,7 +18,7 @@
 
 namespace troupe::cluster {
 
-/// `done` is called with the answer of `peer`, which may be this node itself. The question is
+/// `done` is called with the answer of `peer`, which may be this node itself. The rpc is
 /// that of a node, so the rights of a person must have been checked before.
 template <class Query>
 void ask_peer(

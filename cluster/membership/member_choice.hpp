@@ -1,4 +1,4 @@
-/// Finds the members that a person means.
+/// Resolves the node or zone that a shell command names to members of the cluster.
 #pragma once
 
 #include "actors/base/error.hpp"

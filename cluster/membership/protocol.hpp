@@ -1,4 +1,4 @@
-/// The messages between `membership` instances.
+/// The messages of the membership protocol (SWIM) between nodes.
 ///
 /// They are sent on the control lane. All may be lost, delayed or reordered without harm.
 #pragma once

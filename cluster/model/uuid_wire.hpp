@@ -22,7 +22,7 @@ namespace troupe::cluster {
   return true;
 }
 
-/// The same for strong types with a uuid.
+/// Reads a strong type that wraps a uuid.
 template <class Strong>
 [[nodiscard]] bool uuid_from_wire(const std::string& bytes, Strong& out) {
   auto value = uuid{};

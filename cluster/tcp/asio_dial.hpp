@@ -1,4 +1,4 @@
-/// One dial: looks the name up, tries its addresses in turn, and answers by its deadline.
+/// Opens a TCP connection to a node: resolves its name, and tries the addresses until a deadline.
 ///
 /// The time that is left is shared by the addresses that are left, so that a name whose
 /// first address is dead still connects. All but the constructor runs on the loop's
@@ -56,7 +56,7 @@ private:
   boost::asio::steady_timer timer_;
   std::chrono::steady_clock::time_point due_;
   std::vector<boost::asio::ip::tcp::endpoint> targets_; // The next one is the last.
-  error last_failure_;                                  // Of the address tried before.
+  error last_failure_;   // Why the previous address has failed.
   std::size_t step_ = 0; // Answers that belong to an earlier step are stale.
   bool finished_ = false;
 };

@@ -46,7 +46,7 @@ private:
 
 /// What a listener needs of its transport.
 struct tcp_listener_setup {
-  std::shared_ptr<io_residents> home; ///< Of the listener and its connections.
+  std::shared_ptr<io_residents> home; ///< Owns the listener and its connections.
   std::function<actors::connection_id()> draw_id;
   std::function<void(const error&)> accept_failed;
   std::chrono::milliseconds backoff;

@@ -1,4 +1,4 @@
-/// What one transport has on a loop: connections, dials and listeners.
+/// Tracks the connections, dials and listeners that the TCP transport has on one event loop.
 ///
 /// They are touched by the loop's thread alone, so handlers need no strands. When the
 /// transport ends, all of them stop, while the loop continues to serve others.

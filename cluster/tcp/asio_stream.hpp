@@ -141,7 +141,7 @@ private:
   byte_buffer ahead_;             // Read, and not yet asked for.
   bool reading_ = true;           // The loop reads, or is about to.
   actors::connection_owner reader_;
-  std::optional<key_owner> owner_; // Of the peer's key.
+  std::optional<key_owner> owner_; // Whose key the peer has.
   bool closed_ = false;            // By this side.
   error why_;                      // Set when the connection has ended otherwise.
 };

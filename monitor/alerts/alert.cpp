@@ -6,7 +6,7 @@ namespace troupe::monitor {
 
 namespace {
 
-/// Where the name of a trouble ends in the subject. None for other findings.
+/// Where the name of a reported condition ends in the subject. None for other findings.
 std::size_t end_of_failure_name(const finding& x) {
   const auto is_failure = x.condition == alert_condition::failure
                           || x.condition == alert_condition::critical_failure;

@@ -1,4 +1,4 @@
-/// A condition that somebody should do something about.
+/// The alerts of a cluster: conditions that need an operator, and notices of their start and end.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -25,7 +25,7 @@ enum class alert_condition : std::uint8_t {
   slaves_behind = 7,
   job_failed = 8,
   peers_unreachable = 9,
-  /// What a part of a node reports (troubles.hpp). The subject begins with the name of the
+  /// What a part of a node reports (actors/parts/alerts.hpp). The subject begins with the name of the
   /// condition and a space: a master of an earlier version would drop a further field.
   failure = 10,
   critical_failure = 11,

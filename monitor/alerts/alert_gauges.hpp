@@ -1,4 +1,4 @@
-/// Shows the alerts and the troubles of a node as metrics.
+/// Shows the alerts and the reported conditions of a node as metrics.
 #pragma once
 
 #include "actors/base/metrics.hpp"

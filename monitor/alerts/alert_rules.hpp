@@ -18,7 +18,7 @@ namespace troupe::monitor {
 struct traffic_info {
   std::string service;
   std::uint64_t calls = 0;
-  std::uint64_t failures = 0; ///< Of them.
+  std::uint64_t failures = 0; ///< How many of the calls have failed.
 };
 
 struct disk_info {

@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Long enough for a question to all nodes, or for an election.
+// Long enough for an rpc to all nodes, or for an election.
 constexpr auto check_deadline = duration{5s};
 
 // People wait for it.
@@ -218,7 +218,7 @@ void alerts_actor_state::tell_own(const notice& x) {
   own_posts_.push_back({x, key_of(x) + suffix});
 }
 
-/// A node that has started during an outage has not heard of any master. The question goes to all
+/// A node that has started during an outage has not heard of any master. The rpc goes to all
 /// nodes, so it is rare: many nodes that start together would otherwise all link to each other.
 void alerts_actor_state::learn_epoch() {
   learn_epoch_at_ = now() + quiet_intervals * duration{environment_.config.interval};
@@ -231,7 +231,7 @@ void alerts_actor_state::learn_epoch() {
     });
 }
 
-/// Reads the stored alerts, for the metrics, and to see whether the master knows the troubles.
+/// Reads the stored alerts, for the metrics, and to see whether the master knows the reported conditions.
 void alerts_actor_state::refresh() {
   asking_ = true;
   ask_again_at_ = now() + quiet_intervals * duration{environment_.config.interval};
@@ -572,7 +572,7 @@ void alerts_actor_state::end_test(const error& failure) {
     tester_.deliver(caf::ok_atom_v);
     return;
   }
-  // Not the code of the trouble, which would make the shell think that its node is gone.
+  // The code of the failure itself would make the shell think that its node is gone.
   tester_.deliver(fail(
     ec::wrong_state,
     fmt::format(

@@ -52,7 +52,7 @@ struct failure_list {
   std::vector<finding> troubles; ///< As `own_alerts::troubles`.
 };
 
-/// A node has a new trouble.
+/// A node has a new reported condition.
 struct check_soon {};
 
 struct acknowledge_alert {
@@ -150,7 +150,7 @@ private:
 
   struct own_post {
     notice what;
-    std::string key; ///< For the header Idempotency-Key.
+    std::string key; ///< The value of the header Idempotency-Key.
   };
 
   void look_at_node();
@@ -189,18 +189,18 @@ private:
   std::optional<alert_tracker> book_;
   known_cluster seen_;                                                 // By this node.
   std::map<std::string, std::set<registry::owner_id>> failed_servers_; // Who says so.
-  bool is_master_ = false;                                             // Of the catalog.
+  bool is_master_ = false; // This refers to the catalog's master.
   bool checking_ = false;
   time_point check_again_at_{}; // Not before.
 
   std::optional<own_alerts> own_;
   std::optional<alert_gauges> gauges_;
   own_alerts::input known_{.has_master = false};
-  std::uint64_t known_version_ = 0; // Of `known_.stored`.
-  bool asking_ = false;             // For the epoch, or for the stored alerts.
+  std::uint64_t known_version_ = 0; // The version of `known_.stored`.
+  bool asking_ = false; // A request for the epoch or the stored alerts is open.
   time_point ask_again_at_{};
   time_point learn_epoch_at_{};
-  std::optional<node_id> master_; // Of the catalog.
+  std::optional<node_id> master_; // This refers to the catalog's master.
   std::deque<own_post> own_posts_;
   std::map<std::uint64_t, unsigned> repeats_; // How often an own alert has ended.
 

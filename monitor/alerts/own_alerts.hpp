@@ -2,8 +2,8 @@
 ///
 /// - That the catalog has no master. The id follows from the epoch of the last master, so all
 ///   nodes use the same.
-/// - A trouble of this node that the stored alerts lack, while there is no master, or after
-///   some checks: a master of an earlier version does not know troubles. A master that hears of
+/// - A reported condition of this node that the stored alerts lack, while there is no master, or after
+///   some checks: a master of an earlier version does not know reported conditions. A master that hears of
 ///   such an alert stores it with its id, and is then the one that ends it.
 ///
 /// Pure. Not thread-safe.
@@ -29,7 +29,8 @@ public:
 
   struct input {
     bool has_master = true;
-    std::uint64_t epoch = 0; ///< Of the catalog's last master. 0: there has been none.
+    std::uint64_t epoch
+      = 0; ///< The epoch of the catalog's last master. 0: there has been none.
     std::vector<finding> troubles{};
     std::vector<alert> stored{}; ///< As they were read last.
   };
@@ -44,7 +45,7 @@ public:
 
   [[nodiscard]] output look(const input& in, time_point now, wall_point wall);
 
-  /// For the master. A trouble that has ended stays in the list until it has raised an alert.
+  /// Returns what the master must know. A reported condition that has ended stays in the list until it has raised an alert.
   [[nodiscard]] std::vector<finding> troubles() const;
 
   /// The alerts to show: critical ones first, then the oldest. If `stored` may be outdated, only
@@ -69,7 +70,7 @@ private:
   using key = std::pair<alert_condition, std::string>; // Its subject.
 
   void look_at_catalog(const input& in, time_point now, wall_point wall, output& out);
-  /// Returns whether the trouble must be remembered.
+  /// Returns whether the reported condition must be remembered.
   bool look_at(watch& x, const input& in, time_point now, wall_point wall, output& out);
 
   alerts_config config_;

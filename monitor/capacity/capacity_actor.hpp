@@ -34,7 +34,7 @@ struct probe_capacity {
 
 /// The load that a service had with one weight.
 struct probe_step {
-  double share = 0; ///< Of the service's calls.
+  double share = 0; ///< The instance's share of the service's calls.
   std::uint64_t calls = 0;
   duration length{};
   duration response_time{}; ///< The last one.
@@ -66,7 +66,7 @@ struct response_time_query {
   std::string provider; ///< The name of its node.
 };
 struct response_time_reply {
-  std::optional<duration> average; ///< Of the last calls. None: there were none.
+  std::optional<duration> average; ///< The time of the last calls. None: there were none.
 };
 
 using capacity_actor = caf::typed_actor<
@@ -141,7 +141,7 @@ private:
     std::optional<capacity_probe> core;
     std::vector<std::string> consumers;
     service_instance provider;
-    std::uint32_t weight = 0;              ///< Of the provider now. 0: its own.
+    std::uint32_t weight = 0;              ///< The provider's present weight. 0: its own.
     std::optional<std::uint64_t> executed; ///< When it was measured last.
     time_point measured_at{};
     time_point announced_at{};

@@ -27,7 +27,7 @@ using parts::tone;
 constexpr auto threshold_flag = std::string_view{"--threshold"};
 constexpr auto threshold_max = duration{1h};
 
-// A link gives a question up after a minute (`link.call_age_max`).
+// A link gives an rpc up after a minute (`link.call_age_max`).
 constexpr auto answer_max = duration{45s};
 
 using capacity_pointer = capacity_environment::pointer;

@@ -46,7 +46,7 @@ struct capacity_probe_config {
 
 /// The weights of the service's instances.
 struct probed_service {
-  double weight = 0;        ///< Of the instance whose load is raised.
+  double weight = 0;        ///< The weight of the instance whose load is raised.
   double other_weights = 0; ///< The sum of all others.
 };
 
@@ -54,7 +54,7 @@ struct capacity_estimate {
   bool reached
     = false; ///< Whether the threshold was. Otherwise the capacity may be larger.
   double instance_per_second = 0;
-  double per_second = 0; ///< Of all instances.
+  double per_second = 0; ///< The capacity of all instances together.
   double low_per_second = 0;
   double high_per_second = 0;
   duration usual{}; ///< Response time.

@@ -1,4 +1,4 @@
-/// Reads the answer to `shards` for `catch_up`.
+/// Extracts from the reply of the rpc `shards` how far this node's replicas have caught up.
 #pragma once
 
 #include "monitor/health/catch_up.hpp"

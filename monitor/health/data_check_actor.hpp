@@ -1,6 +1,6 @@
 /// Says whether this node reaches a master of each shard.
 ///
-/// Everybody may ask, also without a key. So one question to the masters serves all who ask while
+/// Everybody may ask, also without a key. So one rpc to the masters serves all who ask while
 /// it is under way, and for a moment after it.
 #pragma once
 

@@ -98,7 +98,7 @@ void api_state::run(const api_command& x) {
   const auto order = order_of(what, x.what);
   if (!order)
     return x.done(answer_of(order.error()));
-  // Which questions a command asks, and so whether it changes something, is known only
+  // Which rpcs a command asks, and so whether it changes something, is known only
   // when it runs.
   const auto must_not_change = can_change(what) && !x.what.may_change;
   const auto is_app = x.who.role == key_role::app;

@@ -51,7 +51,7 @@ private:
   pointer self_;
   const actors::directory* names_ = nullptr;
   api_config config_;
-  command_descriptions commands_; // Of this node. Empty: not known yet.
+  command_descriptions commands_; // This node's commands. Empty: not known yet.
 };
 
 /// Spawn function.

@@ -38,7 +38,7 @@ struct api_answer {
 
 [[nodiscard]] api_answer answer_of(const error& why);
 
-/// The same with another status than usual for this error.
+/// Answers with `status` instead of the usual one for this error.
 [[nodiscard]] api_answer answer_of(const error& why, unsigned status);
 
 /// Returns the body of the response.

@@ -1,4 +1,4 @@
-/// Converts requests to the API to the questions that a node answers about its commands.
+/// Converts requests to the API to the rpcs that a node answers about its commands.
 #pragma once
 
 #include "actors/access/peer_proof.hpp"

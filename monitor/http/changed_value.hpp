@@ -1,4 +1,4 @@
-/// What has changed between two JSON values.
+/// Computes the difference of two JSON values, so that an event stream sends only changes.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-/// What the fields of a request say about its client.
+/// Reads from the HTTP headers of a request who its client is, and whether to trust it.
 #pragma once
 
 #include "router/http/head.hpp"
@@ -22,7 +22,7 @@ namespace troupe::monitor {
 /// cookie of a login. The cookie counts for requests that change nothing, and for deliberate ones.
 [[nodiscard]] std::string_view key_in(const router::request_head& x);
 
-/// The same without the cookie.
+/// Returns the key of the field Authorization, and ignores the cookie.
 [[nodiscard]] std::string_view bearer_in(const router::request_head& x);
 
 } // namespace troupe::monitor

@@ -29,7 +29,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   return {in.child("history", start_history), in.child("api", start_api)};
 }
 
-// -- questions
+// -- rpcs
 
 std::string text_of(const metric_labels& labels) {
   auto result = std::string{};

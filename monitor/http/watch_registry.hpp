@@ -23,8 +23,9 @@ namespace troupe::monitor {
 /// A command whose result is watched. What it shows depends on the role and the rights.
 struct watch {
   actors::key_role role{};
-  std::string path;   ///< As after /api/ in a URL, decoded once: "traffic?minutes=5"
-  std::string name{}; ///< Of a listener with rights of its own. Others share the result.
+  std::string path; ///< As after /api/ in a URL, decoded once: "traffic?minutes=5"
+  std::string
+    name{}; ///< Names a listener with rights of its own. Others share the result.
 
   friend auto operator<=>(const watch&, const watch&) = default;
 };

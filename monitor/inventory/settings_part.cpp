@@ -27,7 +27,7 @@ constexpr auto settings_deadline = duration{std::chrono::seconds{1}};
 constexpr auto all_flag = std::string_view{"--all"};
 constexpr auto differing_flag = std::string_view{"--differing"};
 
-// -- questions
+// -- rpcs
 
 OwnSettingsQuery::Reply settings_to_wire(std::vector<node_setting> all) {
   auto result = OwnSettingsQuery::Reply{};

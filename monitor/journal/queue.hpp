@@ -1,4 +1,4 @@
-/// The events that a node has yet to store.
+/// The queue of journal events that a node has yet to store.
 ///
 /// Combines events of one kind when there are many at a time: if 100 nodes die at once,
 /// the journal has one event that names them.

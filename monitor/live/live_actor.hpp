@@ -48,7 +48,7 @@ struct live_environment {
   const actors::actor_context* context = nullptr; ///< Outlives the actor.
   std::string source;                             ///< Names this run of the node.
 
-  /// Sends a copy to the keeper. Calls `done` in the actor, with the name of the keeper.
+  /// Sends a copy to the backup node. Calls `done` in the actor, with the name of the backup node.
   std::function<void(
     live_actor::pointer self, const live_history::copy&,
     std::function<void(const expected<std::string>&)> done)>

@@ -1,7 +1,7 @@
-/// The seconds that a node knows: its own, and copies of those of a few other nodes.
+/// The per-second request figures that a node has: its own, and copies from a few other nodes.
 ///
-/// A node passes its seconds to one other node, its *keeper*, so they outlast its crash. A new
-/// keeper gets all of them again, the newest first. After a failure the next member is tried.
+/// A node passes its seconds to one other node, its *backup node*, so they outlast its crash. A new
+/// backup node gets all of them again, the newest first. After a failure the next member is tried.
 ///
 /// Pure: the caller supplies figures and time, and sends the copies. Not thread-safe.
 ///
@@ -37,10 +37,10 @@ public:
 
   struct copy {
     node_seconds what;
-    std::uint32_t skip = 0; ///< So many candidates for the keeper are passed over.
+    std::uint32_t skip = 0; ///< So many candidates for the backup node are passed over.
   };
 
-  /// Returns what to send to the keeper now. Report the result to `copied`.
+  /// Returns what to send to the backup node now. Report the result to `copied`.
   [[nodiscard]] std::optional<copy> next_copy();
   void copied(const expected<std::string>& keeper);
 

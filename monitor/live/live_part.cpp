@@ -24,7 +24,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A node that hangs must not stop the charts. Its keeper answers for it.
+// A node that hangs must not stop the charts. Its backup node answers for it.
 constexpr auto live_peer_deadline = duration{800ms};
 constexpr auto copy_deadline = duration{2s};
 
@@ -63,7 +63,7 @@ error records_no_seconds() {
     ec::wrong_state, "this node records no seconds: it is starting, or simulated");
 }
 
-// -- questions of nodes
+// -- rpcs of nodes
 
 void tell_known_seconds(
   const parts::rpc_context& in, const v1::KnownSecondsQuery& x,
@@ -137,7 +137,7 @@ void pass_seconds(
     .then(send, to.failed());
 }
 
-// -- the question of people
+// -- the rpc of people
 
 error no_seconds_count(const std::string& given) {
   return fail(

@@ -1,4 +1,4 @@
-/// Seconds as Protobuf messages, and back.
+/// Converts the per-second request figures of the command `live` to Protobuf, and back.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -22,8 +22,8 @@ private:
     std::uint64_t requests = 0;
     std::uint64_t errors = 0;
     histogram_snapshot times;
-    std::uint64_t intended = 0; // Of `errors`.
-    std::uint64_t ahead = 0;    // Of `intended`: `errors` did not have them yet.
+    std::uint64_t intended = 0; // The part of `errors` that a sound system gives.
+    std::uint64_t ahead = 0;    // The part of `intended` that `errors` lacked so far.
   };
 
   const metrics_registry* metrics_;

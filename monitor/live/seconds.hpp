@@ -1,4 +1,4 @@
-/// What a node has counted in single seconds.
+/// The requests, errors and latencies that nodes count in each second, for the command `live`.
 ///
 /// All figures are sums, so those of several nodes can be added, and a percentile of the
 /// result is that of all their requests.
@@ -76,7 +76,7 @@ struct node_seconds {
   friend bool operator==(const node_seconds&, const node_seconds&) = default;
 };
 
-/// Adds up the seconds of all nodes. A second that arrives both from its node and from a keeper
+/// Adds up the seconds of all nodes. A second that arrives both from its node and from a backup node
 /// counts once.
 ///
 /// Pure. Not thread-safe.

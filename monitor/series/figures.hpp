@@ -1,4 +1,4 @@
-/// What a node has counted in a minute or an hour.
+/// The metrics of a node for one minute or hour, as the time series store them.
 ///
 /// All figures are sums. So the figures of several minutes, nodes and incarnations are added
 /// to each other, and a percentile of the result is that of all their values. Percentiles are
@@ -17,7 +17,7 @@ namespace troupe::monitor {
 /// The numbers are on disk, and are never used for something else.
 enum class measure : std::uint8_t {
   caller_time
-  = 1, ///< Of calls. Subject: the method, or the service in the row of the node.
+  = 1, ///< The time of calls. Subject: the method, or the service in the row of the node.
   caller_failures = 2,
   caller_refusals = 3,
   caller_errors = 4, ///< By code, of both kinds.
@@ -41,7 +41,7 @@ enum class measure : std::uint8_t {
 struct figure_key {
   measure what{};
   std::string subject{};
-  std::string code{}; ///< Of an error or response.
+  std::string code{}; ///< The code of an error, or an HTTP status.
 
   friend auto operator<=>(const figure_key&, const figure_key&) = default;
 };
@@ -49,7 +49,7 @@ struct figure_key {
 /// A number of events, or a distribution.
 struct figure {
   std::uint64_t sum = 0; ///< The number of events, or the sum of the values.
-  /// Of a distribution: how many values are in the buckets of `histogram_layout` that are not
+  /// A distribution counts how many values are in the buckets of `histogram_layout` that are not
   /// empty, by the number of the bucket.
   std::map<std::uint32_t, std::uint64_t> buckets{};
 

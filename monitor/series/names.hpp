@@ -16,7 +16,7 @@ enum class series_scope : std::uint8_t { calls, node, shard };
 struct series_definition {
   enum class kind : std::uint8_t {
     sum,
-    count,    ///< Of the values in a distribution.
+    count,    ///< The number of values in a distribution.
     quantile, ///< `factor` says which.
     busy,     ///< Nanoseconds of work per nanosecond.
     level,    ///< The average of a value that was multiplied with the time.

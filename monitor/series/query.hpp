@@ -1,4 +1,4 @@
-/// Finds the rows that answer a question about the metrics of the cluster, and adds them up.
+/// Finds the rows that answer a query about the metrics of the cluster, and adds them up.
 ///
 /// 1. `directories` names the rows that say which nodes were running, and
 ///    `directories_read` takes them.
@@ -67,7 +67,7 @@ private:
   std::deque<request> requests_;
 };
 
-/// The time that a question about metrics covers.
+/// The time that a query about metrics covers.
 struct series_window {
   series_step step{};
   std::uint32_t first = 0; ///< The number of the first minute or hour.

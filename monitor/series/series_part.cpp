@@ -58,7 +58,7 @@ std::vector<actors::child_spec> series_children(parts::environment& in) {
   return {in.child("series", start_writer), in.child("series-reader", start_reader)};
 }
 
-// -- the question
+// -- the query
 
 error invalid(const std::string& what) { return fail(ec::invalid_argument, what); }
 

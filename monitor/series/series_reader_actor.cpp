@@ -20,7 +20,7 @@ constexpr auto under_way_max = std::size_t{16};
 
 constexpr auto request_time_min = duration{1ms};
 
-/// A question that is being answered.
+/// A query that is being answered.
 class series_reading : public std::enable_shared_from_this<series_reading> {
 public:
   using promise = caf::typed_response_promise<series_answer>;

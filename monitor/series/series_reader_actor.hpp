@@ -1,4 +1,4 @@
-/// Answers questions about the metrics of the cluster from the rows in the shards.
+/// Answers queries about the metrics of the cluster from the rows in the shards.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

@@ -1,4 +1,4 @@
-/// Writes the minutes of a node to the shards, in order and each once.
+/// Writes the per-minute metrics of a node to the shards, in order and each once.
 ///
 /// A minute is written together with the sum of its hour, on the condition that it was not
 /// written before. So a write can be repeated when its answer is lost. Before the first

@@ -86,7 +86,7 @@ private:
 
   struct series {
     metric_increase total;      // At the start of the current minute.
-    std::uint64_t instance = 0; // Of the metric that had it.
+    std::uint64_t instance = 0; // Identifies the metric that had the value.
     std::uint64_t seen = 0;     // The last minute in which there was such a metric.
     std::deque<minute_increase> minutes;
   };

@@ -27,7 +27,7 @@ namespace troupe::monitor {
 /// Raises alerts and posts them. Publishes `alerts_actor`.
 [[nodiscard]] parts::part alerts_part();
 
-/// Adds the command `alerts` and its questions to that part.
+/// Adds the command `alerts` and its rpcs to that part.
 void add_alerts_command(parts::part& to);
 
 /// Publishes `data_check_actor`. Simulated nodes, which have no HTTP port, get no actors.
@@ -36,7 +36,7 @@ void add_alerts_command(parts::part& to);
 /// Probes the capacity of services. Publishes `capacity_actor`.
 [[nodiscard]] parts::part capacity_part();
 
-/// Answers the questions of the service `cluster::v1::MemberFacts`.
+/// Answers the rpcs of the service `cluster::v1::MemberFacts`.
 [[nodiscard]] parts::part inventory_part(const std::string& commit);
 
 struct node_setting;
