@@ -56,7 +56,7 @@ error with_parts_that_are_off(const error& why, locator* values) {
 void admin_state::start(const environment* node, const std::vector<rpc>& rpcs) {
   node_ = node;
   for (const auto& x : rpcs)
-    questions_.emplace(x.method, x);
+    rpcs_.emplace(x.method, x);
 }
 
 caf::result<admin_reply> admin_state::on(const admin_request& x) {
@@ -76,8 +76,8 @@ caf::result<admin_reply> admin_state::on(const admin_request& x) {
 
 void admin_state::answer(const admin_request& x, const receiver<std::string>& done) {
   const auto mark = x.method.ends_with(read_only_mark) ? std::string{read_only_mark} : "";
-  const auto found = questions_.find(x.method.substr(0, x.method.size() - mark.size()));
-  if (found == questions_.end()) {
+  const auto found = rpcs_.find(x.method.substr(0, x.method.size() - mark.size()));
+  if (found == rpcs_.end()) {
     done(fail(
       ec::not_found,
       "this node has no method " + x.method

@@ -35,7 +35,7 @@ private:
 
   pointer self_;
   const environment* node_ = nullptr;
-  std::map<std::string, rpc, std::less<>> questions_;
+  std::map<std::string, rpc, std::less<>> rpcs_;
   line_limit refusals_{10, std::chrono::minutes{1}}; // Lines in the log.
 };
 

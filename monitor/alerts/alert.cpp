@@ -8,8 +8,8 @@ namespace {
 
 /// Where the name of a reported condition ends in the subject. None for other findings.
 std::size_t end_of_failure_name(const finding& x) {
-  const auto is_failure = x.condition == alert_condition::failure
-                          || x.condition == alert_condition::critical_failure;
+  const auto is_failure = x.condition == alert_condition::reported
+                          || x.condition == alert_condition::reported_critical;
   return is_failure ? x.subject.find(' ') : std::string::npos;
 }
 
@@ -35,8 +35,8 @@ std::string_view to_string(alert_condition x) {
       return "job_failed";
     case alert_condition::peers_unreachable:
       return "peers_unreachable";
-    case alert_condition::failure:
-    case alert_condition::critical_failure:
+    case alert_condition::reported:
+    case alert_condition::reported_critical:
       return "trouble";
   }
   return "unknown"; // Of a newer version.
@@ -44,7 +44,7 @@ std::string_view to_string(alert_condition x) {
 
 finding finding_of(const parts::alert& x) {
   return {
-    x.is_critical ? alert_condition::critical_failure : alert_condition::failure,
+    x.is_critical ? alert_condition::reported_critical : alert_condition::reported,
     x.condition + " " + x.subject, x.text};
 }
 

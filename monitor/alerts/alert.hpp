@@ -27,8 +27,8 @@ enum class alert_condition : std::uint8_t {
   peers_unreachable = 9,
   /// What a part of a node reports (actors/parts/alerts.hpp). The subject begins with the name of the
   /// condition and a space: a master of an earlier version would drop a further field.
-  failure = 10,
-  critical_failure = 11,
+  reported = 10,
+  reported_critical = 11,
 };
 
 [[nodiscard]] std::string_view to_string(alert_condition x);
@@ -36,7 +36,7 @@ enum class alert_condition : std::uint8_t {
 /// Others are warnings.
 [[nodiscard]] constexpr bool is_critical(alert_condition x) {
   return x == alert_condition::shard_without_master || x == alert_condition::disk_full
-         || x == alert_condition::node_dead || x == alert_condition::critical_failure;
+         || x == alert_condition::node_dead || x == alert_condition::reported_critical;
 }
 
 /// A condition that is met now.

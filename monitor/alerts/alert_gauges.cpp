@@ -9,7 +9,7 @@ void alert_gauges::family::add(const finding& x, double count) {
 }
 
 alert_gauges::alert_gauges(metrics_registry& registry) : registry_{&registry} {
-  for (auto x = 1; x < static_cast<int>(alert_condition::failure); ++x)
+  for (auto x = 1; x < static_cast<int>(alert_condition::reported); ++x)
     alerts_.add({static_cast<alert_condition>(x), {}, {}}, 0);
   show({}, {});
 }
@@ -19,8 +19,8 @@ void alert_gauges::show(
   for (const auto& x : alerts)
     alerts_.add(x.what, 1);
   for (const auto& x : troubles)
-    troubles_.add(x, 1);
-  for (auto* each : {&alerts_, &troubles_})
+    reports_.add(x, 1);
+  for (auto* each : {&alerts_, &reports_})
     for (auto& [labels, count] : each->counts) {
       registry_->make_gauge(each->name, each->help, labels).set(count);
       count = 0;

@@ -29,7 +29,7 @@ private:
 
   metrics_registry* registry_;
   family alerts_{"troupe_alerts", "Alerts that stand, as this node knows them."};
-  family troubles_{"troupe_troubles", "What the parts of this node report as wrong."};
+  family reports_{"troupe_troubles", "What the parts of this node report as wrong."};
 };
 
 } // namespace troupe::monitor

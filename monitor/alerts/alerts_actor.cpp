@@ -83,7 +83,7 @@ std::string single_key(std::string_view prefix, wall_point now) {
 
 void alerts_actor_state::start(alerts_environment environment) {
   environment_ = std::move(environment);
-  book_.emplace(environment_.config);
+  tracker_.emplace(environment_.config);
   own_.emplace(environment_.config, environment_.node);
   repeater_.emplace(environment_.config.resend_interval);
   learn_epoch_at_ = now() + duration{environment_.config.master_after};
@@ -135,7 +135,7 @@ void alerts_actor_state::on(const router::data_changed& x) {
     notices_.clear();
     in_journal_.clear();
     posted_.clear();
-    book_.emplace(environment_.config);
+    tracker_.emplace(environment_.config);
   }
   check_again_at_ = {};
   report_news();
@@ -183,7 +183,7 @@ void alerts_actor_state::look_at_node() {
     const auto out = own_->look(known_, now(), environment_.context->clock->wall_time());
     for (const auto& x : out.notices)
       tell_own(x);
-    if (out.has_new_failure && master_)
+    if (out.has_new_report && master_)
       environment_.prompt(self_, *master_);
   }
   gauges_->show(own_->with(known_.stored, known_.has_master), known_.troubles);
@@ -261,7 +261,7 @@ void alerts_actor_state::tick() {
   const auto is_due = now() >= ask_again_at_ || !known_.stored.empty();
   if (!known_.has_master && known_.epoch == 0 && now() >= learn_epoch_at_)
     learn_epoch();
-  else if (known_.has_master && (own_->has_troubles() || (is_scraped && is_due)))
+  else if (known_.has_master && (own_->has_reports() || (is_scraped && is_due)))
     refresh();
 }
 
@@ -313,7 +313,7 @@ void alerts_actor_state::take(const findings& found, const stored_state& before)
   next.known = *reported_;
   drop_notices(next.alerts);
   if (found)
-    next.alerts = book_->checked(
+    next.alerts = tracker_->checked(
       std::move(next.alerts), without_new_shards(*found, *reported_), now(),
       environment_.context->clock->wall_time());
   const auto finds_nothing = found ? found->empty() : !environment_.config.enabled;
@@ -391,7 +391,7 @@ caf::result<alert_list> alerts_actor_state::on(const list_alerts& x) {
   return promise;
 }
 
-failure_list alerts_actor_state::on(list_troubles) {
+report_list alerts_actor_state::on(list_reports) {
   look_at_node();
   return {own_->troubles()};
 }
@@ -446,7 +446,7 @@ alerts_actor::behavior_type make_alerts(
     [state](const router::data_changed& x) { state->on(x); },
     [state](const registry::push& x) { return state->on(x); },
     [state](const list_alerts& x) { return state->on(x); },
-    [state](list_troubles x) { return state->on(x); },
+    [state](list_reports x) { return state->on(x); },
     [state](check_soon x) { state->on(x); },
     [state](const acknowledge_alert& x) { return state->on(x); },
     [state](const test_webhook& x) { return state->on(x); },

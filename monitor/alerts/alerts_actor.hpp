@@ -47,8 +47,8 @@ struct alert_list {
   std::vector<alert> alerts; ///< Critical ones first, then the oldest.
 };
 
-struct list_troubles {};
-struct failure_list {
+struct list_reports {};
+struct report_list {
   std::vector<finding> troubles; ///< As `own_alerts::troubles`.
 };
 
@@ -85,7 +85,7 @@ using alerts_actor = caf::typed_actor<
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // If the catalog cannot be read, the list says so.
   caf::replies_to<list_alerts>::with<alert_list>,
-  caf::replies_to<list_troubles>::with<failure_list>, caf::reacts_to<check_soon>,
+  caf::replies_to<list_reports>::with<report_list>, caf::reacts_to<check_soon>,
   // Fails with ec::not_found, and as writes to the catalog do.
   caf::replies_to<acknowledge_alert>::with<alert>,
   // Fails with the reason why the webhook has not accepted it.
@@ -134,7 +134,7 @@ public:
   std::uint64_t on(const registry::push& x);
   caf::result<alert_list> on(const list_alerts&);
   caf::result<alert> on(const acknowledge_alert& x);
-  failure_list on(list_troubles);
+  report_list on(list_reports);
   void on(check_soon) { check_again_at_ = {}; }
   caf::result<caf::ok_atom> on(const test_webhook& x);
   void on(const webhook_answer& x);
@@ -186,7 +186,7 @@ private:
 
   pointer self_;
   alerts_environment environment_;
-  std::optional<alert_tracker> book_;
+  std::optional<alert_tracker> tracker_;
   known_cluster seen_;                                                 // By this node.
   std::map<std::string, std::set<registry::owner_id>> failed_servers_; // Who says so.
   bool is_master_ = false; // This refers to the catalog's master.
@@ -228,8 +228,8 @@ alerts_actor::behavior_type make_alerts(
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_alerts)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert_list)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_troubles)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::failure_list)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::list_reports)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::report_list)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::check_soon)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::acknowledge_alert)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::monitor::alert)

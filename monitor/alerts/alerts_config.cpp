@@ -123,8 +123,8 @@ duration alerts_config::raise_after(alert_condition x) const {
       return slaves_after;
     case alert_condition::certificate_expires:
     case alert_condition::job_failed:
-    case alert_condition::failure:
-    case alert_condition::critical_failure:
+    case alert_condition::reported:
+    case alert_condition::reported_critical:
       return {};
   }
   return {};

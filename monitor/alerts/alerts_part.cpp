@@ -222,9 +222,9 @@ void ask_own_actors(const parts::rpc_context& in, const node_gathering& all) {
     return;
   const auto omitted = [all](const error&) { all->one_less(); };
   all->missing += 2;
-  in.self->request(actor, in.deadline, list_troubles{})
+  in.self->request(actor, in.deadline, list_reports{})
     .then(
-      [all](const failure_list& x) {
+      [all](const report_list& x) {
         for (const auto& each : x.troubles)
           to_wire(each, *all->state.add_troubles());
         all->one_less();

@@ -34,17 +34,17 @@ const alert* find_same(const std::vector<alert>& all, const finding& x) {
 own_alerts::output own_alerts::look(const input& in, time_point now, wall_point wall) {
   auto out = output{};
   look_at_catalog(in, now, wall, out);
-  for (auto& [which, x] : troubles_)
+  for (auto& [which, x] : reports_)
     x.well_since = x.well_since.value_or(now);
   for (const auto& x : in.troubles) {
     const auto [found, is_new]
-      = troubles_.try_emplace({x.condition, x.subject}, watch{x, now, wall});
+      = reports_.try_emplace({x.condition, x.subject}, watch{x, now, wall});
     found->second.what = x;
     found->second.well_since.reset();
-    out.has_new_failure = out.has_new_failure || is_new;
+    out.has_new_report = out.has_new_report || is_new;
   }
-  for (auto i = troubles_.begin(); i != troubles_.end();)
-    i = look_at(i->second, in, now, wall, out) ? std::next(i) : troubles_.erase(i);
+  for (auto i = reports_.begin(); i != reports_.end();)
+    i = look_at(i->second, in, now, wall, out) ? std::next(i) : reports_.erase(i);
   return out;
 }
 
@@ -88,7 +88,7 @@ bool own_alerts::look_at(
   const auto was_stored = std::exchange(x.is_stored, stored != nullptr);
   if (was_stored && !x.is_stored) { // A master has ended it, and may raise it again.
     x.since = now;
-    out.has_new_failure = true;
+    out.has_new_report = true;
   }
   const auto timeout
     = timeout_with_master + intervals_for_master * duration{config_.interval};
@@ -109,7 +109,7 @@ bool own_alerts::look_at(
 
 std::vector<finding> own_alerts::troubles() const {
   auto result = std::vector<finding>{};
-  for (const auto& [which, x] : troubles_) {
+  for (const auto& [which, x] : reports_) {
     if (x.well_since && x.raised)
       continue;
     result.push_back(x.what);
@@ -122,11 +122,11 @@ std::vector<alert> own_alerts::with(std::vector<alert> stored, bool is_recent) c
   auto result = std::move(stored);
   if (!is_recent)
     std::erase_if(result, [this](const alert& x) {
-      return !troubles_.contains({x.what.condition, x.what.subject});
+      return !reports_.contains({x.what.condition, x.what.subject});
     });
   if (outage_.raised)
     result.push_back(*outage_.raised);
-  for (const auto& [which, x] : troubles_)
+  for (const auto& [which, x] : reports_)
     if (x.raised && find_same(result, x.what) == nullptr)
       result.push_back(*x.raised);
   std::ranges::stable_sort(result, [](const alert& a, const alert& b) {
@@ -138,7 +138,7 @@ std::vector<alert> own_alerts::with(std::vector<alert> stored, bool is_recent) c
 std::optional<alert>
 own_alerts::acknowledge(std::uint64_t id, const std::string& author) {
   auto* found = &outage_;
-  for (auto& [which, x] : troubles_)
+  for (auto& [which, x] : reports_)
     if (x.raised && x.raised->id == id)
       found = &x;
   if (!found->raised || found->raised->id != id)

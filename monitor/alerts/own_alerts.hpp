@@ -36,8 +36,8 @@ public:
   };
 
   struct output {
-    std::vector<notice> notices;  ///< Log and post them.
-    bool has_new_failure = false; ///< Ask the master for a check.
+    std::vector<notice> notices; ///< Log and post them.
+    bool has_new_report = false; ///< Ask the master for a check.
   };
 
   own_alerts(alerts_config config, std::string node)
@@ -56,7 +56,7 @@ public:
   std::optional<alert> acknowledge(std::uint64_t id, const std::string& author);
 
   [[nodiscard]] bool tells_of_outage() const { return outage_.raised.has_value(); }
-  [[nodiscard]] bool has_troubles() const { return !troubles_.empty(); }
+  [[nodiscard]] bool has_reports() const { return !reports_.empty(); }
 
 private:
   struct watch {
@@ -76,7 +76,7 @@ private:
   alerts_config config_;
   std::string node_;
   watch outage_{.well_since = time_point{}};
-  std::map<key, watch> troubles_;
+  std::map<key, watch> reports_;
 };
 
 } // namespace troupe::monitor

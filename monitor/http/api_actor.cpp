@@ -77,7 +77,7 @@ void api_state::on(api_command x) {
   if (!commands_.empty())
     return run(x);
   ask(
-    question_of(parts::v1::CommandsQuery{}, config_.deadline, {}),
+    admin_request_of(parts::v1::CommandsQuery{}, config_.deadline, {}),
     config_.deadline + answer_grace,
     [this, x = std::move(x)](const expected<std::string>& body) {
       auto commands = body ? read_commands(*body) : body.error();
@@ -110,7 +110,7 @@ void api_state::run(const api_command& x) {
   const auto ends_us
     = what.ends_node()
       && (order->arguments().empty() || order->arguments(0) == config_.node);
-  auto question = question_of(*order, deadline, x.who);
+  auto question = admin_request_of(*order, deadline, x.who);
   if (must_not_change)
     question.method += parts::read_only_mark;
   ask(

@@ -17,7 +17,7 @@ using command_descriptions = std::vector<parts::v1::Command>;
 /// Returns the message with which `who` asks a node.
 template <class Query>
 [[nodiscard]] parts::admin_request
-question_of(const Query& x, duration deadline, actors::peer_proof who) {
+admin_request_of(const Query& x, duration deadline, actors::peer_proof who) {
   return {
     parts::method_of(Query::descriptor()), parts::serialize(x), deadline, std::move(who)};
 }

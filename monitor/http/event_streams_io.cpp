@@ -76,7 +76,7 @@ private:
 
 event_streams::event_streams(const parts::environment& in)
     : in_{in},
-      book_{
+      watches_{
         in.config_of<http_port_config>().events_interval,
         in.config_of<http_port_config>().watches_max},
       timer_{in.loops->of_node().sockets()} {}
@@ -102,7 +102,7 @@ std::unique_ptr<router::http_exchange> event_streams::begin(
   const port_request& x, const std::vector<watch>& what,
   const actors::rights_ptr& rights) {
   const auto self = ++last_;
-  if (!book_.add(self, what))
+  if (!watches_.add(self, what))
     return refuse(
       x,
       fail(
@@ -135,13 +135,13 @@ void event_streams::close() {
 
 void event_streams::remove(listener who) {
   clients_.erase(who);
-  book_.remove(who);
+  watches_.remove(who);
 }
 
 // -- events
 
 void event_streams::run_due() {
-  for (const auto& x : book_.due(in_.context.clock->now()))
+  for (const auto& x : watches_.due(in_.context.clock->now()))
     run(x);
 }
 
@@ -166,12 +166,12 @@ void event_streams::run(const watch& what) {
 }
 
 void event_streams::answered(const watch& what, const api_answer& x) {
-  for (const auto& event : book_.answered(what, x))
+  for (const auto& event : watches_.answered(what, x))
     for (const auto to : event.to)
       if (clients_.at(to).connection->unsent_bytes() == 0)
         send(to, event.text);
       else
-        book_.missed(to, what);
+        watches_.missed(to, what);
   if (!clients_.empty()) // It is due again, perhaps before the next look at the keys.
     wake_later();
 }
@@ -185,7 +185,7 @@ void event_streams::send(listener to, const std::string& text) {
 void event_streams::catch_up(listener who) {
   if (clients_.at(who).connection->unsent_bytes() > 0)
     return;
-  if (const auto text = book_.catch_up(who); !text.empty())
+  if (const auto text = watches_.catch_up(who); !text.empty())
     send(who, text);
 }
 
@@ -193,7 +193,7 @@ void event_streams::catch_up(listener who) {
 
 void event_streams::wake_later() {
   const auto now = in_.context.clock->now();
-  const auto until_due = std::max(book_.next_due(), now) - now;
+  const auto until_due = std::max(watches_.next_due(), now) - now;
   timer_.expires_after(std::min(until_due, wake_interval));
   timer_.async_wait([self = weak_from_this()](boost::system::error_code cancelled) {
     if (const auto all = self.lock(); all && !cancelled)

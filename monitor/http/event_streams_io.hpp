@@ -56,7 +56,7 @@ private:
   [[nodiscard]] bool may_stay(client& x) const;
 
   const parts::environment& in_;
-  watch_registry book_;
+  watch_registry watches_;
   std::map<listener, client> clients_;
   listener last_ = 0;
   bool closed_ = false;

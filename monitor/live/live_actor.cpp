@@ -25,7 +25,8 @@ live_state::~live_state() {
 
 void live_state::start(live_environment environment) {
   environment_ = std::move(environment);
-  book_.emplace(environment_.source, second_at(environment_.context->clock->wall_time()));
+  history_.emplace(
+    environment_.source, second_at(environment_.context->clock->wall_time()));
   meter_.emplace(*environment_.context->metrics);
   set_alarm();
 }
@@ -52,19 +53,19 @@ void live_state::tick() {
   // Before the metrics are read, so that each request is either read or reported.
   set_alarm();
   const auto figures = meter_->take();
-  book_->counted(
+  history_->counted(
     figures, second_at(clock.wall_time()) - 1,
     static_cast<std::uint32_t>(length.count()));
   pass_on();
-  if (!figures.empty() || book_->has_more_to_copy())
+  if (!figures.empty() || history_->has_more_to_copy())
     wake();
 }
 
 void live_state::pass_on() {
-  if (const auto copy = book_->next_copy())
+  if (const auto copy = history_->next_copy())
     environment_.pass(self_, *copy, [this](const expected<std::string>& keeper) {
-      book_->copied(keeper);
-      if (book_->has_more_to_copy())
+      history_->copied(keeper);
+      if (history_->has_more_to_copy())
         wake();
     });
 }

@@ -68,7 +68,7 @@ public:
   void start(live_environment environment);
   void wake();
   void tick();
-  [[nodiscard]] live_history& book() { return *book_; }
+  [[nodiscard]] live_history& book() { return *history_; }
 
 private:
   void set_alarm();
@@ -77,7 +77,7 @@ private:
   pointer self_;
   live_environment environment_;
   std::optional<request_meter> meter_;
-  std::optional<live_history> book_;
+  std::optional<live_history> history_;
   std::optional<time_point> counting_since_; // Set while the timer is.
 };
 

@@ -98,7 +98,7 @@ void keep_seconds(
 /// The other live members in the order of their ids, beginning after `self`. So each node is the
 /// first candidate of one other node.
 std::vector<cluster::node_identity>
-keeper_candidates(const std::vector<cluster::member>& members, const node_id& self) {
+backup_candidates(const std::vector<cluster::member>& members, const node_id& self) {
   auto result = std::vector<cluster::node_identity>{};
   for (const auto& x : members)
     if (x.state == cluster::member_state::alive && x.node.id != self)
@@ -116,7 +116,7 @@ void pass_seconds(
   if (!membership)
     return to.fail(records_no_seconds());
   const auto send = [in, x, to](const std::vector<cluster::member>& members) {
-    const auto all = keeper_candidates(members, in.get<cluster::stored_identity>().id);
+    const auto all = backup_candidates(members, in.get<cluster::stored_identity>().id);
     if (all.empty())
       return to({});
     const auto& keeper = all[x.skip() % all.size()];

@@ -18,7 +18,7 @@
 namespace troupe::monitor {
 
 struct read_series {
-  series_question what;
+  series_selection what;
   duration within{};
 };
 

@@ -23,7 +23,7 @@ finding wrong_clock() {
 struct lone_node {
   std::vector<notice> look(duration at) {
     auto out = core.look(in, time_point{1h + at}, wall_point{1h + at});
-    prompts = out.has_new_failure;
+    prompts = out.has_new_report;
     return std::move(out.notices);
   }
 
@@ -87,7 +87,7 @@ TEST_CASE_FIXTURE(
   CHECK(core.troubles().size() == 1);
   in.stored = {{3, wrong_clock()}};
   CHECK(look(4s).empty());
-  CHECK_FALSE(core.has_troubles());
+  CHECK_FALSE(core.has_reports());
 }
 
 TEST_CASE_FIXTURE(lone_node, "own_alerts: a node raises and ends what no master stores") {
@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(lone_node, "own_alerts: a node raises and ends what no master 
   REQUIRE(ended.size() == 1);
   CHECK(ended[0].has_ended);
   CHECK(ended[0].about.id == raised[0].about.id);
-  CHECK_FALSE(core.has_troubles());
+  CHECK_FALSE(core.has_reports());
 }
 
 TEST_CASE_FIXTURE(
