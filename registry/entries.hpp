@@ -16,6 +16,10 @@
 
 namespace troupe::registry {
 
+/// The name of the entries by which reverse proxies tell each other and the journal of failed
+/// servers. The instance is the name of a server. The value says why it is not used, or is empty.
+inline constexpr auto down_servers_name = std::string_view{"front.down"};
+
 /// Identifies a service. Calls never cross groups or versions.
 struct service_name {
   std::string group; ///< Empty: the default group.

@@ -6,7 +6,6 @@
 #include "apps/entry/command_line.hpp"
 #include "apps/entry/completion.hpp"
 #include "apps/entry/manual.hpp"
-#include "apps/front/commands.hpp"
 #include "apps/lab/run/chaos_command.hpp"
 #include "apps/lab/run/sim_command.hpp"
 #include "apps/local/local_commands.hpp"
@@ -25,6 +24,10 @@
 #include <iostream>
 #include <string_view>
 #include <vector>
+
+#ifndef TROUPE_WITHOUT_FRONT
+#  include "apps/front/commands.hpp"
+#endif
 
 namespace troupe::apps {
 
@@ -92,7 +95,9 @@ int run(int argc, char** argv, const app& app) {
     backup_command(),
     restore_command(),
     redis_command(),
+#ifndef TROUPE_WITHOUT_FRONT
     front_move_command(),
+#endif
     run_server_command(),
     protos_command(),
     report_command(app.name, [&app] { return own_log_files(app.name); }),

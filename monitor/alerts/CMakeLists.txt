@@ -16,5 +16,5 @@ troupe_library(NAME monitor_alerts
     own_alerts.cpp
     shard_info.cpp
     webhook_file.cpp
-  DEPS troupe::router_redis_port troupe::router_front_routes troupe::router_sql_protocol
+  DEPS troupe::router_redis_port
     troupe::monitor_stats troupe::monitor_journal troupe::actors_os troupe::actors_toml)

@@ -1,5 +1,6 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
+#include "actors/parts/node_values.hpp"
 #include "actors/parts/parts.pb.h"
 #include "cluster/link/handshake.hpp"
 #include "cluster/membership/admin.pb.h"
@@ -10,11 +11,10 @@
 #include "monitor/alerts/alerts_actor.hpp"
 #include "monitor/stats/admin.pb.h"
 #include "monitor/stats/parts.hpp"
+#include "registry/entries.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/front/routes/down_servers.hpp"
 #include "router/redis/port/port_config.hpp"
-#include "router/sql/protocol/admin.pb.h"
 #include "storage/shards/admin.pb.h"
 
 #include <algorithm>
@@ -114,7 +114,7 @@ expected<actors::child_handle> start_alerts(parts::environment& in) {
   caf::anon_send(
     locator.get<registry::registry_actor>(),
     registry::subscribe_entries{
-      {registry::entry_kind::config, std::string{router::front::down_servers_name}},
+      {registry::entry_kind::config, std::string{registry::down_servers_name}},
       caf::actor_cast<registry::registry_listener>(actor)});
   return actors::child_handle{actor};
 }
@@ -169,12 +169,13 @@ void add_traffic(const v1::StatsQuery::Reply& x, NodeFactsQuery::Reply& out) {
   }
 }
 
-void add_databases(const sql::v1::StatusQuery::Reply& x, NodeFactsQuery::Reply& out) {
-  for (const auto& row : x.servers()) {
+void add_databases(
+  const parts::database_health_source& list, NodeFactsQuery::Reply& out) {
+  for (const auto& x : list()) {
     auto& to = *out.add_databases();
-    to.set_server(row.server());
-    to.set_state(row.state());
-    to.set_group(row.group());
+    to.set_server(x.server);
+    to.set_state(x.state);
+    to.set_group(x.group);
   }
 }
 
@@ -270,8 +271,10 @@ void check_node(
   auto reply = NodeFactsQuery::Reply{};
   if (in.node->loops != nullptr) // Simulated nodes have neither disk nor certificates.
     add_measured(in.node->context, reply);
+  if (const auto list = in.get<parts::database_health_source>())
+    add_databases(list, reply);
   const auto all = parts::gathering<NodeFactsQuery::Reply>::make(
-    3, [to](NodeFactsQuery::Reply& x) { to(std::move(x)); });
+    2, [to](NodeFactsQuery::Reply& x) { to(std::move(x)); });
   all->state = std::move(reply);
   ask_own_actors(in, all);
   auto traffic = v1::StatsQuery{};
@@ -284,11 +287,6 @@ void check_node(
   in.ask(FailingJobsQuery{}, [all](expected<FailingJobsQuery::Reply> x) {
     if (x)
       all->state.mutable_failing_jobs()->Swap(&*x);
-    all->one_less();
-  });
-  in.ask(sql::v1::StatusQuery{}, [all](const expected<sql::v1::StatusQuery::Reply>& x) {
-    if (x)
-      add_databases(*x, all->state);
     all->one_less();
   });
 }

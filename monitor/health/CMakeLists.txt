@@ -10,4 +10,4 @@ troupe_library(NAME monitor_health
     health_part.cpp
     posix_figures.cpp
     tls_expiry.cpp
-  DEPS troupe::monitor_alerts troupe::router_backups troupe::router_front_proxy)
+  DEPS troupe::monitor_alerts troupe::router_backups)

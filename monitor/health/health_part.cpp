@@ -11,7 +11,6 @@
 #include "router/backups/entries.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/front/proxy/front_config.hpp"
 #include "router/http/client_tls_config.hpp"
 #include "storage/shards/admin.pb.h"
 
@@ -31,7 +30,7 @@ constexpr auto master_deadline = duration{std::chrono::seconds{1}};
 expected<actors::child_handle> start_gauges(parts::environment& in) {
   const auto& locator = *in.locator;
   auto certificates = in.config_of<router::client_tls_config>().certificates;
-  for (const auto& x : in.config_of<router::front::config>().certificates)
+  for (const auto& x : in.get<parts::certificate_files>().paths)
     certificates.push_back(x);
   const auto actor = in.spawn_blocking(
     make_gauges,
