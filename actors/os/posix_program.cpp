@@ -144,7 +144,7 @@ memory_descriptor::~memory_descriptor() { ::close(descriptor_); }
 
 std::string memory_descriptor::content() const { return content_of(descriptor_); }
 
-expected<int> fork_and_exec(const program_start& x) {
+expected<int> launch(const program_start& x) {
   auto words = x.command; // The system wants them writable.
   auto arguments = std::vector<char*>{};
   arguments.reserve(words.size() + 1);
@@ -205,7 +205,7 @@ run_program(program_start x, std::string_view input, duration deadline) {
   x.input = in.get();
   x.output = out.get();
   x.errors = errors.get();
-  const auto child = fork_and_exec(x);
+  const auto child = launch(x);
   if (!child)
     return child.error();
   if (const auto why = await_program(*child, errors.get(), deadline))

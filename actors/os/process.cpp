@@ -51,7 +51,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 /// The two parameter objects of posix_spawn. Setting them up fails only without memory.
 class spawn_plan {
 public:
-  explicit spawn_plan(const launch& what) {
+  explicit spawn_plan(const process_spec& what) {
     check(::posix_spawn_file_actions_init(&actions_));
     check(::posix_spawnattr_init(&attributes_));
     redirect(what);
@@ -65,7 +65,7 @@ public:
   }
 
   /// 0, or the value of errno.
-  int run(pid_t& number, const launch& what) {
+  int run(pid_t& number, const process_spec& what) {
     auto arguments = what.arguments;
     arguments.insert(arguments.begin(), what.program);
     auto environment = what.environment;
@@ -77,7 +77,7 @@ public:
 private:
   static void check(int number) { TROUPE_ASSERT(number == 0); }
 
-  void redirect(const launch& what) {
+  void redirect(const process_spec& what) {
     constexpr auto mode = mode_t{0640};
     check(::posix_spawn_file_actions_addchdir_np(&actions_, what.directory.c_str()));
     check(::posix_spawn_file_actions_addopen(
@@ -181,7 +181,7 @@ bool process::has_open(const std::string& path) const {
   return false;
 }
 
-expected<pid_t> start_detached(const launch& what) {
+expected<pid_t> start_detached(const process_spec& what) {
   auto number = pid_t{};
   const auto failure = spawn_plan{what}.run(number, what);
   if (failure != 0)

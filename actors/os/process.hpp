@@ -57,7 +57,7 @@ private:
   int descriptor_;
 };
 
-struct launch {
+struct process_spec {
   std::string program;                  ///< Absolute path.
   std::vector<std::string> arguments;   ///< Without the program.
   std::vector<std::string> environment; ///< NAME=value
@@ -69,7 +69,7 @@ struct launch {
 /// and no blocked or ignored signals. When this returns, `running_processes` lists the
 /// process, unless it has ended. Fails with ec::not_found or ec::system.
 /// @pre `arguments` is not empty: `running_processes` omits processes without arguments.
-[[nodiscard]] expected<pid_t> start_detached(const launch& what);
+[[nodiscard]] expected<pid_t> start_detached(const process_spec& what);
 
 struct running_process {
   pid_t number = 0;

@@ -23,8 +23,33 @@ NAMED_PAGE = re.compile(r"(?<![\w/])docs/[\w/-]+\.md(?:#[\w-]+)?")
 LATER = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b(?!\(#[0-9]+\))")
 
 
+# What a private copy of the kit looks like, what to use instead, and the paths that may have it.
+KIT = [
+    (r"\bfrom_chars\(", "parse_number or take_number (actors/base/text.hpp)",
+     ("actors/base/text.", "router/redis/")),  # Redis has a grammar of its own.
+    (r'(?<!_of\()"0123456789(?:abcdef|ABCDEF)"|0123456789(?:\+/|-_)"',
+     "actors/base/encoding.hpp", ()),
+    (r"^\w.* (?:\w+_)?(?:big|little)_endian\(std::string", "actors/base/bytes.hpp",
+     ("actors/base/bytes.",)),
+    (r"^\w.* (?:is_digit|hex_digit|trimmed|trim|joined)\((?:char|std::string_view) ",
+     "actors/base/text.hpp", ("actors/base/",)),
+    (r"\b(\w*(?:pause|backoff)_?) (?:\*= 2|= .*(?:2 \* \1|\1 \* 2))",
+     "backoff (actors/base/backoff.hpp)", ()),
+    (r"(\w+)\.splice\(\1\.begin\(\), \1,", "lru_map (actors/base/lru_map.hpp)",
+     ("actors/base/lru_map.",)),
+    (r'wrong_state,\s*"this node has not joined', "not_joined or need (actors/parts/rpc.hpp)",
+     ("actors/parts/",)),
+]
+# A block that is more than forward declarations begins with an empty line.
+NAMESPACE = re.compile(r"^namespace troupe::(\w+)\S* \{\n\n", re.MULTILINE)
+
+
 def check(tree):
     violations = []
+    for path in tree.having(".hpp", ".cpp"):
+        if posixpath.dirname(path) in LAYERS:
+            violations += kit_violations(path, tree.text(path))
+            violations += namespace_violations(path, tree.text(path))
     for path in tree.having(*TEXT):
         violations += form_violations(path, tree.text(path))
     for path in tree.having(".hpp"):
@@ -39,6 +64,20 @@ def check(tree):
             violations += named_page_violations(tree, path)
     violations += snippet_violations(tree)
     return violations + test_name_violations(tree) + readme_violations(tree)
+
+
+def kit_violations(path: str, text: str) -> list[Violation]:
+    return [Violation(path, line_of(text, found.start()), f"is a copy of the kit; use {remedy}")
+            for pattern, remedy, allowed in KIT if not path.startswith(allowed)
+            for found in re.finditer(pattern, text, re.MULTILINE)]
+
+
+def namespace_violations(path: str, text: str) -> list[Violation]:
+    """apps/legacy has the namespaces of release 0.1."""
+    return [Violation(path, line_of(text, found.start()),
+                      f"troupe::{found[1]} is not the namespace of this folder")
+            for found in NAMESPACE.finditer(text)
+            if found[1] not in (*path.split("/"), "detail") and not path.startswith("apps/legacy/")]
 
 
 def form_violations(path, text):

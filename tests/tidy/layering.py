@@ -134,14 +134,10 @@ OPTIONAL = [
     Rule("the simulated world", r"actors/sim/", ("actors/sim/*", "apps/lab/*")),
     Rule("SQL", r"router/sql/", ("router/sql/*", "apps/lab/*"),
          ("apps/node/parts.cpp",
-          "apps/shell/interpreter.cpp",  # Reads query logs on the machine of the shell.
-          "monitor/alerts/alerts_part.cpp")),  # Asks for the status of the databases.
+          "apps/shell/interpreter.cpp")),  # Reads query logs on the machine of the shell.
     Rule("the load balancer", r"router/front/", ("router/front/*", "apps/front/*", "apps/lab/*"),
          ("apps/node/parts.cpp",
-          "apps/backup/target_checks.cpp",  # Finds the certificates that a restore would lose.
-          "router/backups/cut_rpcs.cpp",  # Names the key that seals them.
-          "monitor/health/health_part.cpp",  # Measures when its certificates end.
-          "monitor/alerts/alerts_part.cpp")),  # Counts the servers that are down.
+          "apps/backup/target_checks.cpp")),  # Finds the certificates that a restore would lose.
 ]
 
 # Headers that no chain of includes may bring to others, whom each change would compile again.

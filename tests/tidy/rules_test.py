@@ -247,6 +247,23 @@ class ConventionsTest(RuleTest):
             with self.subTest(text=text[:30]):
                 self.assert_fails(conventions.check, {path: text}, message)
 
+    def test_a_private_copy_is_pointed_to_the_kit(self):
+        for text, remedy in [("std::from_chars(a, b, x);", "parse_number"),
+                             ('auto x = "0123456789abcdef";', "encoding.hpp"),
+                             ("void put_big_endian(std::string& out);", "bytes.hpp"),
+                             ("bool is_digit(char x);", "text.hpp"),
+                             ("pause_ = std::min(2 * pause_, most);", "backoff"),
+                             ("xs.splice(xs.begin(), xs, x);", "lru_map"),
+                             ('fail(ec::wrong_state, "this node has not joined");', "not_joined")]:
+            with self.subTest(remedy):
+                self.assert_fails(conventions.check, {"registry/a.cpp": text + "\n"}, remedy)
+
+    def test_a_namespace_follows_the_folder(self):
+        for name, count in ("router", 0), ("sql", 0), ("apps", 1):
+            text = f"namespace troupe::{name} {{\n\nint x;\n}}\n"
+            found = conventions.namespace_violations("router/sql/port/a.cpp", text)
+            self.assertEqual(len(found), count)
+
     def test_anchors_are_headings(self):
         files = {"b.md": "# The `x.y` of [z](b.md)\n## Two\n## Two\n```sh\n# comment\n```\n"}
         for anchor in ("the-xy-of-z", "two", "two-1"):

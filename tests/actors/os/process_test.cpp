@@ -24,7 +24,8 @@ namespace {
 using namespace std::chrono_literals;
 using test::temporary_directory;
 
-actors::launch shell_of(const temporary_directory& folder, const std::string& script) {
+actors::process_spec
+shell_of(const temporary_directory& folder, const std::string& script) {
   return {
     "/bin/sh", {"-c", script}, {"GREETING=hello"}, folder.path(), folder.path() + "/log"};
 }
