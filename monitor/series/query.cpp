@@ -34,7 +34,7 @@ error outdated(const std::string& what, duration kept, const std::string& remedy
 
 } // namespace
 
-series_query::series_query(series_selection x)
+series_query::series_query(series_request x)
     : what_{std::move(x)}, table_{
                              what_.what, what_.step, what_.summed ? 1 : what_.count} {}
 

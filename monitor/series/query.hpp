@@ -23,7 +23,7 @@
 
 namespace troupe::monitor {
 
-struct series_selection {
+struct series_request {
   series_step step{};
   std::uint32_t first = 0; ///< The number of the first minute or hour.
   std::uint32_t count = 0;
@@ -44,7 +44,7 @@ public:
     std::uint32_t first = 0;
   };
 
-  explicit series_query(series_selection x);
+  explicit series_query(series_request x);
 
   /// The keys are in the slot `directory_slot()`.
   [[nodiscard]] std::vector<std::string> directories() const;
@@ -61,7 +61,7 @@ public:
 private:
   void plan(std::size_t run, std::uint32_t until, const std::string& service, bool bytes);
 
-  series_selection what_;
+  series_request what_;
   series_table table_;
   std::vector<series_run> runs_;
   std::deque<request> requests_;

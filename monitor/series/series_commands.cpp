@@ -10,7 +10,7 @@
 namespace troupe::monitor {
 
 void read_rows(
-  const parts::rpc_context& in, series_selection what,
+  const parts::rpc_context& in, series_request what,
   const std::function<void(const expected<series_answer>&)>& done) {
   const auto reader = in.node->locator->get<series_reader_actor>();
   if (!reader) {

@@ -19,7 +19,7 @@ inline constexpr auto flag_side = std::string_view{"--side"};
 
 /// Asks the reader of the node.
 void read_rows(
-  const parts::rpc_context& in, series_selection what,
+  const parts::rpc_context& in, series_request what,
   const std::function<void(const expected<series_answer>&)>& done);
 
 /// Returns the number after a flag, and 0 if the flag is missing.

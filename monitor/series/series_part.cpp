@@ -180,7 +180,7 @@ void series(
     x.hours(), false);
   if (!window)
     return to.fail(window.error());
-  auto question = series_selection{
+  auto question = series_request{
     .step = window->step,
     .first = window->first,
     .count = window->count,

@@ -18,7 +18,7 @@
 namespace troupe::monitor {
 
 struct read_series {
-  series_selection what;
+  series_request what;
   duration within{};
 };
 

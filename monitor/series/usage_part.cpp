@@ -46,7 +46,7 @@ void usage(
     x.hours(), true);
   if (!provider || !window)
     return to.fail(provider ? window.error() : provider.error());
-  auto question = series_selection{
+  auto question = series_request{
     .step = window->step,
     .first = window->first,
     .count = window->count,

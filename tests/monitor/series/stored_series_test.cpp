@@ -113,7 +113,7 @@ private:
 
 wall_point at(std::uint32_t number) { return wall_point{std::chrono::minutes{number}}; }
 
-series_selection calls_in(std::uint32_t minutes) {
+series_request calls_in(std::uint32_t minutes) {
   return {
     .step = series_step::minute,
     .first = first_minute,
@@ -121,7 +121,7 @@ series_selection calls_in(std::uint32_t minutes) {
     .what = {{measure::caller_time}, series_by::total}};
 }
 
-series_table ask(const stored_rows& shards, const series_selection& x) {
+series_table ask(const stored_rows& shards, const series_request& x) {
   auto query = series_query{x};
   query.directories_read(shards.fetch(directory_slot(), query.directories(), false));
   while (const auto request = query.next())
