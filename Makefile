@@ -197,7 +197,7 @@ drill: ## A flash sale with Tomcats and MariaDB while parts fail; SEED, RUNS, ST
 	  $(if $(no_stock_check),--no-stock-check)
 
 soak: setup-tests build ## Run nodes with every part under light load and random faults, for MINUTES
-	cd build && MINUTES=$(MINUTES) python3 -B ../tests/integration/soak_test.py
+	cd build && MINUTES=$(MINUTES) ../tests/integration/run soak_test
 
 mutants: setup-tests build/build.ninja ## Break the code in known ways; the simulation must notice each
 	python3 tests/mutants/run.py build --jobs $(JOBS)

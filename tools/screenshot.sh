@@ -4,5 +4,5 @@
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
 cd "${1:-$root/build}"
-LENGTH=20 /usr/bin/python3 -B "$root/tests/integration/run_test.py" WithSql
+LENGTH=20 "$root/tests/integration/run" run_test WithSql
 cp console_test/sale_with_sql.png "$root/docs/images/console_light.png"

@@ -27,10 +27,9 @@ from pathlib import Path
 from processes import Cluster, fail, run
 from redis_tables import STOCK_SCRIPT
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
-from fake_time import FAKETIME, WITHOUT_DEADLOCK  # noqa: E402
-from local_cluster import free_base_port  # noqa: E402
-from resp_client import Connection  # noqa: E402
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+from integration.lib import Connection, free_base_port  # noqa: E402
+from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK  # noqa: E402
 
 CLOCK_RATE = 0.1
 ROUNDS = 5

@@ -15,9 +15,9 @@ from processes import Cluster, Redis, fail
 from resp_loads import GET, SET, Server, fill, resp_load, resp_side
 from yardsticks import from_conda_forge
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 
-from resp_client import Connection  # noqa: E402
+from integration.lib import Connection  # noqa: E402
 
 MIB = 1 << 20
 VALUES = ("--bytes", 200)

@@ -12,9 +12,9 @@ from statistics import median
 from measure import Side
 from processes import Cluster, fail, free_base_port
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 
-from mariadb_group import MariadbGroup, sysbench  # pylint: disable=wrong-import-position
+from integration.sql.mariadb_group import MariadbGroup, sysbench  # noqa: E402
 
 THREADS = 8
 TESTS = {"transactions that read and write": ["oltp_read_write"],

@@ -13,12 +13,12 @@ from measure import Side, tell
 from processes import fail
 from sql_table import run_sysbench
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 
-import local_cluster  # noqa: E402
-from mariadb_group import sysbench  # noqa: E402
-from sharded_groups import ShardedGroups  # noqa: E402
-from sql_tables_answers import Session, is_refusal  # noqa: E402
+from integration.lib import local_cluster  # noqa: E402
+from integration.sql.mariadb_group import sysbench  # noqa: E402
+from integration.sql.sharded_groups import ShardedGroups  # noqa: E402
+from integration.sql.tables_answers import Session, is_refusal  # noqa: E402
 
 SLOTS = 32
 KEYED = Bar(at_most=1.3, goal=1.1)

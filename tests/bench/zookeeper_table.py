@@ -11,9 +11,9 @@ from statistics import median
 from measure import Others, Side, cpu_seconds, tell
 from processes import fail
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
-import zookeeper_client as zk  # noqa: E402
-from zookeeper_servers import RealZooKeeper, RegistryNodes  # noqa: E402
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+from integration.zookeeper import client as zk  # noqa: E402
+from integration.zookeeper.servers import RealZooKeeper, RegistryNodes  # noqa: E402
 
 WATCHERS = 1_000
 CHANGES = 3  # Of each side in a round.

@@ -16,11 +16,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
+sys.path.append(str(Path(__file__).resolve().parent.parent))
 
-from bare_nodes import BareNodes, run  # noqa: E402
-from local_cluster import wait_until  # noqa: E402
-from resp_client import Connection  # noqa: E402
+from integration.lib import BareNodes, Connection, wait_until  # noqa: E402
+from integration.lib.bare_nodes import run  # noqa: E402
 
 YEAR_2100_MS = 4_102_444_800_000
 

@@ -43,9 +43,9 @@ class Browser(threading.Thread):
         self.is_midway.set()
 
     def buy(self, purchase: Purchase) -> None:
-        sys.path.append(str(Path(__file__).resolve().parents[1] / "integration"))
+        sys.path.append(str(Path(__file__).resolve().parents[1]))
         # Here, so that a drill without browsers needs no Selenium.
-        from shop_browser import DESKTOP, PHONE, Shopper
+        from integration.apps.shop_browser import DESKTOP, PHONE, Shopper
         pictures = WORK / f"pictures-{self.width}"
         pictures.mkdir()
         size = DESKTOP if self.width == "desktop" else PHONE

@@ -16,12 +16,13 @@ from pathlib import Path
 
 from conda_forge import from_conda_forge
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+sys.path.append(str(Path(__file__).resolve().parents[1]))
 
 import seaweed  # noqa: E402
-from backed_up import BackedUpTest, send_all  # noqa: E402
-from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until  # noqa: E402
-from resp_client import Connection, RespError  # noqa: E402
+
+from integration.backups.backed_up import BackedUpTest, send_all  # noqa: E402
+from integration.lib import (TIMEOUT, TROUPE, Connection, RespError, environment,  # noqa: E402
+                             main, troupe, wait_until)
 
 VALUE_BYTES = 1_000
 KEYS = int(os.environ.get("BACKUP_MEGABYTES", "1000")) * 1_000_000 // VALUE_BYTES

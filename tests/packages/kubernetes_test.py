@@ -22,12 +22,12 @@ from pathlib import Path
 from conda_forge import from_conda_forge
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "integration"))
+sys.path.append(str(ROOT / "tests"))
 
-from local_cluster import TIMEOUT, main, troupe, wait_until  # noqa: E402
-from own_mounts import continue_with_own_mounts  # noqa: E402
 from pods import NETWORK, StatefulSet, enter_own_network, link_variables  # noqa: E402
-from resp_client import Connection, RespError  # noqa: E402
+
+from integration.lib import TIMEOUT, Connection, RespError, main, troupe, wait_until  # noqa: E402
+from integration.lib.own_mounts import continue_with_own_mounts  # noqa: E402
 
 MANIFESTS = ROOT / "deploy" / "kubernetes"
 PACKAGES = {"etcd": "etcd", "kube-apiserver": "kubernetes-server", "kubectl": "kubernetes-client"}

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from conda_forge import install
 
-INTEGRATION = Path(__file__).resolve().parents[1] / "integration"
+RUN = Path(__file__).resolve().parents[1] / "integration/run"
 CASES = {"redis_export_test.py": ("come", "append_only"), "redis_import_test.py": ("follow",)}
 
 
@@ -23,7 +23,7 @@ def main() -> None:
         subprocess.run([program, "--version"], check=True)
         for script, cases in CASES.items():
             choice = [word for case in cases for word in ("-k", case)]
-            if subprocess.run([sys.executable, "-B", INTEGRATION / script, *choice], check=False,
+            if subprocess.run([RUN, script, *choice], check=False,
                               env={**os.environ, "SOURCE_REDIS": str(program)}).returncode != 0:
                 failed.append(f"{script} with {name}")
     if failed:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from conda_forge import install
 
-INTEGRATION = Path(__file__).resolve().parent.parent / "integration"
+RUN = Path(__file__).resolve().parents[1] / "integration/run"
 SECONDS_MAX = 3_600
 
 SCRIPTS = [
@@ -50,7 +50,7 @@ def main() -> None:
     failed = []
     for script in sys.argv[1:] or SCRIPTS:
         print(f"{script} with {environment['SQL_MYSQL']}", flush=True)
-        if subprocess.run([sys.executable, "-B", INTEGRATION / f"{script}.py"], env=environment,
+        if subprocess.run([RUN, script], env=environment,
                           timeout=SECONDS_MAX, check=False).returncode != 0:
             failed.append(script)
     if failed:

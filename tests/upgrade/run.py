@@ -19,7 +19,6 @@ from pathlib import Path
 import releases
 from releases import RELEASES, ROOT
 
-PYTHON = "/usr/bin/python3"  # The one that has Debian's packages.
 SCRIPT_SECONDS_MAX = 1200
 DOWN_SECONDS_MAX = 120
 
@@ -70,7 +69,7 @@ def stop_clusters(build: Path, folder: Path) -> None:
 
 def failure_of(run: Run, build: Path) -> str | None:
     """Runs the script, and prints its output if it fails."""
-    command = [PYTHON, "-B", str(ROOT / "tests/integration" / f"{run.script}.py"),
+    command = [str(ROOT / "tests/integration/run"), run.script,
                *(["-k", run.cases] if run.cases else [])]
     with (tempfile.TemporaryDirectory(prefix="up", ignore_cleanup_errors=True) as folder,
           tempfile.TemporaryFile("w+", errors="replace") as output):
@@ -80,7 +79,6 @@ def failure_of(run: Run, build: Path) -> str | None:
             "TROUPE_PROGRAM": str(build / "bin/troupe"),
             "TROUPE_TEST_PROGRAMS": str(build / "tests-bin"),
             "CI": "true",  # Makes a skip a failure.
-            "PYTHONDONTWRITEBYTECODE": "1",
             "TMPDIR": folder}
         script = subprocess.Popen(command, cwd=build, env=variables, stdin=subprocess.DEVNULL,
                                   stdout=output, stderr=output, start_new_session=True)

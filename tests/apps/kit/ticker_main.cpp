@@ -1,4 +1,4 @@
-// An app with streams and a slow service, for tests/integration/streams_test.py and
+// An app with streams and a slow service, for tests/integration/calls/streams_test.py and
 // overload_test.py. `ticker_app read ADDRESS NAME COUNT BYTES` is a client: for each line of its
 // input it takes as many messages as the line says, and prints the last count or the end.
 #include "tests/apps/kit/ticker_services.hpp"

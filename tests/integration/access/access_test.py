@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What keys and tokens permit single people and programs, with redis-cli, curl and openssl."""
 
 import base64
@@ -6,8 +5,8 @@ import json
 import subprocess
 import time
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.lib import (PROGRAMS, Connection, LocalClusterTest, RespError, environment, main,
+                             troupe, wait_until)
 
 COUNT = "/svc/test.Counter/Count"
 ISSUER = "https://login.example.com"

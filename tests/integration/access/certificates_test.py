@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Nodes make their own certificates, and real clients accept them with the root alone."""
 
 import hashlib
@@ -8,10 +7,9 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
-from mariadb_group import MariadbGroup
-from skipping import leave_out
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, leave_out, main,
+                             troupe, wait_until)
+from integration.sql.mariadb_group import MariadbGroup
 
 AUTOMATIC = {"TROUPE_TLS_AUTOMATIC": "true", "TROUPE_TLS_NAMES": "Shop.test,*.nodes.test"}
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A node follows the keys of an identity provider. PyJWT makes the keys and the tokens."""
 
 import http.server
@@ -6,20 +5,14 @@ import json
 import os
 import ssl
 import subprocess
-import sys
 import threading
 import time
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
+import jwt
+from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 
-try:
-    import jwt
-    from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
-except ImportError:  # Debian's interpreter has Debian's python3-jwt.
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-jwt is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, environment, main,
+                             troupe, wait_until)
 
 
 class Provider(http.server.ThreadingHTTPServer):

@@ -11,9 +11,9 @@ import sys
 import threading
 from pathlib import Path
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
-from seeds import SEED
+from integration.lib import (TROUPE, Connection, LocalClusterTest, RespError, environment, main,
+                             troupe, wait_until)
+from integration.lib.seeds import SEED
 
 
 STRANGERS = 10_000

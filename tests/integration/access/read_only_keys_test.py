@@ -3,8 +3,9 @@
 import os
 import subprocess
 
-from local_cluster import TIMEOUT, environment, main, troupe, wait_until
-from ordinary_user import AS_USER, BIN, FILES, USER, OrdinaryUserTest, continue_with_own_run
+from integration.lib import TIMEOUT, environment, main, troupe, wait_until
+from integration.lib.ordinary_user import (AS_USER, BIN, FILES, USER, OrdinaryUserTest,
+                                           continue_with_own_run)
 
 SECRET = FILES / "secret" / "cluster.key"
 

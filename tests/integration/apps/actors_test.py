@@ -7,8 +7,8 @@ import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
+                             wait_until)
 
 
 class Actors(LocalClusterTest):

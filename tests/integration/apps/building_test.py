@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The ways to build an app: with troupe as a subproject, and with libraries of protos.
 
 BUILDING=full also builds examples/hello through FetchContent, which compiles all of troupe, and
@@ -13,9 +12,8 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, environment, main
+from integration.lib import ROOT, LocalClusterTest, environment, main
 
-ROOT = Path(__file__).resolve().parents[2]
 FULL = os.environ.get("BUILDING") == "full"
 PACKAGE_BYTES_MAX = 250_000_000
 
@@ -187,7 +185,7 @@ class Building(LocalClusterTest):
         self.tool(*git, "add", ".")
         self.tool(*git, "commit", "-q", "-m", "All")
         fetch = self.write({"fetch.cmake": FETCH.format(url=repository.as_uri())}) / "fetch.cmake"
-        built = self.configure(ROOT / "examples" / "hello",
+        built = self.configure(ROOT / "examples/hello",
                                f"-DCMAKE_PROJECT_hello_INCLUDE={fetch}")
         self.check_subproject(built)
         if FULL:

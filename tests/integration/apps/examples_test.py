@@ -8,12 +8,12 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from app_builds import cached_below
-from local_cluster import LocalClusterTest, environment, main, wait_until
+from integration.apps.app_builds import cached_below
+from integration.lib import ROOT, LocalClusterTest, environment, main, wait_until
 
-EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
+EXAMPLES = ROOT / "examples"
 # The names of its files end with .copy, so that no tool takes them for sources, and changes them.
-RELEASED = Path(__file__).resolve().parents[1] / "data" / "0c2b9207" / "examples"
+RELEASED = ROOT / "tests/data/0c2b9207/examples"
 
 VISITS = 1_000
 ORDERS = 300

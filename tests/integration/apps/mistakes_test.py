@@ -7,9 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from local_cluster import main
+from integration.lib import ROOT, main
 
-ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path.cwd()
 
 PROTO = """syntax = "proto3";

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What `make run` does after the build, in a terminal, and with the console in a browser.
 
 `Run` has its usual form, and `WithSql` that of SQL=yes."""
@@ -15,12 +14,13 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from console_test import PICTURES, By, ConsolePage, browser
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, is_gone, main,
-                           port_is_free, wait_until)
-from seeds import SEED
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, is_gone, main,
+                             wait_until)
+from integration.lib.local_cluster import port_is_free
+from integration.lib.seeds import SEED
+from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
-SCRIPT = Path(__file__).resolve().parents[2] / "tools" / "run.sh"
+SCRIPT = ROOT / "tools/run.sh"
 LENGTH = os.environ.get("LENGTH", "4")  # tools/screenshot.sh wants the whole sale.
 NOTHING_LOST = r"oversold 0\s+lost 0"
 

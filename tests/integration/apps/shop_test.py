@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """People buy in the shop with a browser. The screenshots are in shop_test/ of the build."""
 
 import http.client
@@ -7,24 +6,17 @@ import os
 import re
 import shlex
 import signal
-import sys
 import threading
 import time
 import unittest
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.apps.shop_browser import DESKTOP, PHONE, Shopper
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
+                             wait_until)
 
-try:
-    from shop_browser import DESKTOP, PHONE, Shopper
-except ImportError:  # Debian's interpreter has Debian's python3-selenium.
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-selenium is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
-
-ROOT = Path(__file__).resolve().parents[2]
-SHOP = ROOT / "examples" / "shop"
+SHOP = ROOT / "examples/shop"
 MALL = Path(TROUPE).with_name("mall")
 PICTURES = Path.cwd() / "shop_test"
 MARKUP = "<img src=x onerror=alert(1)>"

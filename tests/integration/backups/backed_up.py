@@ -5,9 +5,8 @@ import signal
 import subprocess
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, troupe,
-                           wait_until)
-from resp_client import Connection
+from integration.lib import (TIMEOUT, TROUPE, Connection, LocalClusterTest, environment,
+                             free_base_port, troupe, wait_until)
 
 MALL = str(Path(TROUPE).with_name("mall"))
 

@@ -9,9 +9,9 @@ import time
 from pathlib import Path
 from typing import Any
 
-from backed_up import BackedUpTest, send_all
-from local_cluster import TROUPE, environment, free_base_port, main, troupe, wait_until
-from s3_mock import Refusal, S3Mock
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.backups.s3_mock import Refusal, S3Mock
+from integration.lib import TROUPE, environment, free_base_port, main, troupe, wait_until
 
 
 def flip_largest(folder: Path, pattern: str) -> None:

@@ -7,12 +7,11 @@ import stat
 import subprocess
 import tarfile
 
-from backed_up import BackedUpTest, send_all
-from data_samples import SAMPLES
-from local_cluster import environment, main, troupe, wait_until
-from resp_client import Connection
-from s3_mock import Refusal, S3Mock
-from seeds import SEED
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.backups.s3_mock import Refusal, S3Mock
+from integration.lib import Connection, environment, main, troupe, wait_until
+from integration.lib.seeds import SEED
+from integration.releases.data_samples import SAMPLES
 
 # Each of these characters is signed wrongly unless it is escaped as AWS does it.
 PLACE = "s3://backups/shop a+b&c=ä%41~*"

@@ -13,11 +13,10 @@ import sys
 import threading
 import time
 
-from backed_up import BackedUpTest, send_all
-from local_cluster import (PROGRAMS, TROUPE, environment, free_base_port, main, troupe,
-                           wait_until)
-from resp_client import Connection
-from seeds import SEED
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.lib import (PROGRAMS, TROUPE, Connection, environment, free_base_port, main,
+                             troupe, wait_until)
+from integration.lib.seeds import SEED
 
 IS_FULL = os.environ.get("BACKUPS") == "full"
 BACKUPS = 20 if IS_FULL else 4

@@ -12,10 +12,9 @@ import urllib.error
 import urllib.request
 from datetime import datetime
 
-from backed_up import MALL, BackedUpTest, send_all
-from data_samples import SAMPLES
-from local_cluster import environment, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.backups.backed_up import MALL, BackedUpTest, send_all
+from integration.lib import Connection, RespError, environment, main, troupe, wait_until
+from integration.releases.data_samples import SAMPLES
 
 KEYS = 600  # k596 is in slot 0, as the rows of the catalog are.
 INVENTORY = "mall.Inventory"

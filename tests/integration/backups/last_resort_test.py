@@ -12,12 +12,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from backed_up import BackedUpTest, send_all
-from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
-from resp_client import slot_of
-from skipping import skip_script
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, main, skip_script, slot_of, troupe,
+                             wait_until)
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "operate" / "cluster.md"
+PAGE = ROOT / "docs/operate/cluster.md"
 KEYS = [f"k{i}" for i in range(600)]  # k596 is in slot 0, as the rows of the catalog are.
 SET_INTERFACE_FLAGS = 0x8914
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What a restore does with keys, rights, SQL's records, and all that acts outside the cluster."""
 
 import select
@@ -6,9 +5,9 @@ import socket
 import subprocess
 from pathlib import Path
 
-from backed_up import BackedUpTest
-from local_cluster import TIMEOUT, environment, main, troupe, wait_until
-from sharded_groups import ShardedGroups
+from integration.backups.backed_up import BackedUpTest
+from integration.lib import TIMEOUT, environment, main, troupe, wait_until
+from integration.sql.sharded_groups import ShardedGroups
 
 Run = subprocess.CompletedProcess[str]
 

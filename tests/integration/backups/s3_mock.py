@@ -3,22 +3,15 @@ decoded request, so a path or query that is not canonical is refused."""
 
 import base64
 import hashlib
-import os
 import socket
-import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import quote, unquote
 from xml.sax.saxutils import escape
 
-try:
-    from botocore.auth import S3SigV4Auth
-    from botocore.awsrequest import AWSRequest
-    from botocore.credentials import Credentials
-except ImportError:
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-botocore is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from botocore.auth import S3SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
 
 
 class Refusal(Exception):

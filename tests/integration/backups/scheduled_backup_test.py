@@ -9,10 +9,9 @@ import subprocess
 import threading
 import urllib.request
 
-from backed_up import BackedUpTest, send_all
-from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
-from resp_client import Connection
-from seeds import SEED
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.lib import TIMEOUT, TROUPE, Connection, environment, main, troupe, wait_until
+from integration.lib.seeds import SEED
 
 KEYS = [f"k{i}" for i in range(1500)]
 QUESTIONS = [*(("GET", key) for key in KEYS), ("HGET", "hash", "one"), ("LRANGE", "list", 0, -1),

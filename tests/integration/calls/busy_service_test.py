@@ -4,9 +4,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from local_cluster import (ONE_LOOP, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
-                           wait_until)
-from resp_client import Connection, RespError
+from integration.lib import (ONE_LOOP, PROGRAMS, TIMEOUT, Connection, LocalClusterTest, RespError,
+                             environment, main, wait_until)
 
 COMMANDS_MIN = 100  # Far below what a busy machine serves in that time.
 

@@ -6,7 +6,7 @@ import signal
 import subprocess
 import sys
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main
+from integration.lib import PROGRAMS, LocalClusterTest, environment, main
 
 CALLS = 3000
 IN_FLIGHT = 64

@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """Calls that services make leave no memory behind."""
 
 import re
 from pathlib import Path
 
-from local_cluster import PROGRAMS, LocalClusterTest, main, troupe, wait_until
+from integration.lib import PROGRAMS, LocalClusterTest, main, troupe, wait_until
 
 WARM_UP = 100_000
 MEASURED = 200_000

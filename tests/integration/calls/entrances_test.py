@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Attachments and deadlines reach a service through each entrance, and reserved ones do not."""
 
 import json
@@ -6,8 +5,8 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from local_cluster import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
+                             wait_until)
 
 APP = PROGRAMS / "attached_app"
 ROUTES = """

@@ -3,8 +3,8 @@
 import subprocess
 import sys
 
-from load_under_change import LoadUnderChange
-from local_cluster import TROUPE, environment, is_gone, main, wait_until
+from integration.calls.load_under_change import LoadUnderChange
+from integration.lib import TROUPE, environment, is_gone, main, wait_until
 
 NODES = 5
 

@@ -4,7 +4,7 @@ import collections
 import contextlib
 import subprocess
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, wait_until
+from integration.lib import PROGRAMS, LocalClusterTest, environment, wait_until
 
 
 class LoadUnderChange(LocalClusterTest):

@@ -6,8 +6,8 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import main, wait_until
-from ticker_nodes import TickerTest
+from integration.calls.ticker_nodes import TickerTest
+from integration.lib import main, wait_until
 
 
 class OverloadTest(TickerTest):

@@ -1,12 +1,11 @@
-#!/usr/bin/env python3
 """`up --rolling`: another program replaces that of a running cluster, and no call fails."""
 
 import filecmp
 import shutil
 import subprocess
 
-from load_under_change import LoadUnderChange
-from local_cluster import TROUPE, main
+from integration.calls.load_under_change import LoadUnderChange
+from integration.lib import TROUPE, main
 
 NODES = 5
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`rules` and `explain`: rules for calls, on real nodes and with the clients that users have."""
 
 import json
@@ -6,7 +5,7 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from local_cluster import (PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until)
+from integration.lib import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
 
 ADMIT_ITSELF = """
 [[rule]]

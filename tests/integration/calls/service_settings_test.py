@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """`service` and `provider`: settings that apply at once, on real nodes."""
 
 import json
 
-from local_cluster import (ONE_LOOP, PROGRAMS, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from integration.lib import (ONE_LOOP, PROGRAMS, LocalClusterTest, environment, main, troupe,
+                             wait_until)
 
 SERVICE = "test.Counter"
 

@@ -2,8 +2,8 @@
 
 import subprocess
 
-from local_cluster import TIMEOUT, environment, main, wait_until
-from ticker_nodes import TICKER, TickerTest
+from integration.calls.ticker_nodes import TICKER, TickerTest
+from integration.lib import TIMEOUT, environment, main, wait_until
 
 ENDLESS = 2**62
 WINDOW = 64

@@ -4,7 +4,7 @@ import json
 import urllib.error
 import urllib.request
 
-from local_cluster import PROGRAMS, TIMEOUT, LocalClusterTest, troupe, wait_until
+from integration.lib import PROGRAMS, TIMEOUT, LocalClusterTest, troupe, wait_until
 
 TICKER = PROGRAMS / "ticker_app"
 

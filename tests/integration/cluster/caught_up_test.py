@@ -7,9 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
-from resp_client import Connection, RespError
+from integration.lib import (TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError, environment,
+                             main, troupe, wait_until)
 
 SMALL = {"TROUPE_STORAGE_SEGMENT_BYTES": "4 MiB", "TROUPE_LIMITS_DISK_RESERVE": "8 MiB"}
 

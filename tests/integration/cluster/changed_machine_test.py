@@ -2,9 +2,10 @@
 
 import shutil
 
-from first_cluster_test import CONFIG, DATA, Machines, lines_in
-from local_cluster import is_locked, main, wait_until
-from ordinary_user import FILES, continue_with_own_run, do
+from integration.cluster.first_cluster_test import CONFIG, DATA, Machines, lines_in
+from integration.lib import main, wait_until
+from integration.lib.local_cluster import is_locked
+from integration.lib.ordinary_user import FILES, continue_with_own_run, do
 
 
 class ChangedMachine(Machines):

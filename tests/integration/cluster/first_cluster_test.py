@@ -12,10 +12,12 @@ import subprocess
 import time
 from pathlib import Path
 
-from local_cluster import TIMEOUT, environment, is_locked, main, wait_until
-from ordinary_user import AS_USER, BIN, FILES, USER, OrdinaryUserTest, continue_with_own_run, do
+from integration.lib import ROOT, TIMEOUT, environment, main, wait_until
+from integration.lib.local_cluster import is_locked
+from integration.lib.ordinary_user import (AS_USER, BIN, FILES, USER, OrdinaryUserTest,
+                                           continue_with_own_run, do)
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "start" / "first-cluster.md"
+PAGE = ROOT / "docs/start/first-cluster.md"
 CONFIG = ".config/troupe"
 DATA = ".local/state/troupe/data"
 

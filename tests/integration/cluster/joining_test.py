@@ -8,8 +8,8 @@ import subprocess
 import sys
 import time
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, wait_until
-from own_mounts import continue_with_own_mounts
+from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, wait_until
+from integration.lib.own_mounts import continue_with_own_mounts
 
 KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach the nodes.
 FOREIGN = "does not use the link protocol"

@@ -4,8 +4,8 @@ import shutil
 import signal
 import sys
 
-from local_cluster import main, troupe, wait_until
-from watched_nodes import WatchedNodesTest
+from integration.lib import main, troupe, wait_until
+from integration.monitor.watched_nodes import WatchedNodesTest
 
 
 class ReplacedNode(WatchedNodesTest):

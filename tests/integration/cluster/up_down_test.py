@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`up` and `down`: clusters of real processes come, stay, grow and go."""
 
 import os
@@ -10,8 +9,9 @@ import socket
 import subprocess
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port,
-                           is_gone, is_locked, main, port_is_free, troupe, wait_until)
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port,
+                             is_gone, main, troupe, wait_until)
+from integration.lib.local_cluster import is_locked, port_is_free
 
 
 class UpTest(LocalClusterTest):

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The shell, the console and a program outside list what an app has stored.
 
 With EARLIER_TROUPE=PATH, the bin/troupe of a release without listings, also beside its nodes.
@@ -10,9 +9,9 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from console_test import PICTURES, By, ConsolePage, browser
-from local_cluster import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
+                             wait_until)
+from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
 ARCHIVE = PROGRAMS / "archive_app"
 MARKUP = "<img src=x onerror=\"document.title='run'\">/../a?b#c%é"

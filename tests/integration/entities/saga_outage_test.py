@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The wallets of the ticket shop are exact after a long outage, and after an upgrade.
 
 Buyers pay for seats that they do not hold, so each payment must be refunded once. The cases of
@@ -16,8 +15,8 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPException
 
-from local_cluster import TIMEOUT, TROUPE, environment, is_gone, main, troupe, wait_until
-from sdk_projects import Python, SdkTest
+from integration.lib import TIMEOUT, TROUPE, environment, is_gone, main, troupe, wait_until
+from integration.sdk.projects import Python, SdkTest
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 BUYERS = [f"buyer {x}" for x in range(16)]

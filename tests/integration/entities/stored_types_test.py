@@ -1,10 +1,9 @@
-#!/usr/bin/env python3
 """A program that would misread stored states does not start, and the former one returns."""
 
 import json
 import shlex
 
-from local_cluster import PROGRAMS, LocalClusterTest, environment, main, troupe
+from integration.lib import PROGRAMS, LocalClusterTest, environment, main, troupe
 
 TILL = PROGRAMS / "till_app"
 PROBLEM = ("till.Account: field 1 of till.Order is stored as 'uint32 sold', but the program "

@@ -8,8 +8,8 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from backed_up import BackedUpTest
-from local_cluster import PROGRAMS, TIMEOUT, main, wait_until
+from integration.backups.backed_up import BackedUpTest
+from integration.lib import PROGRAMS, TIMEOUT, main, wait_until
 
 TILL = PROGRAMS / "till_app"
 COUNT = int(os.environ.get("TIMER_ENTITIES", "100"))

@@ -10,14 +10,14 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, environment, free_base_port, is_gone, main,
-                           release_ports, wait_until)
-from skipping import leave_out
+from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, free_base_port, is_gone, leave_out,
+                             main, wait_until)
+from integration.lib.local_cluster import release_ports
 
 MALL = str(Path(TROUPE).with_name("mall"))
 HERE = Path(__file__).resolve().parent
-SCENARIOS = HERE.parent / "chaos"
-DOCS = HERE.parents[1] / "docs" / "reference" / "faults.md"
+SCENARIOS = ROOT / "tests/chaos"
+DOCS = ROOT / "docs/reference/faults.md"
 
 LOSSY = """
 [cluster]

@@ -12,10 +12,10 @@ import unittest
 from dataclasses import replace
 from pathlib import Path
 
-from local_cluster import TIMEOUT, is_gone, main, wait_until
-from seeds import SEED
+from integration.lib import ROOT, TIMEOUT, is_gone, main, wait_until
+from integration.lib.seeds import SEED
 
-DRILL = Path(__file__).resolve().parents[1] / "drill"
+DRILL = ROOT / "tests/drill"
 sys.path.append(str(DRILL))
 from history import (Books, Event, History, Hold, Item, LoginCheck, Order, Payment,  # noqa: E402
                      Purchase, Request, Row, Signal, Tenure)

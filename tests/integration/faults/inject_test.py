@@ -5,8 +5,8 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, main, troupe, wait_until
-from sharded_load import Load
+from integration.lib import LocalClusterTest, main, troupe, wait_until
+from integration.lib.sharded_load import Load
 
 WRITES = 200  # Before, during and after each fault.
 

@@ -8,9 +8,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, environment, main
+from integration.lib import ROOT, TIMEOUT, TROUPE, environment, main
 
-SCENARIOS = Path(__file__).resolve().parent.parent / "chaos"
+SCENARIOS = ROOT / "tests/chaos"
 NOT_SIMULATED = {"loss", "full_disk", "starve"}
 
 

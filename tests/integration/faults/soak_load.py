@@ -9,8 +9,8 @@ import subprocess
 import threading
 from collections import Counter
 
-from resp_client import Connection, RespError
-from seeds import SEED
+from integration.lib import Connection, RespError
+from integration.lib.seeds import SEED
 
 KEYS = 500
 PAUSE = 0.1  # Between two steps of one kind.

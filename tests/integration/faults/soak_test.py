@@ -17,18 +17,16 @@ import subprocess
 import time
 from pathlib import Path
 
-from fake_time import FAKETIME, WITHOUT_DEADLOCK
-from local_cluster import (TROUPE, LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from resp_client import Connection
-from seeds import SEED
-from skipping import skip_script
-from soak_load import Load, Upstream
-from supervised_servers import TABLES, SupervisedServers
+from integration.faults.soak_load import Load, Upstream
+from integration.lib import (ROOT, TROUPE, Connection, LocalClusterTest, environment,
+                             free_base_port, main, skip_script, troupe, wait_until)
+from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.lib.seeds import SEED
+from integration.sql.supervised_servers import TABLES, SupervisedServers
 
 MINUTES = float(os.environ.get("MINUTES", 0))
 MALL = str(Path(TROUPE).with_name("mall"))
-SETTINGS = Path(__file__).resolve().parents[2] / "docs" / "reference" / "settings.md"
+SETTINGS = ROOT / "docs/reference/settings.md"
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
 # Each is several times the one before, so that a timer that starts another one expires, too.

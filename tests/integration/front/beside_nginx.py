@@ -10,10 +10,9 @@ import threading
 import tomllib
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from nginx_world import TcpServer, write_files
-from skipping import skip_script
+from integration.front.nginx_world import TcpServer, write_files
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+                             skip_script, troupe, wait_until)
 
 NGINX = "/usr/sbin/nginx"
 THEIRS, OURS = "127.0.0.1", "127.0.0.2"

@@ -5,8 +5,8 @@ import re
 import signal
 import subprocess
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, wait_until
-from own_mounts import continue_with_own_mounts
+from integration.lib import TROUPE, LocalClusterTest, environment, main, wait_until
+from integration.lib.own_mounts import continue_with_own_mounts
 
 ADDRESS = "10.77.0.100"
 KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach the nodes.

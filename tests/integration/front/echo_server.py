@@ -3,7 +3,7 @@
 import subprocess
 import sys
 
-from local_cluster import LocalClusterTest
+from integration.lib import LocalClusterTest
 
 # Answers with its name, the path and the fields of the request.
 SERVER = """

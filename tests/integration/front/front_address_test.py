@@ -6,8 +6,9 @@ TIMES=full limits how long a move takes, and how long two nodes have the address
 import signal
 import time
 
-from bridged_nodes import BridgedNodesTest, main_with_namespaces
-from local_cluster import CHECKS_TIMES, TIMEOUT
+from integration.front.bridged_nodes import BridgedNodesTest, main_with_namespaces
+from integration.lib import TIMEOUT
+from integration.lib.local_cluster import CHECKS_TIMES
 
 MOVES_WITHIN = 5
 

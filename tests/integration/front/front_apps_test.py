@@ -6,14 +6,13 @@ import hashlib
 import http.client
 import socket
 import threading
-from pathlib import Path
 from urllib.parse import urljoin
 
-from beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
-from local_cluster import TIMEOUT, wait_until
-from nginx_world import Application, Message, Request, by_name, send, shakes_hands
+from integration.front.beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
+from integration.front.nginx_world import Application, Message, Request, by_name, send, shakes_hands
+from integration.lib import ROOT, TIMEOUT, wait_until
 
-FILES = Path(__file__).parent.parent / "data" / "nginx_apps"
+FILES = ROOT / "tests/data/nginx_apps"
 MIB = 1 << 20
 # Each hop chooses these fields itself.
 OF_A_HOP = {"connection", "keep-alive", "transfer-encoding", "content-length", "server", "date"}

@@ -3,20 +3,13 @@ event streams open than HTTP/1.1 would allow."""
 
 import contextlib
 import http.server
-import os
 import queue
-import sys
 
-from local_cluster import TIMEOUT, main, wait_until
-from site_front import SiteFrontTest
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
 
-try:
-    from selenium import webdriver
-    from selenium.webdriver.chrome.service import Service
-except ImportError:  # Debian's interpreter has Debian's python3-selenium.
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-selenium is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.front.site_front import SiteFrontTest
+from integration.lib import TIMEOUT, main, wait_until
 
 STREAMS = 20
 ROUTES = """

@@ -22,9 +22,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
-from seeds import SEED
-from site_front import SiteFrontTest
+from integration.front.site_front import SiteFrontTest
+from integration.lib import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
+from integration.lib.seeds import SEED
 
 
 @dataclass

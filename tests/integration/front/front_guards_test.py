@@ -20,12 +20,12 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from urllib.parse import unquote
 
-from beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
-from guard_configurations import (BURST_MAX, PASSWORD, REAL_IP, TOKEN_SECONDS, TRUSTED,
-                                  Configuration, Generator, Location)
-from guard_requests import LOGIN, Probe, probes
-from local_cluster import TIMEOUT, wait_until
-from seeds import SEED
+from integration.front.beside_nginx import OURS, THEIRS, BesideNginxTest, main_with_nginx
+from integration.front.guard_configurations import (BURST_MAX, PASSWORD, REAL_IP, TOKEN_SECONDS,
+                                                    TRUSTED, Configuration, Generator, Location)
+from integration.front.guard_requests import LOGIN, Probe, probes
+from integration.lib import TIMEOUT, wait_until
+from integration.lib.seeds import SEED
 
 CONFIGURATIONS, REQUESTS_EACH = (200, 500) if os.environ.get("GUARDS") == "full" else (15, 200)
 LIMITED = 503

@@ -10,17 +10,13 @@ import socket
 import socketserver
 import ssl
 import struct
-import sys
 import threading
 from typing import NamedTuple
 
-from local_cluster import TIMEOUT, main, wait_until
-from site_front import SiteFrontTest
+import hpack
 
-if sys.executable != "/usr/bin/python3":  # Debian's interpreter has Debian's python3-hpack.
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
-else:
-    import hpack
+from integration.front.site_front import SiteFrontTest
+from integration.lib import TIMEOUT, main, wait_until
 
 DATA, HEADERS, RST_STREAM, SETTINGS, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 7, 8
 END_STREAM, ACK, END_HEADERS = 1, 1, 4

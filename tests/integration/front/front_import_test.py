@@ -17,14 +17,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.parse import unquote
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe, \
-    wait_until
-from nginx_world import (Message, Request, any_request, send, shakes_hands, start_server,
-                         write_files)
-from skipping import skip_script
+from integration.front.nginx_world import (Message, Request, any_request, send, shakes_hands,
+                                           start_server, write_files)
+from integration.lib import (ROOT, TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+                             skip_script, troupe, wait_until)
 
 NGINX = "/usr/sbin/nginx"
-SAMPLES = sorted((Path(__file__).parent.parent / "data" / "nginx").glob("*.conf"))
+SAMPLES = sorted((ROOT / "tests/data/nginx").glob("*.conf"))
 SEED = int(os.environ.get("SEED", 1))
 REQUESTS = int(os.environ.get("REQUESTS", 2000))
 # Both have the same ports.

@@ -9,8 +9,8 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from local_cluster import TIMEOUT, TROUPE, main, troupe, wait_until
-from site_front import SiteFrontTest
+from integration.front.site_front import SiteFrontTest
+from integration.lib import TIMEOUT, TROUPE, main, troupe, wait_until
 
 SITE = """
 [[sites]]

@@ -14,7 +14,7 @@ import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 
 NODES = range(3)
 SECONDS = int(os.environ.get("LIMITS_SECONDS", "4"))

@@ -10,7 +10,7 @@ import statistics
 import subprocess
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, free_base_port, main
+from integration.lib import TIMEOUT, LocalClusterTest, environment, free_base_port, main
 
 CONNECTIONS = 15_000 if os.environ.get("FRONT_MEMORY") == "full" else 2_000
 # The median of these counts, because a node may grow once by megabytes for other reasons.

@@ -15,8 +15,8 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from bridged_nodes import ADDRESS, BridgedNodesTest, main_with_namespaces
-from local_cluster import TIMEOUT, wait_until
+from integration.front.bridged_nodes import ADDRESS, BridgedNodesTest, main_with_namespaces
+from integration.lib import TIMEOUT, wait_until
 
 RESTARTS = int(os.environ.get("RESTARTS", 1))
 HUB = "10.77.0.200"

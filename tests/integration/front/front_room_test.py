@@ -19,9 +19,9 @@ import time
 import urllib.request
 from dataclasses import dataclass
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
-                           troupe, wait_until)
-from seeds import SEED
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
+                             troupe, wait_until)
+from integration.lib.seeds import SEED
 
 IS_FULL = os.environ.get("ROOM") == "full"
 # The visitors come within ARRIVAL seconds, which is faster than RATE admits them.

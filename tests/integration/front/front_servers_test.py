@@ -13,8 +13,8 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
-                           troupe, wait_until)
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
+                             troupe, wait_until)
 
 UNKNOWN = "a..b"  # The resolver refuses it without asking a name server.
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])

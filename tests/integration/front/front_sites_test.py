@@ -12,8 +12,8 @@ import socket
 import threading
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
+                             wait_until)
 
 MIB = 1 << 20
 NOISE = random.Random(1).randbytes(MIB)

@@ -8,9 +8,9 @@ import ssl
 import subprocess
 import time
 
-from http_server import HttpServerTest
-from local_cluster import (PROGRAMS, TIMEOUT, TROUPE, environment, free_base_port, main, troupe,
-                           wait_until)
+from integration.front.echo_server import HttpServerTest
+from integration.lib import (PROGRAMS, TIMEOUT, TROUPE, environment, free_base_port, main, troupe,
+                             wait_until)
 
 GROUP = """
 [groups.{name}]

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The load balancer's certificates: from files, from the catalog, and from Pebble by ACME."""
 
 import base64
@@ -10,8 +9,8 @@ import ssl
 import subprocess
 import urllib.request
 
-from bare_nodes import BareNodes
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (TIMEOUT, TROUPE, BareNodes, LocalClusterTest, environment, main,
+                             troupe, wait_until)
 
 LONG_LIFE = 90 * 86400
 SITE = """

@@ -7,10 +7,9 @@ import subprocess
 import time
 from statistics import median
 
-from local_cluster import TIMEOUT, main, wait_until
-from site_front import SiteFrontTest
-from skipping import skip_script
-from tomcat_server import HOME, JAVA_OPTIONS
+from integration.front.site_front import SiteFrontTest
+from integration.lib import TIMEOUT, main, skip_script, wait_until
+from integration.sessions.tomcat_server import HOME, JAVA_OPTIONS
 
 UPLOADS = 210  # Tomcat has 200 threads by default.
 PIECES, PIECE = 8, b"x" * 1_000

@@ -8,10 +8,9 @@ import socket
 import subprocess
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from skipping import skip_script
-from tomcat_server import JAVA_OPTIONS
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+                             skip_script, troupe, wait_until)
+from integration.sessions.tomcat_server import JAVA_OPTIONS
 
 ROUTES = """
 [groups.tomcat]

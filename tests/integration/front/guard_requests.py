@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from nginx_world import odd_path
+from integration.front.nginx_world import odd_path
 
 
 def basic(login: str) -> str:

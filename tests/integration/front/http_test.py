@@ -5,8 +5,8 @@ import http.client
 import signal
 import threading
 
-from http_server import HttpServerTest
-from local_cluster import TIMEOUT, LocalClusterTest, environment, free_base_port, main, wait_until
+from integration.front.echo_server import HttpServerTest
+from integration.lib import TIMEOUT, LocalClusterTest, environment, free_base_port, main, wait_until
 
 CLIENTS = 8
 

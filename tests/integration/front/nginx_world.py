@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from local_cluster import TIMEOUT
+from integration.lib import TIMEOUT
 
 Fields = list[tuple[str, str]]
 

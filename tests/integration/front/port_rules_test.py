@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A node that starts serves with no rules but the current ones, or its last ones if it is alone."""
 
 import collections
@@ -12,9 +11,8 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from bare_nodes import BareNodes
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.lib import (TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, RespError,
+                             main, troupe, wait_until)
 
 RESTARTS = int(os.environ.get("RESTARTS", "6"))
 SITE = '[[sites]]\nhosts = ["127.0.0.1"]\n'

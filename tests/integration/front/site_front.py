@@ -3,7 +3,7 @@
 import subprocess
 import threading
 
-from local_cluster import LocalClusterTest, environment, free_base_port
+from integration.lib import LocalClusterTest, environment, free_base_port
 
 
 class SiteFrontTest(LocalClusterTest):

@@ -21,8 +21,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
-from mirror_nodes import Code, MirrorTest, descriptor_pb2, grpc
+from integration.grpc.mirror_nodes import Code, MirrorTest, descriptor_pb2, grpc
+from integration.lib import TIMEOUT, TROUPE, environment, main, troupe, wait_until
 
 Fields = Sequence[tuple[str, Any]]
 SHAPES = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")  # The methods.

@@ -6,12 +6,12 @@ import random
 import signal
 import subprocess
 
-from local_cluster import PROGRAMS, TIMEOUT, environment, main, troupe, wait_until
-from mirror_nodes import (DESCRIPTORS, NOT_SERVING, ROOT, SERVICE_UNKNOWN, SERVING, TYPES, Code,
-                          MirrorTest, Wish, descriptor_pb2, grpc)
-from mirror_server import CODES, stock_server
-from node_packages import node_environment
-from seeds import SEED
+from integration.grpc.mirror_nodes import (DESCRIPTORS, NOT_SERVING, SERVICE_UNKNOWN, SERVING,
+                                           TYPES, Code, MirrorTest, Wish, descriptor_pb2, grpc)
+from integration.grpc.mirror_server import CODES, stock_server
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, environment, main, node_environment, troupe,
+                             wait_until)
+from integration.lib.seeds import SEED
 
 CALLS = int(os.environ.get("CALLS", 1_000))
 ENDLESS = 2**31
@@ -45,10 +45,10 @@ def outcome(client, method, wish, options):
 
 class GrpcPortTest(MirrorTest):
     def run_javascript(self, case):
-        if variables := node_environment("grpc_clients"):
+        if variables := node_environment("grpc/grpc_clients"):
             (self.folder / "all.pb").write_bytes(DESCRIPTORS)
             self.assertIn(f"{case}: done", self.succeeds(subprocess.run(
-                ["node", ROOT / "tests/integration/grpc_clients/clients.js", case,
+                ["node", ROOT / "tests/integration/grpc/grpc_clients/clients.js", case,
                  self.addresses[0], self.folder / "all.pb"],
                 env=variables, capture_output=True, text=True, timeout=TIMEOUT)).stdout)
 

@@ -12,13 +12,13 @@ import urllib.request
 from collections import Counter
 from pathlib import Path
 
-from grpc_port_test import CALLS, draw_call
-from local_cluster import TIMEOUT, TROUPE, environment, is_gone, main, troupe, wait_until
-from mirror_nodes import DESCRIPTORS, ROOT, Code, MirrorTest, Wish, grpc
-from node_packages import node_environment
-from seeds import SEED
+from integration.grpc.grpc_port_test import CALLS, draw_call
+from integration.grpc.mirror_nodes import DESCRIPTORS, Code, MirrorTest, Wish, grpc
+from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, is_gone, main, node_environment,
+                             troupe, wait_until)
+from integration.lib.seeds import SEED
 
-SERVER = (sys.executable, ROOT / "tests/integration/mirror_server.py")
+SERVER = (sys.executable, ROOT / "tests/integration/grpc/mirror_server.py")
 FILES = {"money.proto": "package common.v1; message Money { int32 cents = 1; }", "cart.proto": """
 package shop;
 import "money.proto";
@@ -230,13 +230,13 @@ class GrpcProvidersTest(MirrorTest):
                      client.method("visits.Counter/Add"), Wish(payload=b"ann"), TIMEOUT)
 
     def test_servers_of_node_js_provide_by_reflection_and_with_triple(self):
-        if not (variables := node_environment("grpc_clients")):
+        if not (variables := node_environment("grpc/grpc_clients")):
             return
         self.begin(1)
         for name, text in FILES.items():
             (self.folder / name).write_text(f'syntax = "proto3"; {text}', encoding="utf-8")
         run = (TROUPE, "run", "--connect", self.nodes()[0]["link"], "--port")
-        node = ("--", "node", ROOT / "tests/integration/grpc_clients/servers.js")
+        node = ("--", "node", ROOT / "tests/integration/grpc/grpc_clients/servers.js")
         self.process(*run, self.base + 50, *node, "grpc", self.folder,
                      NODE_PATH=variables["NODE_PATH"])
         self.process(*run, self.base + 51, "--group", "g", "--version", "2", "--descriptors",

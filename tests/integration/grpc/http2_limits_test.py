@@ -8,10 +8,10 @@ import socket
 import struct
 from pathlib import Path
 
-from local_cluster import TIMEOUT, main, wait_until
-from mirror_nodes import MirrorTest, Wish, serialized
-
 import hpack
+
+from integration.grpc.mirror_nodes import MirrorTest, Wish, serialized
+from integration.lib import TIMEOUT, main, wait_until
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, CONTINUATION = 0, 1, 3, 4, 6, 7, 9
 END_STREAM, ACK, END_HEADERS = 1, 1, 4

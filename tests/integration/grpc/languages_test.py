@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The providers and entities of examples/languages run as docs/services/entity-code.md says."""
 
 import contextlib
@@ -17,19 +16,15 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
-from node_packages import find, lack
+import grpc
 
-try:
-    import grpc
-except ImportError:
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-grpcio is not there; run tools/setup.sh test")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
+                             wait_until)
+from integration.lib.node_packages import find, lack
 
 HERE = Path(__file__).resolve().parent
-EXAMPLES = HERE.parents[1] / "examples/languages"
-PYTHON = "/usr/bin/python3"
+EXAMPLES = ROOT / "examples/languages"
+PYTHON = sys.executable
 JAVA = ("java", "-XX:TieredStopAtLevel=1", "-cp", "java/lib/*")
 SERVERS = {
     "Python": {"greeter": (PYTHON, "python/greeter.py"), "counter": (PYTHON, "python/counter.py"),

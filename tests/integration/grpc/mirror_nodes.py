@@ -1,23 +1,18 @@
 """What the tests of gRPC clients share. Import it before Debian's modules."""
 
-import os
 import subprocess
-import sys
 import threading
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import PROGRAMS, TIMEOUT, LocalClusterTest, environment, troupe, wait_until
+import grpc
+from google.protobuf import descriptor_pb2, message_factory
 
-if sys.executable != "/usr/bin/python3":
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
-else:
-    import grpc
-    from google.protobuf import descriptor_pb2, message_factory
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, troupe,
+                             wait_until)
 
-ROOT = Path(__file__).resolve().parents[2]
-PROTO_FOLDERS = (ROOT / "tests/integration", ROOT / "examples/visits", ROOT / "apps/kit/include",
+PROTO_FOLDERS = (Path(__file__).parent, ROOT / "examples/visits", ROOT / "apps/kit/include",
                  Path("/usr/share/grpc-proto"))
 DESCRIPTORS = subprocess.run(
     ["protoc", *(f"-I{x}" for x in PROTO_FOLDERS), "--include_imports", "-o/dev/stdout",

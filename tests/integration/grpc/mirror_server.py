@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from mirror_nodes import (DESCRIPTORS, NOT_SERVING, SERVING, TYPES, Code, Image, Wish,
-                          descriptor_pb2, grpc, serialized)
+from integration.grpc.mirror_nodes import (DESCRIPTORS, NOT_SERVING, SERVING, TYPES, Code, Image,
+                                           Wish, descriptor_pb2, grpc, serialized)
 
 CODES = {"invalid_argument": Code.INVALID_ARGUMENT, "not_found": Code.NOT_FOUND,
          "unauthorized": Code.PERMISSION_DENIED, "internal": Code.INTERNAL,

@@ -4,10 +4,9 @@ import json
 import sys
 import time
 
-from fake_time import FAKETIME, WITHOUT_DEADLOCK
-from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection
-from skipping import skip_script
+from integration.lib import (Connection, LocalClusterTest, environment, main, skip_script, troupe,
+                             wait_until)
+from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
 
 DAY = 86_400
 LIFE = 1_800

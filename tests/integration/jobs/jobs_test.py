@@ -5,10 +5,9 @@ import os
 import subprocess
 from pathlib import Path
 
-from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from skipping import leave_out
-from tomcat_server import HOME, JAVA_OPTIONS
+from integration.lib import (LocalClusterTest, environment, free_base_port, leave_out, main, troupe,
+                             wait_until)
+from integration.sessions.tomcat_server import HOME, JAVA_OPTIONS
 
 # Longer runs: JOBS_RUNS=20 JOBS_SECONDS=2
 RUNS = int(os.environ.get("JOBS_RUNS", "8"))

@@ -2,8 +2,8 @@
 
 import subprocess
 
-from local_cluster import TIMEOUT, environment, free_base_port, wait_until
-from resp_client import Connection, RespError
+from .local_cluster import TIMEOUT, environment, free_base_port, wait_until
+from .resp_client import Connection, RespError
 
 
 def run(program, *arguments):

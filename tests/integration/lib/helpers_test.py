@@ -5,16 +5,15 @@ import socket
 import subprocess
 import sys
 import unittest
-from pathlib import Path
 from unittest import mock
 
-import local_cluster
-from local_cluster import TIMEOUT, free_base_port, release_ports
-from skipping import SKIPPED, run_cases
+from integration.lib import TIMEOUT, free_base_port, local_cluster, run_cases
+from integration.lib.local_cluster import release_ports
+from integration.lib.skipping import SKIPPED
 
 CASE = """
 import unittest
-from skipping import leave_out, run_cases, skip_script
+from integration.lib.skipping import leave_out, run_cases, skip_script
 class Case(unittest.TestCase):
     def test_it(self):
         {}
@@ -23,7 +22,7 @@ run_cases()
 
 
 def python(code, ci=""):
-    return subprocess.run([sys.executable, "-B", "-c", code], cwd=Path(__file__).parent,
+    return subprocess.run([sys.executable, "-B", "-c", code],
                           env={**os.environ, "CI": ci}, capture_output=True, text=True,
                           timeout=TIMEOUT, check=False)
 
@@ -34,7 +33,7 @@ class Ports(unittest.TestCase):
 
     def test_another_process_neither_gets_nor_probes_claimed_ports(self):
         base = free_base_port()
-        other = python("import local_cluster\n"
+        other = python("from integration.lib import local_cluster\n"
                        "local_cluster.port_is_free = None\n"
                        f"print(local_cluster.claim({base}))")
         self.assertEqual(other.stdout, "False\n", other.stderr)
@@ -54,10 +53,9 @@ class Ports(unittest.TestCase):
 
 class Skips(unittest.TestCase):
     def test_each_kind_of_skip_fails_in_ci_with_its_reason(self):
-        for code, at_a_desk in (
-                (CASE.format("self.skipTest('no ' + 'tool')"), SKIPPED),
-                (CASE.format("leave_out('no ' + 'tool')"), 0),
-                ("import skipping; skipping.skip_script('no ' + 'tool')", SKIPPED)):
+        for code, at_a_desk in ((CASE.format("self.skipTest('no ' + 'tool')"), SKIPPED), (
+                CASE.format("leave_out('no ' + 'tool')"),
+                0), ("from integration import lib; lib.skip_script('no ' + 'tool')", SKIPPED)):
             for ci, status in (("", at_a_desk), ("true", 1)):
                 with self.subTest(code=code, ci=ci):
                     run = python(code, ci)
@@ -67,7 +65,7 @@ class Skips(unittest.TestCase):
     def test_cases_pass_and_fail_as_they_are(self):
         self.assertEqual(python(CASE.format("pass"), "true").returncode, 0)
         self.assertEqual(python(CASE.format("self.fail()")).returncode, 1)
-        self.assertEqual(python("import skipping; skipping.run_cases()").returncode, 1)
+        self.assertEqual(python("from integration import lib; lib.run_cases()").returncode, 1)
 
 
 if __name__ == "__main__":

@@ -14,8 +14,9 @@ import time
 import unittest
 from pathlib import Path
 
-from skipping import run_cases
+from .skipping import run_cases
 
+ROOT = Path(__file__).resolve().parents[3]
 TROUPE = os.environ.get("TROUPE_PROGRAM") or str(Path.cwd() / "bin" / "troupe")
 # Programs that only tests have.
 PROGRAMS = Path(os.environ.get("TROUPE_TEST_PROGRAMS") or Path.cwd() / "tests-bin")

@@ -4,8 +4,8 @@ import os
 import subprocess
 from pathlib import Path
 
-from local_cluster import TROUPE, LocalClusterTest
-from own_mounts import continue_with_own_mounts
+from .local_cluster import TROUPE, LocalClusterTest
+from .own_mounts import continue_with_own_mounts
 
 USER = 61_234
 AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]

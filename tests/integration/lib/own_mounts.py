@@ -4,7 +4,7 @@ import os
 import subprocess
 import sys
 
-from skipping import skip_script
+from .skipping import skip_script
 
 MARK = "TEST_HAS_OWN_MOUNTS"
 UNSHARE = ["unshare", "--mount", "--propagation", "private"]

@@ -2,10 +2,6 @@
 
 The import prints how to repeat the run."""
 
-import sys
-from pathlib import Path
-
-sys.path.append(str(Path(__file__).resolve().parents[1]))
-import turn  # noqa: E402
+import turn
 
 SEED = turn.seed()

@@ -4,8 +4,8 @@ import itertools
 import threading
 import time
 
-from local_cluster import wait_until
-from resp_client import Connection, RespError, slot_of
+from .local_cluster import wait_until
+from .resp_client import Connection, RespError, slot_of
 
 WRITERS_PER_SHARD = 3  # One begins at each node of three.
 READS_AT_ONCE = 200

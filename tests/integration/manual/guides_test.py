@@ -9,8 +9,8 @@ import shlex
 import unittest
 from pathlib import Path
 
-from local_cluster import TROUPE, main, troupe
-from page_session import ROOT, check_steps, need_namespaces, steps_of
+from integration.lib import ROOT, TROUPE, main, troupe
+from integration.manual.page_session import check_steps, need_namespaces, steps_of
 
 SUBJECTS = ("services", "redis", "proxy", "sql", "operate")
 # Its commands build apps or packages, or need root. The comment names the test that runs them.

@@ -12,10 +12,8 @@ import unittest
 from dataclasses import dataclass
 from pathlib import Path
 
-from local_cluster import environment
-from skipping import skip_script
+from integration.lib import ROOT, environment, skip_script
 
-ROOT = Path(__file__).resolve().parents[2]
 BLOCK = re.compile(r"^(?:<!-- file (\S+) -->\n)?```(\w*)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.MULTILINE)
 END = "--- end of the command, code"

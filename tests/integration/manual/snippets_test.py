@@ -8,10 +8,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from local_cluster import environment, main
+from integration.lib import ROOT, environment, main
 
-ROOT = Path(__file__).resolve().parents[2]
-SNIPPETS = ROOT / "tests/integration/snippets"
+SNIPPETS = ROOT / "tests/integration/manual/snippets"
 PROTOS = [SNIPPETS / "shop.proto", ROOT / "tests/apps/kit/ticker.proto",
           *(ROOT / f"examples/{x}/{x}.proto" for x in ("hello", "tickets", "visits"))]
 

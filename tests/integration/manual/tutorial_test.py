@@ -2,8 +2,8 @@
 
 import unittest
 
-from local_cluster import main
-from page_session import ROOT, check_steps, need_namespaces, steps_of
+from integration.lib import ROOT, main
+from integration.manual.page_session import check_steps, need_namespaces, steps_of
 
 # Only the last step of `make install`. Its build would replace programs that other tests run.
 MAKE = 'make() { command make --dry-run --no-print-directory "$@" | tail -n 1 | bash -e; }'
@@ -11,7 +11,7 @@ MAKE = 'make() { command make --dry-run --no-print-directory "$@" | tail -n 1 | 
 
 class Tutorial(unittest.TestCase):
     def test_commands(self):
-        steps = steps_of((ROOT / "docs" / "start" / "tutorial.md").read_text(encoding="utf-8"))
+        steps = steps_of((ROOT / "docs/start/tutorial.md").read_text(encoding="utf-8"))
         self.assertGreater(len(steps), 10)
         check_steps(self, steps, MAKE, seconds=1150)
 

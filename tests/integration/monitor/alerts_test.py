@@ -6,7 +6,7 @@ import sys
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import LocalClusterTest, environment, main, troupe, wait_until
 
 
 class Webhook(HTTPServer):

@@ -5,12 +5,11 @@ import re
 import signal
 import socket
 import subprocess
-from pathlib import Path
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
-from page_session import steps_of
+from integration.lib import ROOT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.manual.page_session import steps_of
 
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "reference" / "api.md"
+PAGE = ROOT / "docs/reference/api.md"
 JSON = "-H", "Content-Type: application/json"
 DELIBERATE = "-H", "X-Troupe: test"
 

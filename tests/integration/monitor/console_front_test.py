@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The console shows the load balancer's waiting rooms, limits and cache, and purges the cache.
 The screenshots are in console_test/ of the build."""
 
@@ -7,8 +6,8 @@ import http.client
 import http.server
 import threading
 
-from console_test import PICTURES, By, ConsolePage, Keys, browser
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.monitor.console_test import PICTURES, By, ConsolePage, Keys, browser
 
 TAG = "<img/src=x>&'7"
 RULES = """

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """An operator uses the console in a browser. The screenshots are in console_test/ of the build.
 
 TIMES=full limits how far the page is behind `members`."""
@@ -7,27 +6,22 @@ import json
 import os
 import re
 import subprocess
-import sys
 import time
 import unittest
 import urllib.error
 import urllib.request
 from pathlib import Path
 
-from local_cluster import (CHECKS_TIMES, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
-                           troupe, wait_until)
-from sharded_groups import ShardedGroups
+from selenium import webdriver
+from selenium.common.exceptions import StaleElementReferenceException
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
 
-try:
-    from selenium import webdriver
-    from selenium.common.exceptions import StaleElementReferenceException
-    from selenium.webdriver.chrome.service import Service
-    from selenium.webdriver.common.by import By
-    from selenium.webdriver.common.keys import Keys
-except ImportError:  # Debian's interpreter has Debian's python3-selenium.
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-selenium is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
+                             wait_until)
+from integration.lib.local_cluster import CHECKS_TIMES
+from integration.sql.sharded_groups import ShardedGroups
 
 SERVICE = "test.Counter"
 NEAR = '[[rule]]\nname = "near"\nservice = "test.Counter"\ncondition = "=> node=n1"\n'

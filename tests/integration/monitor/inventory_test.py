@@ -12,7 +12,7 @@ import threading
 import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 
 SECRETS = ("pass-of-url", "path-of-url", "value-of-header", "value-of-app", "value-of-user")
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The seconds of the live charts are exact sums of all nodes, also of one that has died."""
 
 import json
@@ -7,8 +6,7 @@ import signal
 import time
 import urllib.request
 
-from local_cluster import LocalClusterTest, main, troupe, wait_until
-from resp_client import Connection
+from integration.lib import Connection, LocalClusterTest, main, troupe, wait_until
 
 
 class Live(LocalClusterTest):

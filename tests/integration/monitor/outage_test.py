@@ -10,9 +10,8 @@ import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from local_cluster import main, wait_until
-from resp_client import Connection
-from watched_nodes import EARLIER, WatchedNodesTest
+from integration.lib import Connection, main, wait_until
+from integration.monitor.watched_nodes import EARLIER, WatchedNodesTest
 
 OUTAGE = 'troupe_alerts{condition="shard_without_master",severity="critical"}'
 NO_ROOM = "--limits.disk_reserve", "1024GiB"

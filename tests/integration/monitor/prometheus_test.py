@@ -14,11 +14,11 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
-from local_cluster import (CHECKS_TIMES, PROGRAMS, TIMEOUT, LocalClusterTest, environment, main,
-                           troupe, wait_until)
-from skipping import skip_script
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, main,
+                             skip_script, troupe, wait_until)
+from integration.lib.local_cluster import CHECKS_TIMES
 
-DEPLOY = Path(__file__).resolve().parents[2] / "deploy" / "monitoring"
+DEPLOY = ROOT / "deploy/monitoring"
 # Names of releases, which dashboards of users may have.
 FORMER_NAMES = {"troupe_monitor_dropped_minutes_total"}
 ALERTMANAGER = "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"

@@ -5,8 +5,7 @@ import os
 import urllib.error
 import urllib.request
 
-from bare_nodes import BareNodes
-from local_cluster import TROUPE, LocalClusterTest, troupe, wait_until
+from integration.lib import TROUPE, BareNodes, LocalClusterTest, troupe, wait_until
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 

@@ -14,11 +14,10 @@ import subprocess
 import time
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
-from own_mounts import continue_with_own_mounts
-from resp_client import Connection, RespError
-from seeds import SEED
+from integration.lib import (TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError, environment,
+                             main, troupe, wait_until)
+from integration.lib.own_mounts import continue_with_own_mounts
+from integration.lib.seeds import SEED
 
 FULL = os.environ.get("BUDGETS") == "full"
 IDLE_COUNT = 5000 if FULL else 1100

@@ -4,7 +4,7 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, environment, free_base_port, main, troupe
+from integration.lib import LocalClusterTest, environment, free_base_port, main, troupe
 
 SETTLING = 10  # Seconds after which a new cluster has nothing left to do.
 SECONDS = 10  # The period of the slowest work of an idle node.

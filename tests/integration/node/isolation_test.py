@@ -15,11 +15,10 @@ import subprocess
 import time
 from pathlib import Path
 
-import zookeeper_client as zk
-from local_cluster import TIMEOUT, main, troupe, wait_until
-from node_packages import node_environment
-from open_nodes import OpenNodesTest, fetch
-from resp_client import Connection, RespError, request_of
+from integration.lib import (TIMEOUT, Connection, RespError, main, node_environment, request_of,
+                             troupe, wait_until)
+from integration.node.open_nodes import OpenNodesTest, fetch
+from integration.zookeeper import client as zk
 
 IS_TIMED = os.environ.get("STALLS") == "full"
 SHARE = int(os.environ.get("SHARE", 1))
@@ -224,7 +223,7 @@ class Isolation(OpenNodesTest):
         self.assertEqual(self.redis(2, 4).command("EVAL", count, 0, 10_000), 0)
 
     def test_bullmq_drains_a_queue(self):
-        with_packages = node_environment("redis_libraries")
+        with_packages = node_environment("redis/redis_libraries")
         if with_packages is None:
             self.skipTest("BullMQ is not there")
         with self.watched("BullMQ adds and drains 20000 jobs"):

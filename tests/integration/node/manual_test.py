@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`manual` and `completion`, with the real man, bash and zsh."""
 
 import os
@@ -12,7 +11,7 @@ import time
 import unittest
 from pathlib import Path
 
-from local_cluster import PROGRAMS, TIMEOUT, TROUPE, environment, main
+from integration.lib import PROGRAMS, TIMEOUT, TROUPE, environment, main
 
 COUNTER = PROGRAMS / "counter_app"  # It calls itself counter, and has the command load.
 

@@ -8,9 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
-from skipping import leave_out
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, leave_out, main,
+                             troupe, wait_until)
 
 
 class Conventions(LocalClusterTest):

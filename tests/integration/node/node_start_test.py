@@ -6,12 +6,11 @@ import socket
 import subprocess
 import sys
 import time
-from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, wait_until
-from resp_client import Connection, RespError
+from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError,
+                             environment, main, wait_until)
 
-RELEASED = Path(__file__).resolve().parents[1] / "data" / "0c2b9207" / "troupe.toml.example"
+RELEASED = ROOT / "tests/data/0c2b9207/troupe.toml.example"
 
 FIRST_STEPS_MS = 600  # A start takes less on an idle machine.
 STARTS = 24

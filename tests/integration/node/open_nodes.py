@@ -5,9 +5,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from bare_nodes import BareNodes
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, wait_until
-from resp_client import Connection
+from integration.lib import TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, wait_until
 
 
 def fetch(address, path, body=None, fields=()):

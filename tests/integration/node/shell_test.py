@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`shell`: commands against real nodes, from scripts and at a terminal."""
 
 import json
@@ -10,8 +9,8 @@ import socket
 import subprocess
 import time
 
-from local_cluster import (PROGRAMS, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
+                             wait_until)
 
 
 class Terminal:

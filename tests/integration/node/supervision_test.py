@@ -10,9 +10,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-import zookeeper_client as zk
-from local_cluster import PROGRAMS, TIMEOUT, main, wait_until
-from open_nodes import OpenNodesTest, fetch
+from integration.lib import PROGRAMS, TIMEOUT, main, wait_until
+from integration.node.open_nodes import OpenNodesTest, fetch
+from integration.zookeeper import client as zk
 
 SWITCHBOARD = PROGRAMS / "switchboard_app"
 CORE = {"injector", "links", "founding", "membership", "registry", "clocks", "shards", "data",

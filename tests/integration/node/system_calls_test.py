@@ -5,9 +5,8 @@ import shutil
 import signal
 import subprocess
 
-from durable_write_test import may_trace
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main
-from resp_client import Connection
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, main
+from integration.storage.durable_write_test import may_trace
 
 REQUESTS = 300
 TRACES_MAX = 5

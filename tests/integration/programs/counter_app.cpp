@@ -7,8 +7,8 @@
 #include "apps/entry/entry.hpp"
 #include "router/calls/authorizer.pb.h"
 #include "router/calls/service_wire.hpp"
-#include "tests/integration/counter.pb.h"
-#include "tests/integration/counter_load.hpp"
+#include "tests/integration/programs/counter.pb.h"
+#include "tests/integration/programs/counter_load.hpp"
 
 #include <chrono>
 #include <condition_variable>

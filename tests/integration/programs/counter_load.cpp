@@ -1,4 +1,4 @@
-#include "tests/integration/counter_load.hpp"
+#include "tests/integration/programs/counter_load.hpp"
 
 #include "apps/base/connection.hpp"
 #include "router/calls/admin.pb.h"

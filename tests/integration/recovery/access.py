@@ -5,7 +5,8 @@ import time
 from pathlib import Path
 
 import jwt
-from resp_client import RespError
+
+from integration.lib import RespError
 
 from .probe import Needs, Probe, Restore, expect
 from .world import DAY, HOST, LINK, Refused, World

@@ -4,8 +4,8 @@ import contextlib
 import hashlib
 from collections.abc import Iterator
 
-import zookeeper_client as zk
-from resp_client import RespError
+from integration.lib import RespError
+from integration.zookeeper import client as zk
 
 from .probe import Needs, Probe, Restore, expect
 from .world import DAY, ZOOKEEPER, Refused

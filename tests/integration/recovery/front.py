@@ -7,7 +7,7 @@ import os
 import ssl
 import uuid
 
-from local_cluster import TIMEOUT
+from integration.lib import TIMEOUT
 
 from .probe import NO_ANSWER, Needs, Probe, Restore, Wrong, expect, patiently
 from .web_server import serve

@@ -6,8 +6,7 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
-from local_cluster import TIMEOUT
-from resp_client import RespError
+from integration.lib import TIMEOUT, RespError
 
 from .world import Refused, World
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """All parts against all events, in one cluster.
 
 After each event, each probe of recovery/ asks its parts on each node, and then writes its next
@@ -20,16 +19,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import TypeVar
 
-if sys.executable != "/usr/bin/python3":
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
-
-from fake_time import FAKETIME
-from local_cluster import TIMEOUT, TROUPE, main
-from own_mounts import continue_on_own_machine
-from recovery import access, data, front, operation, services, sql
-from recovery.probe import NO_ANSWER, Needs, Probe, Restore, Wrong, expect, patiently
-from recovery.world import NODES, ROOT, Refused, World
-from resp_client import RespError
+from integration.lib import ROOT, TIMEOUT, TROUPE, RespError, main
+from integration.lib.fake_time import FAKETIME
+from integration.lib.own_mounts import continue_on_own_machine
+from integration.recovery import access, data, front, operation, services, sql
+from integration.recovery.probe import NO_ANSWER, Needs, Probe, Restore, Wrong, expect, patiently
+from integration.recovery.world import NODES, Refused, World
 
 PROBES = [x for group in (access, data, front, operation, services, sql) for x in group.PROBES]
 ENTRIES_OF_RESTORES = {"restore", "drill_entry_key", "acme_drill_entry_key"}

@@ -5,9 +5,11 @@ import shutil
 import sys
 from pathlib import Path
 
+from integration.lib import ROOT
+
 from .probe import Needs, Probe, Wrong, expect, patiently
 from .web_server import serve
-from .world import HOST, ROOT, Refused, World
+from .world import HOST, Refused, World
 
 sys.path.append(str(ROOT / "tools"))
 from sdk_packages import PROTOS  # noqa: E402

@@ -3,8 +3,9 @@
 from typing import Any
 
 import pymysql
-from sharded_groups import ADMIN, PASSWORDS
-from supervised_servers import SupervisedServers
+
+from integration.sql.sharded_groups import ADMIN, PASSWORDS
+from integration.sql.supervised_servers import SupervisedServers
 
 from .probe import Probe, Restore, Wrong, expect, patiently
 from .world import ANSWER_SECONDS, HOST, SQL, Refused, World

@@ -14,11 +14,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from fake_time import FAKETIME, WITHOUT_DEADLOCK
-from local_cluster import TIMEOUT, environment
-from resp_client import Connection
+from integration.lib import TIMEOUT, Connection, environment
+from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
 
-ROOT = Path(__file__).resolve().parents[3]
 HOST = "127.0.0.1"
 NODES = 1, 2, 3
 LINK, RESP, API, FRONT, FRONT_TLS, SQL, ZOOKEEPER = range(7400, 8100, 100)  # Plus the node.

@@ -3,8 +3,7 @@
 import json
 from typing import Any
 
-from local_cluster import TIMEOUT, LocalClusterTest, troupe, wait_until
-from resp_client import Connection
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, troupe, wait_until
 
 
 class RedisClusterTest(LocalClusterTest):

@@ -5,8 +5,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main
-from resp_client import Connection
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, main
 
 CLIENTS = 12  # With three nodes, two on each data loop of each node.
 PAIRS = 8  # Of keys; one for each client.

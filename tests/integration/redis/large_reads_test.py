@@ -8,8 +8,7 @@ import time
 import urllib.request
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, main, troupe
-from resp_client import Connection
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, main, troupe
 
 VALUE_BYTES = 6 << 20
 READS = 200

@@ -8,9 +8,8 @@ import os
 import random
 import time
 
-from backed_up import BackedUpTest, send_all
-from local_cluster import TIMEOUT, main
-from resp_client import Connection
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.lib import TIMEOUT, Connection, main
 
 IS_FULL = os.environ.get("CACHE") == "full"
 BUDGET = 100_000_000 if IS_FULL else 2_000_000

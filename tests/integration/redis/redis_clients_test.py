@@ -1,24 +1,13 @@
 """Redis's own tools and two cluster clients work against any node, under each redirect."""
 
-import functools
 import json
 import subprocess
 import sys
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe
-from node_packages import node_environment
+from integration.lib import TIMEOUT, LocalClusterTest, environment, main, node_environment, troupe
 
 HERE = Path(__file__).parent
-
-
-@functools.cache
-def python_with_redis():
-    """Debian's interpreter has Debian's python3-redis; ours may be another one."""
-    for python in (sys.executable, "/usr/bin/python3"):
-        if run(python, "-c", "import redis.cluster").returncode == 0:
-            return python
-    sys.exit("python3-redis is not there; run tools/setup.sh")
 
 
 def run(*command, **options):
@@ -67,9 +56,9 @@ class RedisClients(LocalClusterTest):
                     self.assertEqual(self.cli(port, "get", f"cli:{i}", follow=True), str(port))
                 self.benchmark(port, "set,get,incr", "--cluster", "-r", 1000)
                 self.benchmark(port, "set,get", "--cluster", "-P", 16)
-                self.succeeds(run(python_with_redis(), HERE / "redis_py_client.py", port,
+                self.succeeds(run(sys.executable, HERE / "redis_py_client.py", port,
                                   self.master_count()))
-                if with_ioredis := node_environment("ioredis"):
+                if with_ioredis := node_environment("redis/ioredis"):
                     self.succeeds(run("node", HERE / "ioredis" / "cluster_client.js",
                                       "127.0.0.1", port, env=with_ioredis))
 

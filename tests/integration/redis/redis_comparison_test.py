@@ -2,7 +2,7 @@
 
 This runs 20,000 commands. For the long form, or to repeat a run:
 
-    cd build && COMMANDS=1000000 SEED=8841 python3 ../tests/integration/redis_comparison_test.py
+    cd build && COMMANDS=1000000 SEED=8841 ../tests/integration/run redis_comparison_test
 
 GROUPS=lists,sets selects groups of redis_comparison/groups.py; bash needs `env GROUPS=...`, because
 it has a variable of that name. KEEP_GOING=1 prints the first difference of each command.
@@ -14,22 +14,21 @@ import random
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                           troupe, wait_until)
-from redis_comparison.differences import DIFFERENCES
-from redis_comparison.forms import name_of
-from redis_comparison.groups import GROUPS
-from redis_comparison.rounds import Rounds
-from redis_comparison.scenes import FURTHER_COMMANDS, compare_descriptions
-from redis_comparison.servers import Record, Servers
-from redis_comparison.state import compare_state
-from redis_comparison.uncompared import UNCOMPARED
-from redis_comparison.waiters import WaitingScene
-from redis_comparison.wire import Connection, leaves
-from redis_comparison.workload import Workload
-from seeds import SEED
+from integration.lib import (ROOT, TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+                             troupe, wait_until)
+from integration.lib.seeds import SEED
+from integration.redis.comparison.differences import DIFFERENCES
+from integration.redis.comparison.forms import name_of
+from integration.redis.comparison.groups import GROUPS
+from integration.redis.comparison.rounds import Rounds
+from integration.redis.comparison.scenes import FURTHER_COMMANDS, compare_descriptions
+from integration.redis.comparison.servers import Record, Servers
+from integration.redis.comparison.state import compare_state
+from integration.redis.comparison.uncompared import UNCOMPARED
+from integration.redis.comparison.waiters import WaitingScene
+from integration.redis.comparison.wire import Connection, leaves
+from integration.redis.comparison.workload import Workload
 
 COMMANDS = int(os.environ.get("COMMANDS", "20000"))
 SELECTED = os.environ.get("GROUPS", ",".join(GROUPS)).split(",")
@@ -37,7 +36,7 @@ RECIPE = f"SEED={SEED} COMMANDS={COMMANDS} GROUPS={','.join(SELECTED)}"
 KEEP_GOING = os.environ.get("KEEP_GOING") == "1"
 FEW_ROWS_IN_MEMORY = environment(TROUPE_STORAGE_ROW_TABLE_BYTES="0 B",
                                  TROUPE_STORAGE_FLUSH_AFTER="100 ms")
-MANUAL = Path(__file__).parents[2] / "docs" / "reference" / "redis-differences.md"
+MANUAL = ROOT / "docs/reference/redis-differences.md"
 
 
 def drawn_commands():

@@ -4,17 +4,16 @@ import re
 import sys
 import time
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
-import redis_comparison_test
-from local_cluster import LocalClusterTest, main, wait_until
-from redis_comparison.wire import Connection, encode, leaves, pairs
+from integration.lib import ROOT, LocalClusterTest, main, wait_until
+from integration.redis import redis_comparison_test
+from integration.redis.comparison.wire import Connection, encode, leaves, pairs
 
 Reply = tuple[str, Any]
 Connect = Callable[[int], Connection]  # Takes the index of a node.
 
-COMMAND_LIST = Path(__file__).parents[2] / "tools" / "redis-7.0-commands.txt"
+COMMAND_LIST = ROOT / "tools/redis-7.0-commands.txt"
 TALKS = (
     "ACL WHOAMI, ACL WHOAMI x, LASTSAVE x, MEMORY STATS x, CLIENT REPLY x",
     "SET a 1, CLIENT REPLY OFF, INCR a, GET a, NOSUCH, CLIENT REPLY SKIP, PING, INFO, "

@@ -6,20 +6,13 @@ import os
 import signal
 import subprocess
 import sys
-from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
-from node_packages import node_environment
-from resp_client import Connection, slot_of
+import redis
 
-try:
-    import redis
-except ImportError:
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-redis is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.lib import (ROOT, TIMEOUT, Connection, LocalClusterTest, environment, main,
+                             node_environment, slot_of, troupe, wait_until)
 
-HERE = Path(__file__).parent
+RESP3_CLIENT = ROOT / "tests/integration/sessions/session_clients/resp3_client.js"
 logging.getLogger("redis.cluster").disabled = True  # It prints each redirection.
 
 
@@ -92,9 +85,9 @@ class RedisConnection(LocalClusterTest):
         self.assertEqual(self.client(2).mget(list(many)), list(many.values()))
 
     def check_node_redis(self):
-        if with_packages := node_environment("session_clients"):
+        if with_packages := node_environment("sessions/session_clients"):
             self.succeeds(subprocess.run(
-                ["node", HERE / "session_clients" / "resp3_client.js", self.nodes()[0]["resp"]],
+                ["node", RESP3_CLIENT, self.nodes()[0]["resp"]],
                 env=with_packages, capture_output=True, text=True, timeout=TIMEOUT, check=False))
 
     def check_waiting_clients(self):

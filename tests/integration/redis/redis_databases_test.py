@@ -1,8 +1,7 @@
 """Numbered databases and sets of them: on all nodes, after failures, moves and restores."""
 
-from backed_up import BackedUpTest, send_all
-from local_cluster import TIMEOUT, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.lib import TIMEOUT, Connection, RespError, environment, main, troupe, wait_until
 
 MANY = range(400)
 VALUES = [

@@ -12,9 +12,9 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from backed_up import BackedUpTest
-from local_cluster import TIMEOUT, TROUPE, environment, main, troupe, wait_until
-from redis_import_test import FILL, SAMPLES, RedisMoveTest
+from integration.backups.backed_up import BackedUpTest
+from integration.lib import TIMEOUT, TROUPE, environment, main, troupe, wait_until
+from integration.redis.redis_import_test import FILL, SAMPLES, RedisMoveTest
 
 STRICT = "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes"
 LATER = 4_102_444_800_123

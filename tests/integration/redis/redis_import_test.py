@@ -10,13 +10,11 @@ import signal
 import subprocess
 import threading
 import time
-from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
-                           troupe, wait_until)
-from resp_client import Connection, RespError
+from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError,
+                             environment, free_base_port, main, troupe, wait_until)
 
-SAMPLES = Path(__file__).resolve().parents[1] / "data/rdb"
+SAMPLES = ROOT / "tests/data/rdb"
 FILL = """for i = 1, ARGV[1] do
   redis.call('rpush', 'list', i) redis.call('sadd', 'set', 'm' .. i)
   redis.call('hset', 'hash', 'f' .. i, i) redis.call('zadd', 'zset', i / 7, 'm' .. i)

@@ -14,15 +14,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, main, wait_until
-from node_packages import node_environment
+import redis
 
-try:
-    import redis
-except ImportError:
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-redis is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.lib import TIMEOUT, LocalClusterTest, main, node_environment, wait_until
 
 HERE = Path(__file__).parent / "redis_libraries"
 AGAINST_REDIS = os.environ.get("AGAINST") == "redis"
@@ -55,7 +49,7 @@ class RedisLibraries(LocalClusterTest):
         for use in [*uses, *on_single_keys]:
             with self.subTest(use.__name__):
                 use()
-        with_packages = node_environment("redis_libraries")
+        with_packages = node_environment("redis/redis_libraries")
         for use in NODE_USES if with_packages else ():
             with self.subTest(use):
                 self.is_done("node", HERE / "uses.js", use, *self.urls(), env=with_packages)

@@ -6,9 +6,9 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import TIMEOUT, environment, main, wait_until
-from redis_cluster import RedisClusterTest
-from resp_client import Connection, RespError, request_of
+from integration.lib import (TIMEOUT, Connection, RespError, environment, main, request_of,
+                             wait_until)
+from integration.redis.cluster import RedisClusterTest
 
 POPS = 500
 KILLS = 10

@@ -1,7 +1,6 @@
 """Channels, notifications, blocking commands and single flight on three nodes, with redis-py."""
 
 import json
-import os
 import shutil
 import signal
 import socket
@@ -12,15 +11,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.request import urlopen
 
-from local_cluster import (PORTS_OF_A_BASE, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+import redis
 
-try:
-    import redis
-except ImportError:
-    if sys.executable == "/usr/bin/python3":
-        sys.exit("python3-redis is not there; run tools/setup.sh")
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
+from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib.local_cluster import PORTS_OF_A_BASE
 
 # No poll hides a lost wake-up, and a busy machine makes no node look silent.
 PATIENT = {"TROUPE_PUBSUB_POLL_INTERVAL": "1h", "TROUPE_PUBSUB_CONFIRM_DEADLINE": "1min",

@@ -11,10 +11,9 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import TIMEOUT, main, wait_until
-from node_packages import node_environment
-from redis_cluster import RedisClusterTest
-from resp_client import Connection, RespError, slot_of
+from integration.lib import (TIMEOUT, Connection, RespError, main, node_environment, slot_of,
+                             wait_until)
+from integration.redis.cluster import RedisClusterTest
 
 HERE = Path(__file__).parent / "redis_libraries"
 JOBS = int(os.environ.get("QUEUE_JOBS", 1000))
@@ -125,7 +124,7 @@ class ScriptsInFailovers(RedisClusterTest):
         sale.lives[node] += 1
 
     def test_bullmq_loses_no_job(self):
-        with_packages = node_environment("redis_libraries")
+        with_packages = node_environment("redis/redis_libraries")
         if with_packages is None:
             self.skipTest("BullMQ is not there")
         slot = self.shell("redis limit --database 1")["slot"]

@@ -11,9 +11,10 @@ import time
 from pathlib import Path
 from typing import Any
 
-from local_cluster import CHECKS_TIMES, LocalClusterTest, environment, main, troupe, wait_until
-from node_packages import node_environment
-from redis_comparison.wire import Connection, elements, leaves, pairs
+from integration.lib import (LocalClusterTest, environment, main, node_environment, troupe,
+                             wait_until)
+from integration.lib.local_cluster import CHECKS_TIMES
+from integration.redis.comparison.wire import Connection, elements, leaves, pairs
 
 HERE = Path(__file__).resolve().parent / "redis_libraries"
 STANDALONE_OFFSET = 55
@@ -138,7 +139,7 @@ class RedisSentinel(LocalClusterTest):
         wait_until(lambda: leaves(listener.ask("PING"))[0] == b"pong", "the listener is connected")
 
     def start_bullmq(self) -> Path:
-        packages = node_environment("redis_libraries")
+        packages = node_environment("redis/redis_libraries")
         if not packages:
             self.skipTest("BullMQ is not there")
         return self.start("BullMQ", "node", HERE / "sentinel_jobs.js", *self.addresses,

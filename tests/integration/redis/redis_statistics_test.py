@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """INFO, the exporter for Prometheus, metrics, shell and console report on databases."""
 
 import json
@@ -7,9 +6,8 @@ import shutil
 import subprocess
 import urllib.request
 
-from console_test import PICTURES, By, ConsolePage, browser
-from local_cluster import LocalClusterTest, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.lib import Connection, LocalClusterTest, RespError, main, troupe, wait_until
+from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
 EXPORTER = "prometheus-redis-exporter"
 

@@ -9,7 +9,7 @@ import re
 import socket
 import subprocess
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 PHP_TRANSACTION = """

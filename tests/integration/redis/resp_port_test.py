@@ -7,8 +7,8 @@ import random
 import socket
 import sys
 
-from local_cluster import (SANITIZED, TIMEOUT, LocalClusterTest, environment, is_gone, main, troupe,
-                           wait_until)
+from integration.lib import (SANITIZED, TIMEOUT, LocalClusterTest, environment, is_gone, main,
+                             troupe, wait_until)
 
 CLIENTS_MAX = 40
 

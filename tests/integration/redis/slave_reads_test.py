@@ -8,9 +8,8 @@ import time
 import urllib.request
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
-from node_packages import node_environment
-from resp_client import Connection, RespError, slot_of
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, environment, main,
+                             node_environment, slot_of, troupe, wait_until)
 
 HERE = Path(__file__).parent
 KEYS = [f"key{i}" for i in range(40)]
@@ -102,7 +101,7 @@ class SlaveReadsTest(LocalClusterTest):
                                  capture_output=True, timeout=TIMEOUT)
             return got.stdout.split().count("n3-4") == len(KEYS)
         wait_until(lambda: all(map(has_last_writes, ports)), "the last writes on all ports")
-        if with_ioredis := node_environment("ioredis"):
+        if with_ioredis := node_environment("redis/ioredis"):
             port = self.nodes()[0]["resp"].rsplit(":", 1)[1]
             ran = subprocess.run(["node", HERE / "ioredis" / "slave_reads.js", "127.0.0.1", port],
                                  capture_output=True, text=True, timeout=TIMEOUT, check=False,

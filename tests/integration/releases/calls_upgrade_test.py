@@ -11,8 +11,8 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from bare_nodes import BareNodes, run
-from local_cluster import PROGRAMS, TIMEOUT, main
+from integration.lib import PROGRAMS, TIMEOUT, BareNodes, main
+from integration.lib.bare_nodes import run
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_BENCH", ""))
 CURRENT = os.path.realpath(PROGRAMS / "service_bench")

@@ -7,12 +7,12 @@ import tarfile
 import time
 from pathlib import Path
 
-from bare_nodes import BareNodes, run
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, troupe, wait_until
-from resp_client import Connection
-from seeds import SEED
+from integration.lib import (ROOT, TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, troupe,
+                             wait_until)
+from integration.lib.bare_nodes import run
+from integration.lib.seeds import SEED
 
-SAMPLES = Path(__file__).resolve().parent.parent / "data"
+SAMPLES = ROOT / "tests/data"
 MALL = Path(TROUPE).with_name("mall")
 
 

@@ -6,10 +6,9 @@ import sys
 import time
 from unittest import mock
 
-from data_samples import MALL, SAMPLES, SampleTest
-from fake_time import FAKETIME, WITHOUT_DEADLOCK
-from local_cluster import PROGRAMS, TROUPE, environment, main, troupe, wait_until
-from resp_client import Connection
+from integration.lib import PROGRAMS, TROUPE, Connection, environment, main, troupe, wait_until
+from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
+from integration.releases.data_samples import MALL, SAMPLES, SampleTest
 
 
 class EarlierDataTest(SampleTest):

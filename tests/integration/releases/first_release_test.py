@@ -6,12 +6,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from app_builds import cached_below
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, is_gone, main, troupe,
-                           wait_until)
-from resp_client import Connection
+from integration.apps.app_builds import cached_below
+from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, environment,
+                             is_gone, main, troupe, wait_until)
 
-RELEASED = Path(__file__).resolve().parents[1] / "data" / "7d9aa6a"
+RELEASED = ROOT / "tests/data/7d9aa6a"
 MALL = Path(TROUPE).with_name("mall")
 
 

@@ -12,9 +12,9 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from backed_up import BackedUpTest
-from bare_nodes import run
-from local_cluster import PROGRAMS, TIMEOUT, main, wait_until
+from integration.backups.backed_up import BackedUpTest
+from integration.lib import PROGRAMS, TIMEOUT, main, wait_until
+from integration.lib.bare_nodes import run
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TILL", ""))
 CURRENT = os.path.realpath(PROGRAMS / "till_app")

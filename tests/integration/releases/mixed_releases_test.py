@@ -8,10 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from bare_nodes import BareNodes, run
-from data_samples import MALL, SAMPLES, SampleTest
-from local_cluster import main, wait_until
-from resp_client import Connection
+from integration.lib import BareNodes, Connection, main, wait_until
+from integration.lib.bare_nodes import run
+from integration.releases.data_samples import MALL, SAMPLES, SampleTest
 
 FIRST = Path(os.environ.get("FIRST_MALL", "")).resolve()
 REMEDY = "stop all its nodes"

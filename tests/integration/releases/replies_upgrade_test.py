@@ -13,8 +13,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from bare_nodes import BareNodes
-from local_cluster import PROGRAMS, TIMEOUT, main, wait_until
+from integration.lib import PROGRAMS, TIMEOUT, BareNodes, main, wait_until
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_BENCH", ""))
 CURRENT = os.path.realpath(PROGRAMS / "service_bench")

@@ -10,8 +10,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
+from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
 
 EARLIER = os.environ.get("EARLIER_MALL", "")
 CURRENT = Path(TROUPE).with_name("mall")

@@ -9,16 +9,14 @@ import re
 import subprocess
 import sys
 import time
-from pathlib import Path
 
-from local_cluster import (TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                           wait_until)
-from resp_client import Connection
-from sharded_load import Load, Writer, tag_in
+from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, environment, main,
+                             troupe, wait_until)
+from integration.lib.sharded_load import Load, Writer, tag_in
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TROUPE", ""))
 CURRENT = os.path.realpath(TROUPE)
-SHARD_CONFIG = Path(__file__).resolve().parents[2] / "storage" / "model" / "shard_config.hpp"
+SHARD_CONFIG = ROOT / "storage/model/shard_config.hpp"
 NEWEST_LEVEL = int(re.findall(r"newest_format = \S+\{(\d+)\}", SHARD_CONFIG.read_text("utf-8"))[0])
 NO_WAIT = environment(TROUPE_STORAGE_FORMAT_AFTER="0 s")
 YEAR_2100_MS = 4_102_444_800_000

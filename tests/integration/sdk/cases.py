@@ -8,8 +8,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import TIMEOUT, environment, troupe, wait_until
-from sdk_scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, STEPS
+from integration.lib import TIMEOUT, environment, troupe, wait_until
+from integration.sdk.scenario import AFTER_THE_PAUSE, PAUSE_SECONDS, STEPS
 
 # Prints its port. It loses a call, then does not know the service, and then replies.
 RESTARTING_NODE = """import concurrent.futures, grpc

@@ -9,11 +9,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, LocalClusterTest, environment, troupe, wait_until
-from node_packages import HERE, find, lack
-from sdk_scenario import PROTO
+from integration.lib import ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, troupe, wait_until
+from integration.lib.node_packages import find, lack
+from integration.sdk.scenario import PROTO
 
-ROOT = HERE.parents[1]
+HERE = Path(__file__).parent
 ENVIRONMENT = environment(PATH=f"{Path(TROUPE).absolute().parent}:{os.environ['PATH']}")
 SERVICES = {"books": ("Book", "Log", "Desk"), "tickets": ("Seat", "Wallet", "Hall"),
             "mall": ("Inventory",)}

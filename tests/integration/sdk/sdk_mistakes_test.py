@@ -1,12 +1,11 @@
-#!/usr/bin/env python3
 """With each SDK, the type checker or the command finds an author's mistakes."""
 
 import re
 import shutil
 
-from local_cluster import LocalClusterTest, main
-from sdk_projects import Python, TypeScript
-from sdk_scenario import PROTO
+from integration.lib import LocalClusterTest, main
+from integration.sdk.projects import Python, TypeScript
+from integration.sdk.scenario import PROTO
 
 
 class Cases:

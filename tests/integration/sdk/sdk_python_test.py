@@ -1,12 +1,11 @@
-#!/usr/bin/env python3
 """The SDK for Python works from its wheel."""
 
 import shutil
 from pathlib import Path
 
-from local_cluster import TROUPE, main, wait_until
-from sdk_cases import Cases
-from sdk_projects import ROOT, Python, SdkTest
+from integration.lib import ROOT, TROUPE, main, wait_until
+from integration.sdk.cases import Cases
+from integration.sdk.projects import Python, SdkTest
 
 INVENTORY = """from mall_pb2 import *
 from mall_troupe import InventoryBase

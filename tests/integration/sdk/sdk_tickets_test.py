@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The ticket shop keeps exact books while a worker and a node are killed.
 
 Workers and clients of both SDKs run side by side, so each reads what the other has stored."""
@@ -9,8 +8,8 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import main, wait_until
-from sdk_projects import Python, SdkTest, TypeScript
+from integration.lib import main, wait_until
+from integration.sdk.projects import Python, SdkTest, TypeScript
 
 PRICE = 40
 BUYERS = [f"buyer {x}" for x in range(6)]

@@ -1,9 +1,9 @@
-#!/usr/bin/env python3
 """The SDK for TypeScript works from its tarball."""
 
-from local_cluster import main, port_is_free, wait_until
-from sdk_cases import Cases
-from sdk_projects import SdkTest, TypeScript
+from integration.lib import main, wait_until
+from integration.lib.local_cluster import port_is_free
+from integration.sdk.cases import Cases
+from integration.sdk.projects import SdkTest, TypeScript
 
 
 class TypeScriptTest(Cases, SdkTest):

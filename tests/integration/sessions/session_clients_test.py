@@ -8,11 +8,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, LocalClusterTest, free_base_port, main, troupe,
-                           wait_until)
-from node_packages import node_environment
-from resp_client import Connection
-from tomcat_server import Browser
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, free_base_port, main,
+                             node_environment, troupe, wait_until)
+from integration.sessions.tomcat_server import Browser
 
 HERE = Path(__file__).parent / "session_clients"
 PHP = """
@@ -95,7 +93,7 @@ class SessionClients(LocalClusterTest):
 
     def start_node_js(self):
         """Returns its port; none if the packages cannot be installed."""
-        with_packages = node_environment("session_clients")
+        with_packages = node_environment("sessions/session_clients")
         if with_packages is None:
             return None
         port = free_base_port()

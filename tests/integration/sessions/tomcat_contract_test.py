@@ -14,12 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from urllib.parse import quote
 
-from local_cluster import TIMEOUT, environment, free_base_port, main, troupe, wait_until
-from resp_client import Connection
-from skipping import leave_out
-from tomcat_server import HERE, HOME, JAR, JAR9, LIBRARIES9, Browser, TomcatTest, manager
+from integration.lib import (ROOT, TIMEOUT, Connection, environment, free_base_port, leave_out,
+                             main, troupe, wait_until)
+from integration.sessions.tomcat_server import (HERE, HOME, JAR, JAR9, LIBRARIES9, Browser,
+                                                TomcatTest, manager)
 
-RELEASED_JAR = HERE.parent / "data" / "0c2b9207" / "troupe-sessions.jar"
+RELEASED_JAR = ROOT / "tests/data/0c2b9207/troupe-sessions.jar"
 WEB_XML = """<web-app xmlns="http://xmlns.jcp.org/xml/ns/javaee" version="4.0"
   metadata-complete="true">
   <listener><listener-class>ContractApp$Ends</listener-class></listener>

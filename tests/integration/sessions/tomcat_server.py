@@ -6,8 +6,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, wait_until
-from skipping import skip_script
+from integration.lib import TIMEOUT, LocalClusterTest, skip_script, wait_until
 
 HERE = Path(__file__).parent
 JAR = os.environ.get("TROUPE_TOMCAT_JAR") or Path.cwd() / "troupe-sessions.jar"

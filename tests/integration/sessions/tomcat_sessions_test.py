@@ -5,8 +5,8 @@ import os
 import signal
 import threading
 
-from local_cluster import environment, free_base_port, main, wait_until
-from tomcat_server import Browser, TomcatTest
+from integration.lib import environment, free_base_port, main, wait_until
+from integration.sessions.tomcat_server import Browser, TomcatTest
 
 SHARED = ("server", "replicated", "sticky")
 MODES = (*SHARED, "cookie")

@@ -1,7 +1,7 @@
 """A Django site with the admin pages: migrates, logs in many times, and prints how many of the
 logins were still valid at the next page.
 
-sql_django_site.py PORT LOGINS
+django_site.py PORT LOGINS
 """
 
 import sys

@@ -8,8 +8,8 @@ import tempfile
 import time
 from pathlib import Path
 
-import sql_server_kind as kind
-from sql_server_kind import either
+from integration.sql import server_kind as kind
+from integration.sql.server_kind import either
 
 OPTIONS = [
     "--no-defaults", "--skip-name-resolve", "--bind-address=127.0.0.1", f"--user={kind.USER}",

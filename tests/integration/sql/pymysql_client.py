@@ -11,7 +11,7 @@ import time
 import pymysql
 from pymysql.constants import CLIENT
 
-from sql_server_kind import IS_MYSQL, either
+from integration.sql.server_kind import IS_MYSQL, either
 
 
 def connect(user="app", password="a", **options):

@@ -10,8 +10,8 @@ import itertools
 import re
 from dataclasses import dataclass
 
-import mysql_client as mysql
-from sql_server_kind import IS_MYSQL, either
+from integration.sql import mysql_client as mysql
+from integration.sql.server_kind import IS_MYSQL, either
 
 HEAVY, LIGHT = 4, 12  # Sessions at a time.
 PASSWORD = "a"

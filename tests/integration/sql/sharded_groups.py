@@ -14,9 +14,9 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import sql_server_kind as kind
-from local_cluster import TIMEOUT, environment, free_base_port, is_gone, troupe, wait_until
-from supervised_servers import SupervisedServers
+from integration.lib import TIMEOUT, environment, free_base_port, is_gone, troupe, wait_until
+from integration.sql import server_kind as kind
+from integration.sql.supervised_servers import SupervisedServers
 
 PASSWORDS = {"app": "a", "admin": "b"}
 ADMIN = """

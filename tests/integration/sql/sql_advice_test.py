@@ -1,13 +1,12 @@
-#!/usr/bin/env python3
 """`sql check` predicts from a server's general log what the port does after the split, and
 `sql explain` shows it."""
 
 import gzip
 import unittest
 
-from local_cluster import main
-from mysql_client import Client
-from sharded_groups import ShardedGroups
+from integration.lib import main
+from integration.sql.mysql_client import Client
+from integration.sql.sharded_groups import ShardedGroups
 
 ORDERS = ("create table orders (id int auto_increment primary key, user_id int not null, "
           "note varchar(20))")

@@ -13,10 +13,10 @@ import signal
 import threading
 import time
 
-import mysql_client as mysql
-from local_cluster import free_base_port, main, wait_until
-from sql_server_kind import IS_MYSQL, either, version
-from supervised_servers import TABLES, SupervisedGroupTest
+from integration.lib import free_base_port, main, wait_until
+from integration.sql import mysql_client as mysql
+from integration.sql.server_kind import IS_MYSQL, either, version
+from integration.sql.supervised_servers import TABLES, SupervisedGroupTest
 
 ROUNDS = int(os.environ.get("SQL_ROUNDS", "0"))
 PAUSE_MAX, ALONE_AFTER = 5, 10  # Seconds.

@@ -13,12 +13,11 @@ import re
 import sys
 import time
 
-import mysql_client as mysql
-import sql_server_kind as kind
-from local_cluster import environment, free_base_port, main, wait_until
-from mariadb_group import MariadbGroup
-from sql_sessions import ACCOUNTS, DATA, HEAVY, PASSWORD, PROFILES, Generator
-from supervised_servers import SupervisedGroupTest, SupervisedServers
+from integration.lib import environment, free_base_port, main, wait_until
+from integration.sql import mysql_client as mysql, server_kind as kind
+from integration.sql.mariadb_group import MariadbGroup
+from integration.sql.sessions import ACCOUNTS, DATA, HEAVY, PASSWORD, PROFILES, Generator
+from integration.sql.supervised_servers import SupervisedGroupTest, SupervisedServers
 
 SEED = int(os.environ.get("SQL_SEED") or 253629607)
 STATEMENTS = int(os.environ.get("SQL_STATEMENTS", "20000"))

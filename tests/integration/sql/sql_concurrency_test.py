@@ -1,4 +1,4 @@
-"""Clients run the workloads of sql_workloads.py at the same time, through three nodes on two
+"""Clients run the workloads of workloads.py at the same time, through three nodes on two
 groups. The invariants must hold there as they do on a single server, which runs them too.
 
 A seed has a round at each isolation level, one with DDL and a move, and one that kills a node or
@@ -18,13 +18,14 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
-from local_cluster import TIMEOUT, free_base_port, main, release_ports, wait_until
-from seeds import SEED
-from sharded_groups import ShardedGroups
-from sql_tables_answers import REFUSED
-from sql_workloads import (DEADLOCK, DEFINITIONS, DUPLICATE, LAYOUT, TABLES, WORKLOADS, Client,
-                           Failure, Workload)
-from supervised_servers import SupervisedServers
+from integration.lib import TIMEOUT, free_base_port, main, wait_until
+from integration.lib.local_cluster import release_ports
+from integration.lib.seeds import SEED
+from integration.sql.sharded_groups import ShardedGroups
+from integration.sql.supervised_servers import SupervisedServers
+from integration.sql.tables_answers import REFUSED
+from integration.sql.workloads import (DEADLOCK, DEFINITIONS, DUPLICATE, LAYOUT, TABLES, WORKLOADS,
+                                       Client, Failure, Workload)
 
 SEEDS = range(SEED, SEED + int(os.environ.get("SQL_SEEDS", "2")))
 LEVELS = ["read uncommitted", "read committed", "repeatable read", "serializable"]

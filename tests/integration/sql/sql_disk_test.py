@@ -2,9 +2,9 @@
 
 import subprocess
 
-from local_cluster import main, wait_until
-from own_mounts import continue_with_own_mounts
-from supervised_servers import SupervisedGroupTest
+from integration.lib import main, wait_until
+from integration.lib.own_mounts import continue_with_own_mounts
+from integration.sql.supervised_servers import SupervisedGroupTest
 
 
 class SqlDisk(SupervisedGroupTest):

@@ -1,23 +1,16 @@
 """What a client can do to the port between groups: long texts, ids without rights, and leaving or
 being killed in the middle of a statement."""
 
-import importlib.util
-import os
-import sys
 import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import main, wait_until
-from sharded_groups import PASSWORDS, ShardedGroups
-from sql_test import python_with_pymysql
+import pymysql
+from pymysql.constants import CLIENT
 
-if not importlib.util.find_spec("pymysql"):
-    os.execv(python_with_pymysql(), [python_with_pymysql(), *sys.argv])
-
-import pymysql  # noqa: E402
-from pymysql.constants import CLIENT  # noqa: E402
+from integration.lib import main, wait_until
+from integration.sql.sharded_groups import PASSWORDS, ShardedGroups
 
 TABLES = """
 create table orders (id int auto_increment primary key, user_id int not null, note longtext);

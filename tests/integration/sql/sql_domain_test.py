@@ -10,9 +10,9 @@ import signal
 import subprocess
 import threading
 
-from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, main, wait_until
-from sql_commits_test import ADMINISTRATOR, Writers
-from supervised_servers import TABLES, SupervisedGroupTest, SupervisedServers
+from integration.lib import TIMEOUT, TROUPE, environment, free_base_port, main, wait_until
+from integration.sql.sql_commits_test import ADMINISTRATOR, Writers
+from integration.sql.supervised_servers import TABLES, SupervisedGroupTest, SupervisedServers
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 OTHER = 3  # The only server of the group `other`.

@@ -15,11 +15,10 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import free_base_port, main, wait_until
-from mariadb_group import sysbench
-from sql_server_kind import CLIENT, POSITION, either
-from sql_test import python_with_pymysql
-from supervised_servers import SupervisedGroupTest
+from integration.lib import free_base_port, main, wait_until
+from integration.sql.mariadb_group import sysbench
+from integration.sql.server_kind import CLIENT, POSITION, either
+from integration.sql.supervised_servers import SupervisedGroupTest
 
 HERE = Path(__file__).parent
 FAULTS = ("killed", "paused", "isolated")
@@ -207,7 +206,7 @@ class Writer:
     def __init__(self, port, path):
         self.path = path
         self.process = subprocess.Popen(
-            [python_with_pymysql(), HERE / "sql_writer.py", str(port), str(path)],
+            [sys.executable, HERE / "writer.py", str(port), str(path)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def __enter__(self):

@@ -7,9 +7,9 @@ import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import main, troupe, wait_until
-from sql_server_kind import IS_MYSQL, USER, either
-from supervised_servers import SupervisedGroupTest
+from integration.lib import main, troupe, wait_until
+from integration.sql.server_kind import IS_MYSQL, USER, either
+from integration.sql.supervised_servers import SupervisedGroupTest
 
 SCRIPT = """#!/bin/sh
 echo "$@" >> "{file}"

@@ -6,9 +6,9 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
-from local_cluster import main, wait_until
-from mysql_client import Client
-from sharded_groups import ShardedGroups
+from integration.lib import main, wait_until
+from integration.sql.mysql_client import Client
+from integration.sql.sharded_groups import ShardedGroups
 
 # With two slots, the first is in g1, and the second in g2. So are the rows of these keys.
 FIRST, SECOND = 4, 1

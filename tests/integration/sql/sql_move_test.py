@@ -3,10 +3,9 @@
 import subprocess
 import unittest
 
-import mysql_client as mysql
-import sql_server_kind as kind
-from local_cluster import main, wait_until
-from sharded_groups import ShardedGroups, output_of
+from integration.lib import main, wait_until
+from integration.sql import mysql_client as mysql, server_kind as kind
+from integration.sql.sharded_groups import ShardedGroups, output_of
 
 NAME = "sh`öp%"
 QUOTED = "`sh``öp%`"

@@ -13,9 +13,9 @@ import threading
 import time
 import unittest
 
-import mysql_client as mysql
-from local_cluster import main, wait_until
-from sharded_groups import ShardedGroups
+from integration.lib import main, wait_until
+from integration.sql import mysql_client as mysql
+from integration.sql.sharded_groups import ShardedGroups
 
 ROUNDS = int(os.environ.get("SQL_MOVE_ROUNDS", "0"))
 SLOTS = 12 if ROUNDS else 6

@@ -8,12 +8,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-import mysql_client as mysql
-import sql_server_kind as kind
-from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from mariadb_group import MariadbGroup
-from sql_test import run
+from integration.lib import LocalClusterTest, environment, free_base_port, main, troupe, wait_until
+from integration.sql import mysql_client as mysql, server_kind as kind
+from integration.sql.mariadb_group import MariadbGroup
+from integration.sql.sql_test import run
 
 ELSEWHERE = "127.0.0.9"
 SECRET = "a long and secret pass phrase, more than 20 bytes: ü"
@@ -205,12 +203,12 @@ class SqlMysql(LocalClusterTest):
         wait_until(lambda: "performance_schema" not in warnings(), "the end of the warning")
 
     def check_other_dialect(self):
-        start = ("import sys, mariadb_group\n"
+        start = ("import sys; from integration.sql import mariadb_group\n"
                  "with mariadb_group.MariadbGroup(int(sys.argv[1]), 0) as x:\n"
                  "    x.sql(0, 'set global read_only = 1, global server_id = 7')\n"
                  "    sys.stdin.read()")
         with subprocess.Popen([sys.executable, "-B", "-c", start, str(self.other_port)],
-                              stdin=subprocess.PIPE, cwd=Path(__file__).parent,
+                              stdin=subprocess.PIPE,
                               env=environment(SQL_MYSQL="")):
             self.wait_for_states("master", "slave", "different")
             self.assertIn("it is MariaDB, and the group is MySQL", str(self.status()[2]))

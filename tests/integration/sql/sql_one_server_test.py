@@ -5,30 +5,23 @@ SQL_READS is the number of reads after a write on the other node.
 """
 
 import contextlib
-import importlib.util
 import json
 import os
 import re
 import socket
-import sys
 import time
 import zlib
 
-import mysql_client
-import sql_server_kind as kind
-from local_cluster import (LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from mariadb_group import SLAVE, MariadbGroup, sysbench
-from sql_server_kind import IS_MYSQL, either
-from sql_test import python_with_pymysql, run as start
+import pymysql
+from pymysql.constants import CLIENT
 
-if not importlib.util.find_spec("pymysql"):
-    os.execv(python_with_pymysql(), [python_with_pymysql(), *sys.argv])
-
-import pymysql  # noqa: E402
-from pymysql.constants import CLIENT  # noqa: E402
-from sql_py_client import fails, run, value  # noqa: E402
-from sql_switch_test import InBackground  # noqa: E402
+from integration.lib import LocalClusterTest, environment, free_base_port, main, troupe, wait_until
+from integration.sql import mysql_client, server_kind as kind
+from integration.sql.mariadb_group import SLAVE, MariadbGroup, sysbench
+from integration.sql.pymysql_client import fails, run, value
+from integration.sql.server_kind import IS_MYSQL, either
+from integration.sql.sql_switch_test import InBackground
+from integration.sql.sql_test import run as start
 
 READS = int(os.environ.get("SQL_READS", "2000"))
 CONNECTIONS = 4

@@ -11,9 +11,9 @@ import re
 import signal
 import subprocess
 
-import sql_server_kind as kind
-from local_cluster import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
-from supervised_servers import TABLES, SupervisedGroupTest, SupervisedServers
+from integration.lib import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
+from integration.sql import server_kind as kind
+from integration.sql.supervised_servers import TABLES, SupervisedGroupTest, SupervisedServers
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 SEMI = kind.either("rpl_semi_sync_master", "rpl_semi_sync_source")

@@ -7,15 +7,14 @@ installs it.
 import json
 import os
 import subprocess
+import sys
 from pathlib import Path
 
-from local_cluster import TIMEOUT, free_base_port, main
-from node_packages import node_environment
-from skipping import leave_out
-from supervised_servers import SupervisedGroupTest
+from integration.lib import TIMEOUT, free_base_port, leave_out, main, node_environment
+from integration.sql.supervised_servers import SupervisedGroupTest
 
 HERE = Path(__file__).parent
-PYTHON = "/usr/bin/python3"  # It has Debian's packages.
+PYTHON = sys.executable
 MEDIAWIKI = Path("/usr/share/mediawiki/maintenance")
 LOGINS = 200
 
@@ -41,7 +40,7 @@ class SqlPrograms(SupervisedGroupTest):
                 check()
 
     def check_mysql2(self):
-        if environment := node_environment("mysql2"):
+        if environment := node_environment("sql/mysql2"):
             shown = self.succeeds(
                 run("node", HERE / "mysql2" / "json_columns.js", self.port, env=environment))
             rows = [{"a": {"k": 1}}]
@@ -54,7 +53,7 @@ class SqlPrograms(SupervisedGroupTest):
             return
         self.delay_slave(1)
         try:
-            shown = self.succeeds(run(PYTHON, HERE / "sql_django_site.py", self.port, LOGINS))
+            shown = self.succeeds(run(PYTHON, HERE / "django_site.py", self.port, LOGINS))
         finally:
             self.delay_slave(0)
         self.assertEqual(int(shown.stdout), LOGINS)

@@ -10,10 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from unittest import mock
 
-from local_cluster import TROUPE, main, troupe, wait_until
-from mysql_client import Client
-from sharded_groups import ShardedGroups, output_of
-from sql_server_kind import either
+from integration.lib import TROUPE, main, troupe, wait_until
+from integration.sql.mysql_client import Client
+from integration.sql.server_kind import either
+from integration.sql.sharded_groups import ShardedGroups, output_of
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 TABLE = "create table {} (id bigint auto_increment primary key, uid int not null)"
@@ -182,7 +182,7 @@ class RecoveryTest(ShopTest):
         self.assertIn(f"n1:{master} is ahead of", ran.stdout + ran.stderr)
 
     def test_slots_get_their_marks_after_an_upgrade(self) -> None:
-        with mock.patch("local_cluster.TROUPE", EARLIER or TROUPE):
+        with mock.patch("integration.lib.local_cluster.TROUPE", EARLIER or TROUPE):
             cluster = self.cluster = self.enterContext(ShardedGroups(groups=1))
             self.open_shop("g1")
             self.stop()

@@ -9,16 +9,17 @@ operations but the named ones, and gives `answer`, `refused` or `failed` for eac
 import json
 import signal
 import subprocess
+import sys
 import unittest
 from pathlib import Path
 from typing import Any
 
-from local_cluster import TIMEOUT, main, release_ports, wait_until
-from node_packages import node_environment
-from sharded_groups import ShardedGroups
+from integration.lib import TIMEOUT, main, node_environment, wait_until
+from integration.lib.local_cluster import release_ports
+from integration.sql.sharded_groups import ShardedGroups
 
 HERE = Path(__file__).resolve().parent
-PYTHON = "/usr/bin/python3"  # It has Debian's packages.
+PYTHON = sys.executable
 LAYOUT = ["users --global", "products --global",
           *(f"{x} --key user_id" for x in ("wallets", "cart_items", "orders", "order_items"))]
 # The columns without generated ids.
@@ -61,7 +62,7 @@ class Shops(unittest.TestCase):
 
     def test_sequelize(self) -> None:
         self.program = ["node", "sql_shop_sequelize/shop.js"]
-        self.environment = node_environment("sql_shop_sequelize")
+        self.environment = node_environment("sql/sql_shop_sequelize")
         if not self.environment:
             self.skipTest("Sequelize is not installed")
         self.check("sequelize", REFUSED | {"show an order with its items"})

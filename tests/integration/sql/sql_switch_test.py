@@ -3,24 +3,17 @@
 All of them use TLS.
 """
 
-import importlib.util
-import os
 import signal
 import subprocess
-import sys
 import threading
 from pathlib import Path
 
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                           wait_until)
-from mariadb_group import MariadbGroup
-from sql_test import CONNECTOR, HERE, python_with_pymysql, run
+import pymysql
 
-if not importlib.util.find_spec("pymysql"):
-    os.execv(python_with_pymysql(), [python_with_pymysql(), *sys.argv])
-
-import pymysql  # pylint: disable=wrong-import-position
-from sql_py_client import fails, run as execute, value  # pylint: disable=wrong-import-position
+from integration.lib import TIMEOUT, LocalClusterTest, environment, free_base_port, main, wait_until
+from integration.sql.mariadb_group import MariadbGroup
+from integration.sql.pymysql_client import fails, run as execute, value
+from integration.sql.sql_test import CONNECTOR, HERE, run
 
 WEAK_READ = "select /* troupe_reads=any */ count(*) from t where v = 2"
 

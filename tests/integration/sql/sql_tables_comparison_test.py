@@ -12,14 +12,14 @@ import re
 import sys
 import zlib
 
-import mysql_client as mysql
-from local_cluster import LocalClusterTest, main, wait_until
-from sharded_groups import ShardedGroups
-from sql_tables_answers import (STOPPED, Session, difference, in_any_order, in_other_words,
-                                is_refusal, reduced)
-from sql_tables_data import CHANGING, SLOTS, TABLES
-from sql_tables_reads import Step
-from sql_tables_statements import Generator
+from integration.lib import LocalClusterTest, main, wait_until
+from integration.sql import mysql_client as mysql
+from integration.sql.sharded_groups import ShardedGroups
+from integration.sql.tables_answers import (STOPPED, Session, difference, in_any_order,
+                                            in_other_words, is_refusal, reduced)
+from integration.sql.tables_data import CHANGING, SLOTS, TABLES
+from integration.sql.tables_reads import Step
+from integration.sql.tables_statements import Generator
 
 SEED = int(os.environ.get("SQL_SEED") or 20260043)
 STATEMENTS = int(os.environ.get("SQL_STATEMENTS", "2000"))

@@ -5,19 +5,18 @@ import json
 import random
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, main, wait_until
-from node_packages import node_environment
-from sharded_groups import ShardedGroups
-from skipping import leave_out
-from sql_server_kind import CLIENT, DUMP, either
-from sql_tables_answers import REFUSED, Session, in_any_order
-from sql_tables_data import TABLES
-from sql_tables_statements import Generator
+from integration.lib import TIMEOUT, LocalClusterTest, leave_out, main, node_environment, wait_until
+from integration.sql.server_kind import CLIENT, DUMP, either
+from integration.sql.sharded_groups import ShardedGroups
+from integration.sql.tables_answers import REFUSED, Session, in_any_order
+from integration.sql.tables_data import TABLES
+from integration.sql.tables_statements import Generator
 
 HERE = Path(__file__).resolve().parent
-PYTHON = "/usr/bin/python3"  # It has Debian's packages.
+PYTHON = sys.executable
 SEVERAL = "set @troupe_transactions = 'several'"
 APP = "app@'127.0.0.1'"
 # The rest needs global rights.
@@ -88,7 +87,7 @@ class SplitTables(GroupsTest):
         self.cluster.ask("sql check site")
 
     def check_knex(self):
-        if environment := node_environment("sql_tables_knex"):
+        if environment := node_environment("sql/sql_tables_knex"):
             self.cluster.shard("store", "authors --key id", "posts --key author_id")
             seen = self.check_program("node", HERE / "sql_tables_knex" / "migrate.js",
                                       env=environment)

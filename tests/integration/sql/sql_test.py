@@ -8,10 +8,10 @@ import threading
 import time
 from pathlib import Path
 
-import sql_server_kind as kind
-from local_cluster import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
-                           wait_until)
-from mariadb_group import SLAVE, MariadbGroup, sysbench
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
+                             wait_until)
+from integration.sql import server_kind as kind
+from integration.sql.mariadb_group import SLAVE, MariadbGroup, sysbench
 
 HERE = Path(__file__).parent
 CONNECTOR = "/usr/share/java/mariadb-java-client.jar"
@@ -22,14 +22,6 @@ CHECKS = ["logins", "split", "hidden_write", "transactions", "session", "large_p
 def run(*command):
     return subprocess.run([*map(str, command)], capture_output=True, text=True, timeout=TIMEOUT,
                           check=False)
-
-
-def python_with_pymysql():
-    """Debian's interpreter has Debian's python3-pymysql; ours may be another one."""
-    for python in (sys.executable, "/usr/bin/python3"):
-        if run(python, "-c", "import pymysql").returncode == 0:
-            return python
-    sys.exit("python3-pymysql is not there; run tools/setup.sh")
 
 
 class Sql(LocalClusterTest):
@@ -50,7 +42,7 @@ class Sql(LocalClusterTest):
         return [row["state"] for row in self.ask("sql status")]
 
     def pymysql(self, *checks):
-        self.succeeds(run(python_with_pymysql(), HERE / "sql_py_client.py", self.port, *checks))
+        self.succeeds(run(sys.executable, HERE / "pymysql_client.py", self.port, *checks))
 
     def reads(self):
         return [self.group.count(server, "Com_stmt_execute") for server in range(3)]

@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from typing import Any
 
-from local_cluster import main, wait_until
-from mysql_client import BULK
-from sharded_groups import ShardedGroups
-from sql_server_kind import IS_MYSQL, either
-from sql_tables_answers import Session, text_row
+from integration.lib import main, wait_until
+from integration.sql.mysql_client import BULK
+from integration.sql.server_kind import IS_MYSQL, either
+from integration.sql.sharded_groups import ShardedGroups
+from integration.sql.tables_answers import Session, text_row
 
 SLOTS = 4
 REFUSED = ("error", 1235)

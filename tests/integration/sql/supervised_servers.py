@@ -12,9 +12,9 @@ import tempfile
 import time
 from pathlib import Path
 
-import sql_server_kind as kind
-from local_cluster import (LocalClusterTest, environment, free_base_port, is_gone, troupe,
-                           wait_until)
+from integration.lib import (LocalClusterTest, environment, free_base_port, is_gone, troupe,
+                             wait_until)
+from integration.sql import server_kind as kind
 
 HERE = Path(__file__).parent
 

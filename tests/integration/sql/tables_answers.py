@@ -5,8 +5,8 @@ import struct
 import unicodedata
 from decimal import Decimal
 
-import mysql_client as mysql
-from sql_server_kind import IS_MYSQL
+from integration.sql import mysql_client as mysql
+from integration.sql.server_kind import IS_MYSQL
 
 REFUSED = 1235
 # Errors that one row of a write causes.

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from decimal import Decimal
 
-from sql_server_kind import either
+from integration.sql.server_kind import either
 
 SLOTS = 5
 EXACT = either("utf8mb4_nopad_bin", "utf8mb4_0900_bin")

@@ -4,8 +4,8 @@ import re
 from dataclasses import dataclass, field
 from decimal import Decimal
 
-from sql_server_kind import IS_MYSQL
-from sql_tables_data import SPLIT, TABLES, USERS, Column
+from integration.sql.server_kind import IS_MYSQL
+from integration.sql.tables_data import SPLIT, TABLES, USERS, Column
 
 MARK = re.compile("\x01(\\d+)\x02")
 

@@ -4,9 +4,9 @@ import itertools
 import re
 import zlib
 
-from sql_server_kind import IS_MYSQL
-from sql_tables_data import CHANGING, LAST_KEPT_USER, SLOTS, SPLIT, TABLES
-from sql_tables_reads import MARK, Reads, Step
+from integration.sql.server_kind import IS_MYSQL
+from integration.sql.tables_data import CHANGING, LAST_KEPT_USER, SLOTS, SPLIT, TABLES
+from integration.sql.tables_reads import MARK, Reads, Step
 
 ENCODINGS = {"utf8mb4": "utf-8", "latin1": "cp1252", "gbk": "gbk"}
 AGGREGATES = re.compile(r"(count|sum|avg|min|max)\(", re.IGNORECASE)

@@ -11,9 +11,9 @@ import random
 from collections.abc import Callable, Iterator
 from typing import Any
 
-import mysql_client as mysql
-from sql_server_kind import either
-from sql_tables_answers import REFUSED, SYNTAX_ERROR, Session, text_row
+from integration.sql import mysql_client as mysql
+from integration.sql.server_kind import either
+from integration.sql.tables_answers import REFUSED, SYNTAX_ERROR, Session, text_row
 
 DUPLICATE, DEADLOCK, LOST, UNKNOWN_TYPE = 1062, 1213, 2013, 4161
 LAYOUT = ["members --global", "tags --global", *(f"{x} --key user_id" for x in (

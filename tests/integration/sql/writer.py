@@ -1,6 +1,6 @@
 """Writes numbers into a table through troupe, and notes which ones were acknowledged.
 
-sql_writer.py PORT FILE
+writer.py PORT FILE
 
 For each line of input, it prints the pauses: the times without an acknowledged write, in
 seconds, each with the time of its end. When the input ends, FILE has the numbers.

@@ -12,8 +12,8 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.lib import (Connection, LocalClusterTest, RespError, environment, main, troupe,
+                             wait_until)
 
 FULL = os.environ.get("DAMAGE") == "full"
 KEYS = 400

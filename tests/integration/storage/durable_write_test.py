@@ -9,8 +9,7 @@ import subprocess
 import sys
 import time
 
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main
-from resp_client import Connection
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, main
 
 WRITES = 1000
 

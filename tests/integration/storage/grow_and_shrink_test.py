@@ -5,10 +5,9 @@ import subprocess
 import sys
 import time
 
-from local_cluster import (TROUPE, LocalClusterTest, environment, is_gone, main, troupe,
-                           wait_until)
-from resp_client import Connection
-from sharded_load import Load
+from integration.lib import (TROUPE, Connection, LocalClusterTest, environment, is_gone, main,
+                             troupe, wait_until)
+from integration.lib.sharded_load import Load
 
 TRANSFERS = 20
 # Joined nodes get their share at once. Masterships would move during the measurement.

@@ -2,7 +2,7 @@
 ready again within seconds.
 
 CI does it twice, and allows for a busy machine. On a machine that does nothing else, use
-`KILLS=10 READY_WITHIN=10 python3 ../tests/integration/kill_all_test.py` in the build directory."""
+`KILLS=10 READY_WITHIN=10 ../tests/integration/run kill_all_test` in the build directory."""
 
 import os
 import signal
@@ -10,8 +10,8 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, main, troupe, wait_until
-from sharded_load import Load
+from integration.lib import LocalClusterTest, main, troupe, wait_until
+from integration.lib.sharded_load import Load
 
 KILLS = int(os.environ.get("KILLS", "2"))
 WRITES = 2_000  # Before each kill.

@@ -9,9 +9,7 @@ import sys
 import threading
 from pathlib import Path
 
-from bare_nodes import BareNodes
-from local_cluster import TROUPE, LocalClusterTest, main, wait_until
-from resp_client import Connection
+from integration.lib import TROUPE, BareNodes, Connection, LocalClusterTest, main, wait_until
 
 IO_URING_SETUP = 425  # The same on all architectures.
 

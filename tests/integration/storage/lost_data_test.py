@@ -12,8 +12,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
+from integration.lib import (TROUPE, Connection, LocalClusterTest, RespError, environment, main,
+                             troupe, wait_until)
 
 FULL = os.environ.get("DAMAGE") == "full"
 SETTINGS = environment(TROUPE_ALERTS_INTERVAL="200ms", TROUPE_ALERTS_END_AFTER="500ms")

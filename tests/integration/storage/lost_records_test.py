@@ -4,9 +4,9 @@ import json
 import subprocess
 import sys
 
-from backed_up import send_all
-from local_cluster import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection
+from integration.backups.backed_up import send_all
+from integration.lib import (TROUPE, Connection, LocalClusterTest, environment, main, troupe,
+                             wait_until)
 
 ELEMENTS = [f"element{i}" for i in range(1000)]  # More than one row has.
 

@@ -11,9 +11,9 @@ import sys
 import time
 from pathlib import Path
 
-from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, RespError
-from seeds import SEED
+from integration.lib import (Connection, LocalClusterTest, RespError, environment, main, troupe,
+                             wait_until)
+from integration.lib.seeds import SEED
 
 FULL = os.environ.get("RESYNC") == "full"
 MIB = 1 << 20

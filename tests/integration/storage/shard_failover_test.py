@@ -14,9 +14,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from local_cluster import TIMEOUT, LocalClusterTest, main, troupe, wait_until
-from resp_client import Connection, RespError
-from sharded_load import Load
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, main, troupe,
+                             wait_until)
+from integration.lib.sharded_load import Load
 
 FULL = os.environ.get("FAILOVER") == "full"
 KILLS = 5 if FULL else 2

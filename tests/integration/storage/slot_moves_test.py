@@ -6,10 +6,10 @@ import sys
 import threading
 import time
 
-from local_cluster import LocalClusterTest, environment, main, troupe, wait_until
-from resp_client import Connection, slot_of
-from seeds import SEED
-from sharded_load import Load
+from integration.lib import (Connection, LocalClusterTest, environment, main, slot_of, troupe,
+                             wait_until)
+from integration.lib.seeds import SEED
+from integration.lib.sharded_load import Load
 
 MOVED = {"shard": 1, "slots": [{"first": 0, "last": 999}]}
 KEYS = [key for key in (f"stock:{i}" for i in range(40_000)) if slot_of(key) <= 999]

@@ -3,7 +3,7 @@
 import socket
 import struct
 
-from local_cluster import TIMEOUT
+from integration.lib import TIMEOUT
 
 CREATE, DELETE, EXISTS, GET, SET, CHILDREN, SYNC, PING = 1, 2, 3, 4, 5, 8, 9, 11
 CHILDREN2, CHECK, MULTI, CREATE2, REMOVE_WATCHES = 12, 13, 14, 15, 18

@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote_plus
 
-from local_cluster import TIMEOUT, main, troupe, wait_until
-from mirror_nodes import TYPES, Code, MirrorTest, Wish, grpc, serialized
-from mirror_server import reflect, stock_server
-from zookeeper_servers import RegistryNodes
-
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoAuthError
+
+from integration.grpc.mirror_nodes import TYPES, Code, MirrorTest, Wish, grpc, serialized
+from integration.grpc.mirror_server import reflect, stock_server
+from integration.lib import TIMEOUT, main, troupe, wait_until
+from integration.zookeeper.servers import RegistryNodes
 
 JAVA_NAME = "com.acme.mirror.Mirror"
 

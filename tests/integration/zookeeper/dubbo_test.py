@@ -8,11 +8,11 @@ import sys
 import threading
 from urllib.parse import quote_plus, unquote_plus, urlsplit
 
-from local_cluster import PROGRAMS, TIMEOUT, TROUPE, environment, main, troupe, wait_until
-from mirror_nodes import ROOT, MirrorTest, Wish, grpc
-from zookeeper_servers import CLASS_PATH, SHORT_RUN, RegistryNodes
-
 from kazoo.client import KazooClient
+
+from integration.grpc.mirror_nodes import MirrorTest, Wish, grpc
+from integration.lib import PROGRAMS, ROOT, TIMEOUT, TROUPE, environment, main, troupe, wait_until
+from integration.zookeeper.servers import CLASS_PATH, SHORT_RUN, RegistryNodes
 
 REQUESTS = {"create2": 15, "createContainer": 19, "delete": 2, "exists": 3, "getData": 4,
             "setData": 5, "getChildren2": 12, "addWatch": 106, "setWatches": 101,
@@ -88,7 +88,7 @@ class DubboTest(MirrorTest):
         recorder = self.enterContext(Recorder(port))
         self.addCleanup(recorder.shutdown)
         java = self.process("java", *SHORT_RUN, "-cp", CLASS_PATH,
-                            ROOT / "tests/integration/DubboRequests.java",
+                            ROOT / "tests/integration/zookeeper/DubboRequests.java",
                             f"127.0.0.1:{recorder.server_address[1]}")
         self.assertEqual(java.stdout.readline(), "providers: 2\n")
         cart = "eu/org.shop.Cart:1.0"
@@ -126,8 +126,8 @@ class DubboTest(MirrorTest):
         tree, paths = self.kazoo(nodes), []
         for number, parameter in enumerate(("region=east", "region=west", "env=gray")):
             port = nodes.base + 60 + number
-            self.process(sys.executable, ROOT / "tests/integration/mirror_server.py", "reflection",
-                         PORT=str(port))
+            self.process(sys.executable, ROOT / "tests/integration/grpc/mirror_server.py",
+                         "reflection", PORT=str(port))
             url = f"tri://127.0.0.1:{port}/mirror.Mirror?application=cart&{parameter}"
             paths.append(tree.create(f"{PROVIDERS}/{quote_plus(url)}", makepath=True))
         wait_until(lambda: rows(nodes, "providers", "node", "protocol") == [("n1", "tri")] * 3,

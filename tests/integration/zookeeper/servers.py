@@ -3,9 +3,9 @@
 import json
 import subprocess
 
-from bare_nodes import BareNodes, run
-from local_cluster import TIMEOUT, TROUPE, free_base_port, wait_until
-from zookeeper_client import word
+from integration.lib import TIMEOUT, TROUPE, BareNodes, free_base_port, wait_until
+from integration.lib.bare_nodes import run
+from integration.zookeeper.client import word
 
 CLASS_PATH = ":".join(f"/usr/share/java/{x}.jar" for x in (
     "zookeeper", "zookeeper-jute", "curator-client", "curator-framework", "curator-recipes",

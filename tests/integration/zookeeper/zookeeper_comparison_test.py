@@ -4,10 +4,10 @@ import os
 import random
 from collections import Counter
 
-import zookeeper_client as zk
-from local_cluster import LocalClusterTest, main
-from seeds import SEED
-from zookeeper_servers import SHORT_RUN, RealZooKeeper, RegistryNodes
+from integration.lib import LocalClusterTest, main
+from integration.lib.seeds import SEED
+from integration.zookeeper import client as zk
+from integration.zookeeper.servers import SHORT_RUN, RealZooKeeper, RegistryNodes
 
 OPERATIONS = 50_000 if os.environ.get("ZOOKEEPER") == "full" else 5_000
 # ZooKeeper 3.8 keeps one mode for a session and a path, so each session has one kind of watch.

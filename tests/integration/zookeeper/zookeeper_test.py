@@ -7,17 +7,14 @@ import select
 import socket
 import ssl
 import subprocess
-import sys
 from pathlib import Path
 
-if sys.executable != "/usr/bin/python3":
-    os.execv("/usr/bin/python3", ["/usr/bin/python3", *sys.argv])
-
-import zookeeper_client as zk
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, NoAuthError, UnimplementedError
-from local_cluster import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
-from zookeeper_servers import CLASS_PATH, SHORT_RUN, RegistryNodes
+
+from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.zookeeper import client as zk
+from integration.zookeeper.servers import CLASS_PATH, SHORT_RUN, RegistryNodes
 
 KILLS = 5 if os.environ.get("ZOOKEEPER") == "full" else 2
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)

@@ -5,7 +5,7 @@ project(snippets CXX)
 find_package(troupe REQUIRED)
 
 add_executable(app app.cpp shop.proto "${GENERATED}/messages.o")
-target_include_directories(app PRIVATE ../../.. "${GENERATED}")
+target_include_directories(app PRIVATE ../../../.. "${GENERATED}")
 target_link_libraries(app PRIVATE troupe::test_main troupe::kit)
 target_link_options(app PRIVATE LINKER:--wrap=main)
 

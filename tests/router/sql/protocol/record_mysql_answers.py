@@ -19,11 +19,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[2] / "integration"))
+sys.path.append(str(HERE.parents[2]))
 
-import mysql_client as mysql  # noqa: E402
-import sql_server_kind as kind  # noqa: E402
-from mariadb_group import MariadbGroup  # noqa: E402
+from integration.sql import mysql_client as mysql, server_kind as kind  # noqa: E402
+from integration.sql.mariadb_group import MariadbGroup  # noqa: E402
 
 PORT = 6798
 

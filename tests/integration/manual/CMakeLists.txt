@@ -1,0 +1,12 @@
+troupe_script_test(snippets_test 4 110 LONG FOLDERS apps/kit NEEDS package)
+troupe_script_test(tutorial_test 4 170 LONG FOLDERS apps/lab apps/local apps/shell apps/kit
+  NEEDS package)
+troupe_script_test(guides_test 2 240 LONG FOLDERS apps/local apps/shell)
+# It compiles apps, which takes ten minutes beside other tests on a slow machine.
+set_tests_properties("integration: tutorial_test" PROPERTIES TIMEOUT 1200)
+
+troupe_script_covers(guides_test
+  docs/services docs/redis docs/proxy docs/sql docs/operate examples sdk)
+troupe_script_covers(snippets_test cmake examples integration/manual/snippets)
+troupe_script_covers(tutorial_test docs/start examples/visits)
+troupe_script_case(guides_test test_packages_and_images_are_named_with_this_version 1)

@@ -1,0 +1,17 @@
+troupe_script_test(api_test 1 12 FOLDERS monitor/http monitor/console router/http)
+troupe_script_test(alerts_test 1 15 FOLDERS monitor/alerts monitor/journal)
+troupe_script_test(prometheus_test 1 45 LONG FOLDERS monitor/alerts monitor/health monitor/stats
+  NEEDS counter_app)
+troupe_script_test(inventory_test 1 25
+  FOLDERS monitor/inventory monitor/alerts apps/report router/http)
+troupe_script_test(outage_test 1 90 LONG
+  FOLDERS monitor/alerts monitor/health monitor/http apps/node)
+troupe_script_test(console_test 4 75 LONG FOLDERS monitor/console monitor/http NEEDS counter_app)
+troupe_script_test(console_front_test 3 25 LONG FOLDERS monitor/console router/front)
+troupe_script_test(live_test 1 15 FOLDERS monitor/live)
+
+troupe_script_case(outage_test test_metrics_and_status_follow_the_loss_of_nodes 10)
+troupe_script_sanitize(api_test)
+
+troupe_script_form(console_test ALONE 50 TIMES=full)
+troupe_script_form(prometheus_test ALONE 45 TIMES=full)
