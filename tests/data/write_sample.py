@@ -18,8 +18,7 @@ from typing import IO
 
 sys.path.append(str(Path(__file__).resolve().parent.parent))
 
-from integration.lib import BareNodes, Connection, wait_until  # noqa: E402
-from integration.lib.bare_nodes import run  # noqa: E402
+from integration.lib import BareNodes, Connection, run_program, wait_until  # noqa: E402
 
 YEAR_2100_MS = 4_102_444_800_000
 
@@ -128,7 +127,7 @@ class Writer:
 
 
 def succeed(program: Path, *arguments: object) -> str:
-    result = run(program, *arguments)
+    result = run_program(program, *arguments)
     if result.returncode != 0:
         sys.exit(f"{program} {arguments[0]} has failed:\n{result.stdout}{result.stderr}")
     return result.stdout

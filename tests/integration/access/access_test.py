@@ -2,19 +2,17 @@
 
 import base64
 import json
-import subprocess
 import time
 
 from integration.lib import (PROGRAMS, Connection, LocalClusterTest, RespError, environment, main,
-                             troupe, wait_until)
+                             run_program, troupe, wait_until)
 
 COUNT = "/svc/test.Counter/Count"
 ISSUER = "https://login.example.com"
 
 
-def run(*arguments, **options):
-    return subprocess.run(list(map(str, arguments)), capture_output=True, timeout=60,
-                          check=False, **options)
+def run(*arguments, text=False, **options):
+    return run_program(*arguments, timeout=60, text=text, **options)
 
 
 def base64url(data):

@@ -4,19 +4,13 @@ import hashlib
 import shutil
 import socket
 import ssl
-import subprocess
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, leave_out, main,
-                             troupe, wait_until)
+                             run_program, self_signed, troupe, wait_until)
 from integration.sql.mariadb_group import MariadbGroup
 
 AUTOMATIC = {"TROUPE_TLS_AUTOMATIC": "true", "TROUPE_TLS_NAMES": "Shop.test,*.nodes.test"}
-
-
-def run(*arguments, **options):
-    return subprocess.run(list(map(str, arguments)), capture_output=True, text=True,
-                          timeout=TIMEOUT, check=False, **options)
 
 
 class Certificates(LocalClusterTest):
@@ -49,15 +43,17 @@ class Certificates(LocalClusterTest):
         with self.assertRaises(ssl.SSLCertVerificationError):
             self.shown(host="other.test")
         where = f"127.0.0.1:{self.base + 201}"
-        self.succeeds(run("curl", "-sSf", "--cacert", self.root, f"https://{where}/health"))
-        self.assertEqual(run("curl", "-s", f"https://{where}/health").returncode, 60)
-        self.assertIn("https://", self.succeeds(run("curl", "-sS", f"http://{where}/")).stdout)
+        self.succeeds(run_program("curl", "-sSf", "--cacert", self.root, f"https://{where}/health"))
+        self.assertEqual(run_program("curl", "-s", f"https://{where}/health").returncode, 60)
+        self.assertIn("https://",
+                      self.succeeds(run_program("curl", "-sS", f"http://{where}/")).stdout)
         cluster_key = self.key.read_text(encoding="ascii").splitlines()[-1]
-        self.assertEqual(run("redis-cli", "-p", self.base + 101, "--tls", "--cacert", self.root,
-                             "ping", env=environment(REDISCLI_AUTH=cluster_key)).stdout, "PONG\n")
-        wait_until(lambda: run(
-            "mariadb", "--no-defaults", "-h", "127.0.0.1", "-P", self.base + 60, "-uapp", "-NB",
-            f"--ssl-ca={self.root}", "--ssl-verify-server-cert", "-e", "select 7",
+        self.assertEqual(
+            run_program("redis-cli", "-p", self.base + 101, "--tls", "--cacert", self.root, "ping",
+                        env=environment(REDISCLI_AUTH=cluster_key)).stdout, "PONG\n")
+        wait_until(lambda: run_program(
+            "mariadb", "--no-defaults", "-h", "127.0.0.1", "-P", self.base + 60, "-uapp",
+            "-NB", f"--ssl-ca={self.root}", "--ssl-verify-server-cert", "-e", "select 7",
             env=environment(MYSQL_PWD="a")).stdout == "7\n", "an answer for mariadb")
         self.check_java(where)
         self.check_chromium(where)
@@ -65,11 +61,12 @@ class Certificates(LocalClusterTest):
     def check_java(self, where):
         store = self.folder / "trust.p12"
         quick = "-XX:TieredStopAtLevel=1"
-        self.succeeds(run("keytool", f"-J{quick}", "-importcert", "-noprompt", "-alias", "troupe",
-                          "-file", self.root, "-keystore", store, "-storepass", "public"))
-        done = run("java", quick, f"-Djavax.net.ssl.trustStore={store}",
-                   "-Djavax.net.ssl.trustStorePassword=public",
-                   Path(__file__).with_name("TlsClient.java"), f"https://{where}/health")
+        self.succeeds(
+            run_program("keytool", f"-J{quick}", "-importcert", "-noprompt", "-alias", "troupe",
+                        "-file", self.root, "-keystore", store, "-storepass", "public"))
+        done = run_program("java", quick, f"-Djavax.net.ssl.trustStore={store}",
+                           "-Djavax.net.ssl.trustStorePassword=public",
+                           Path(__file__).with_name("TlsClient.java"), f"https://{where}/health")
         self.assertEqual(self.succeeds(done).stdout, "200\n")
 
     def check_chromium(self, where):
@@ -78,13 +75,13 @@ class Certificates(LocalClusterTest):
             return
         store = self.folder / "home" / ".pki" / "nssdb"
         store.mkdir(parents=True)
-        self.succeeds(run("certutil", "-d", f"sql:{store}", "-N", "--empty-password"))
-        self.succeeds(run("certutil", "-d", f"sql:{store}", "-A", "-t", "C,,", "-n", "troupe",
-                          "-i", self.root))
-        done = run("chromium", "--headless=new", "--no-sandbox", "--disable-gpu",
-                   "--disable-background-networking", "--no-proxy-server",
-                   "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--dump-dom",
-                   f"https://{where}/", env=environment(HOME=str(self.folder / "home")))
+        self.succeeds(run_program("certutil", "-d", f"sql:{store}", "-N", "--empty-password"))
+        self.succeeds(run_program("certutil", "-d", f"sql:{store}", "-A", "-t", "C,,",
+                                  "-n", "troupe", "-i", self.root))
+        done = run_program("chromium", "--headless=new", "--no-sandbox", "--disable-gpu",
+                           "--disable-background-networking", "--no-proxy-server",
+                           "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--dump-dom",
+                           f"https://{where}/", env=environment(HOME=str(self.folder / "home")))
         self.assertRegex(done.stdout, "<title>[^<]*troupe", done.stderr)
 
     def test_the_root_survives_rotation_restart_and_a_lost_disk(self):
@@ -116,16 +113,11 @@ class Certificates(LocalClusterTest):
 
     def test_a_founder_that_waits_for_others_has_and_renews_one(self):
         links = [f"127.0.0.1:{self.base + x}" for x in (1, 2, 3)]
-        with open(self.folder / "log", "wb") as log:
-            node = subprocess.Popen(
-                [TROUPE, "node", "--name", "n1", "--data-dir", self.folder / "n1",
-                 "--key-file", self.key, "--listen", links[0],
-                 "--resp", f"127.0.0.1:{self.base + 101}", "--http", f"127.0.0.1:{self.base + 201}",
-                 "--founders", ",".join(f"n{i}={x}" for i, x in enumerate(links, 1))],
-                stdout=log, stderr=log,
-                env=environment(**AUTOMATIC, TROUPE_TLS_CERTIFICATE_LIFE="3 s"))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
+        self.spawn(TROUPE, "node", "--name", "n1", "--data-dir", self.folder / "n1", "--key-file",
+                   self.key, "--listen", links[0], "--resp", f"127.0.0.1:{self.base + 101}",
+                   "--http", f"127.0.0.1:{self.base + 201}", "--founders",
+                   ",".join(f"n{i}={x}" for i, x in enumerate(links, 1)), log=self.folder / "log",
+                   env=environment(**AUTOMATIC, TROUPE_TLS_CERTIFICATE_LIFE="3 s"))
 
         def end():
             try:
@@ -139,13 +131,10 @@ class Certificates(LocalClusterTest):
     def test_files_override_it(self):
         own = self.folder / "own"
         own.mkdir()
-        self.succeeds(run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-                          "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=own", "-addext",
-                          "subjectAltName=IP:127.0.0.1", "-keyout", own / "privkey.pem",
-                          "-out", own / "fullchain.pem"))
+        self_signed(own / "fullchain.pem", "own", "IP:127.0.0.1", own / "privkey.pem")
         self.start(1, TROUPE_TLS_CERTIFICATES=str(own))
-        self.succeeds(run("curl", "-sSf", "--cacert", own / "fullchain.pem",
-                          f"https://127.0.0.1:{self.base + 201}/health"))
+        self.succeeds(run_program("curl", "-sSf", "--cacert", own / "fullchain.pem",
+                                  f"https://127.0.0.1:{self.base + 201}/health"))
 
     def test_mistakes_in_the_settings(self):
         def node(*flags, **settings):

@@ -4,7 +4,6 @@ import http.server
 import json
 import os
 import ssl
-import subprocess
 import threading
 import time
 
@@ -12,7 +11,7 @@ import jwt
 from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 
 from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, environment, main,
-                             troupe, wait_until)
+                             run_program, self_signed, troupe, wait_until)
 
 
 class Provider(http.server.ThreadingHTTPServer):
@@ -159,10 +158,9 @@ class Issuers(LocalClusterTest):
         self.assertRegex(self.redis(guest, "GET", "a"), "^NOPERM")
 
         def status(token):
-            return subprocess.run(
-                ["curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "-H", "@-",
-                 f"http://127.0.0.1:{self.base + 201}/sessions/abc"], text=True, check=True,
-                input=f"Authorization: Bearer {token}", capture_output=True, timeout=TIMEOUT).stdout
+            return run_program("curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "-H", "@-",
+                               f"http://127.0.0.1:{self.base + 201}/sessions/abc", check=True,
+                               input=f"Authorization: Bearer {token}").stdout
         wait_until(lambda: status(staff) == "404", "an answer of the session's shard")
         self.assertEqual(status(guest), "403")
         self.shell("rights set ann@login call=")
@@ -173,10 +171,7 @@ class Issuers(LocalClusterTest):
     def test_check_says_what_is_wrong(self):
         certificates = [self.folder / name for name in ("trusted.pem", "unknown.pem")]
         for file in certificates:
-            file.write_bytes(subprocess.run(
-                ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                 "-nodes", "-subj", f"/CN={file.stem}", "-addext", "subjectAltName=IP:127.0.0.1",
-                 "-keyout", "-"], capture_output=True, check=True, timeout=TIMEOUT).stdout)
+            self_signed(file, file.stem, "IP:127.0.0.1")
         self.start(certificates[0], ca_file=str(certificates[0]), keys_deadline="2 s")
         url = self.provider.url
         unknown = self.enterContext(Provider(self.base + 51, certificates[1]))

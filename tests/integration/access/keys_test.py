@@ -2,17 +2,15 @@
 
 import concurrent.futures
 import random
-import resource
 import shutil
 import socket
 import ssl
-import subprocess
 import sys
 import threading
 from pathlib import Path
 
-from integration.lib import (TROUPE, Connection, LocalClusterTest, RespError, environment, main,
-                             troupe, wait_until)
+from integration.lib import (Connection, LocalClusterTest, RespError, environment, main,
+                             memory_bytes, run_program, self_signed, troupe, wait_until)
 from integration.lib.seeds import SEED
 
 
@@ -29,12 +27,6 @@ def hello_of_tls():
     except ssl.SSLWantReadError:
         pass
     return output.read()
-
-
-def memory_of(pid):
-    """In bytes, of RAM."""
-    pages = Path(f"/proc/{pid}/statm").read_text(encoding="ascii").split()[1]
-    return int(pages) * resource.getpagesize()
 
 
 class Writer:
@@ -67,10 +59,8 @@ class Keys(LocalClusterTest):
         return path
 
     def shell(self, command, *arguments, **more):
-        return subprocess.run(
-            [TROUPE, "shell", "--connect", f"127.0.0.1:{self.base + 1}", "--json",
-             "-c", command, *map(str, arguments)],
-            capture_output=True, text=True, timeout=60, check=False, env=environment(**more))
+        return troupe("shell", "--connect", f"127.0.0.1:{self.base + 1}", "--json", "-c", command,
+                      *arguments, timeout=60, env=environment(**more))
 
     def test_who_may_do_what(self):
         cluster, other = self.folder / "key", self.folder / "other"
@@ -112,16 +102,13 @@ class Keys(LocalClusterTest):
         self.fails(self.shell("members", "--key-file", cluster), 3, "chmod 600")
 
     def redis(self, *words, **options):
-        return subprocess.run(
-            ["redis-cli", "-p", str(self.base + 101), "--no-auth-warning", *words],
-            capture_output=True, text=True, timeout=60, check=False, **options).stdout.strip()
+        return run_program("redis-cli", "-p", self.base + 101, "--no-auth-warning", *words,
+                           timeout=60, **options).stdout.strip()
 
     def http(self, path, *options, scheme="http"):
         """The status of a response."""
-        run = subprocess.run(
-            ["curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", *options,
-             f"{scheme}://127.0.0.1:{self.base + 201}{path}"],
-            capture_output=True, text=True, timeout=60, check=False)
+        run = run_program("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", *options,
+                          f"{scheme}://127.0.0.1:{self.base + 201}{path}", timeout=60)
         return run.stdout
 
     def test_redis_and_http_clients(self):
@@ -147,11 +134,7 @@ class Keys(LocalClusterTest):
     def test_clients_with_tls(self):
         key, pem = self.folder / "key", self.folder / "pem"
         self.succeeds(troupe("key", "init", "--out", key))
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-keyout", pem, "-out", f"{pem}.crt", "-days", "2", "-subj", "/CN=localhost",
-             "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1"],
-            check=True, capture_output=True)
+        self_signed(Path(f"{pem}.crt"), "localhost", "DNS:localhost,IP:127.0.0.1", pem, days=2)
         with open(pem, "a", encoding="ascii") as file:
             file.write(Path(f"{pem}.crt").read_text(encoding="ascii"))
         self.first_up(1, "--key-file", key,
@@ -172,7 +155,7 @@ class Keys(LocalClusterTest):
         self.first_up(1, "--key-file", key)
         self.succeeds(self.shell("set a b", "--key-file", key))
         [pid] = self.pids()
-        before = memory_of(pid)
+        before = memory_bytes(pid)
         hello = hello_of_tls()
         first_words = [b"", hello, hello[:len(hello) // 2], draw.randbytes(300),
                        b"GET / HTTP/1.1\r\n\r\n", b"\x16\x03\x01\xff\xff" + bytes(500)]
@@ -190,7 +173,7 @@ class Keys(LocalClusterTest):
                 del connections[:250]
         for connection in connections:
             connection.close()
-        self.assertLess(memory_of(pid) - before, 100 << 20)
+        self.assertLess(memory_bytes(pid) - before, 100 << 20)
         self.assertEqual(self.pids(), [pid])
 
     def test_rotation_under_load(self):

@@ -1,9 +1,8 @@
 """Nodes get their key as containers do, and it can be replaced nevertheless. Needs root."""
 
 import os
-import subprocess
 
-from integration.lib import TIMEOUT, environment, main, troupe, wait_until
+from integration.lib import environment, main, run_program, troupe, wait_until
 from integration.lib.ordinary_user import (AS_USER, BIN, FILES, USER, OrdinaryUserTest,
                                            continue_with_own_run)
 
@@ -25,26 +24,19 @@ class ReadOnlyKeys(OrdinaryUserTest):
         return f"127.0.0.1:{self.base + i}"
 
     def start(self, i, **variables):
-        with open(FILES / f"n{i}.log", "a", encoding="utf-8") as log:
-            node = subprocess.Popen(
-                [*AS_USER, BIN / "troupe", "node", "--name", f"n{i}", "--listen", self.link(i),
-                 "--resp", self.link(100 + i), "--http", self.link(200 + i), "--data-dir",
-                 self.home / f"n{i}", "--founders", f"n1={self.link(1)},n2={self.link(2)}"],
-                stderr=log, env=environment(**variables), cwd="/")
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        return node
+        return self.spawn(*AS_USER, BIN / "troupe", "node", "--name", f"n{i}",
+                          "--listen", self.link(i), "--resp", self.link(100 + i),
+                          "--http", self.link(200 + i), "--data-dir", self.home / f"n{i}",
+                          "--founders", f"n1={self.link(1)},n2={self.link(2)}",
+                          log=FILES / f"n{i}.log", env=environment(**variables), cwd="/")
 
     def start_both(self):
         return [self.start(1, TROUPE_CLUSTER_KEY_FILE=str(SECRET)),
                 self.start(2, TROUPE_KEY=self.first_key)]
 
     def ask(self, key, *words, node=1):
-        return subprocess.run(
-            [*AS_USER, BIN / "troupe", *words, "--connect", self.link(node), "--key-file", key,
-             "--timeout", "60s"],
-            capture_output=True, text=True, timeout=TIMEOUT, check=False, env=environment(),
-            cwd="/")
+        return run_program(*AS_USER, BIN / "troupe", *words, "--connect", self.link(node),
+                           "--key-file", key, "--timeout", "60s", cwd="/")
 
     def wait_for_write(self, key):
         for node in 1, 2:
@@ -67,8 +59,7 @@ class ReadOnlyKeys(OrdinaryUserTest):
         self.assertEqual(SECRET.read_text(encoding="ascii"), self.first_key)
 
         for node in nodes:
-            node.kill()
-            node.wait()
+            node.end()
         kept.chmod(0o660)  # As fsGroup does.
         self.start_both()
         self.wait_for_write(third)

@@ -8,11 +8,10 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import urllib.request
 from pathlib import Path
 
-from integration.lib import ROOT, LocalClusterTest, environment, main
+from integration.lib import ROOT, LocalClusterTest, environment, main, run_program
 
 FULL = os.environ.get("BUILDING") == "full"
 PACKAGE_BYTES_MAX = 250_000_000
@@ -96,9 +95,7 @@ class Building(LocalClusterTest):
         return self.succeeds(self.attempt(*command, timeout=timeout)).stdout
 
     def attempt(self, *command, timeout=600):
-        return subprocess.run(list(map(str, command)), capture_output=True, text=True,
-                              timeout=timeout, check=False,
-                              env=environment(TROUPE_CALL_DEADLINE="20 s"))
+        return run_program(*command, timeout=timeout, env=environment(TROUPE_CALL_DEADLINE="20 s"))
 
     def write(self, files):
         source = self.folder / "source"

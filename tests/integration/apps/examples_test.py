@@ -3,13 +3,12 @@
 import json
 import os
 import shutil
-import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from integration.apps.app_builds import cached_below
-from integration.lib import ROOT, LocalClusterTest, environment, main, wait_until
+from integration.lib import ROOT, LocalClusterTest, Process, main, run_program, wait_until
 
 EXAMPLES = ROOT / "examples"
 # The names of its files end with .copy, so that no tool takes them for sources, and changes them.
@@ -47,8 +46,7 @@ def files_of(folder):
 
 class Examples(LocalClusterTest):
     def run_tool(self, *command):
-        return self.succeeds(subprocess.run(
-            list(map(str, command)), capture_output=True, text=True, timeout=1150, check=False))
+        return self.succeeds(run_program(*command, timeout=1150, env=os.environ))
 
     def build(self, name, more_files=None, more_targets="", origin=EXAMPLES, options=()):
         """Builds an example, runs its own tests, and returns the folder of its programs."""
@@ -67,29 +65,23 @@ class Examples(LocalClusterTest):
         return built
 
     def start(self, program):
-        self.succeeds(subprocess.run(
-            [program, "up", "--dir", self.directory, "--nodes", "3", "--base-port",
-             str(self.base)],
-            capture_output=True, text=True, timeout=120, check=False, env=environment()))
+        self.succeeds(run_program(program, "up", "--dir", self.directory, "--nodes", "3",
+                                  "--base-port", self.base))
 
     def post(self, path, body, *options):
         """The status and the body of a response of node 1."""
-        run = self.succeeds(subprocess.run(
-            ["curl", "-s", "-w", "\n%{http_code}", *options, "--data-binary", "@-",
-             f"http://127.0.0.1:{self.base + 201}{path}"],
-            input=body, capture_output=True, text=True, timeout=60, check=False))
+        run = self.succeeds(
+            run_program("curl", "-s", "-w", "\n%{http_code}", *options, "--data-binary", "@-",
+                        f"http://127.0.0.1:{self.base + 201}{path}", input=body, timeout=60))
         answer, status = run.stdout.rsplit("\n", 1)
         return int(status), json.loads(answer)
 
     def redis(self, *words):
-        return subprocess.run(
-            ["redis-cli", "-p", str(self.base + 102), *words], capture_output=True, text=True,
-            timeout=60, check=False).stdout.strip()
+        return run_program("redis-cli", "-p", self.base + 102, *words, timeout=60).stdout.strip()
 
     def call(self, program, port, what):
-        return subprocess.run(
-            [program, "shell", "--connect", f"127.0.0.1:{port}", "--json", "-c", f"call {what}"],
-            capture_output=True, text=True, timeout=60, check=False, env=environment())
+        return run_program(program, "shell", "--connect", f"127.0.0.1:{port}", "--json",
+                           "-c", f"call {what}", timeout=60)
 
     def test_hello(self):
         built = self.build(
@@ -136,9 +128,7 @@ class Examples(LocalClusterTest):
 
     def check_visitor(self, program):
         """It is greeted, also when the node that it is connected to is killed."""
-        with subprocess.Popen(
-                [program, f"127.0.0.1:{self.base + 1}"], stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE, text=True) as visitor:
+        with Process(program, f"127.0.0.1:{self.base + 1}", piped=True, stop=None) as visitor:
             def greeting(name):
                 visitor.stdin.write(name + "\n")
                 visitor.stdin.flush()
@@ -150,10 +140,9 @@ class Examples(LocalClusterTest):
 
     def ask(self, program, node, *commands):
         """The last answer, as JSON."""
-        run = self.succeeds(subprocess.run(
-            [program, "shell", "--connect", f"127.0.0.1:{self.base + node}", "--json",
-             *(word for command in commands for word in ("-c", command))],
-            capture_output=True, text=True, timeout=60, check=False, env=environment()))
+        run = self.succeeds(
+            run_program(program, "shell", "--connect", f"127.0.0.1:{self.base + node}", "--json",
+                        *(word for command in commands for word in ("-c", command)), timeout=60))
         return json.loads(run.stdout.splitlines()[-1])
 
     def call_while_killed(self, program, method, request, count):
@@ -164,11 +153,10 @@ class Examples(LocalClusterTest):
 
         def call(number):
             node = others[number % 2] if others else 1
-            self.succeeds(subprocess.run(
-                ["curl", "-sf", "--retry", "60", "--retry-delay", "1", "--retry-all-errors",
-                 "-H", f"Idempotency-Key: call-{number}", "-d", json.dumps(request),
-                 f"http://127.0.0.1:{self.base + 200 + node}/svc/{method}"],
-                capture_output=True, text=True, timeout=120, check=False))
+            self.succeeds(run_program("curl", "-sf", "--retry", "60", "--retry-delay", "1",
+                                      "--retry-all-errors", "-H", f"Idempotency-Key: call-{number}",
+                                      "-d", json.dumps(request),
+                                      f"http://127.0.0.1:{self.base + 200 + node}/svc/{method}"))
             answers.append(number)
             if len(answers) == count * 3 // 10:
                 self.end(self.pids()[victim - 1])
@@ -238,11 +226,9 @@ class Examples(LocalClusterTest):
                 'syntax = "proto3"; import "troupe/options.proto"; '
                 f'message M {{}} service Shop {{ {method} }}',
                 encoding="utf-8")
-            run = subprocess.run(
-                ["protoc", f"--plugin={Path.cwd() / 'bin' / 'protoc-gen-troupe'}",
-                 "--troupe_out=.", "-I.", f"-I{EXAMPLES.parent / 'apps/kit/include'}",
-                 "shop.proto"],
-                cwd=self.folder, capture_output=True, text=True, timeout=60, check=False)
+            run = run_program("protoc", f"--plugin={Path.cwd() / 'bin' / 'protoc-gen-troupe'}",
+                              "--troupe_out=.", "-I.", f"-I{EXAMPLES.parent / 'apps/kit/include'}",
+                              "shop.proto", cwd=self.folder, timeout=60)
             self.fails(run, 1, "Shop.", why)
 
 

@@ -1,13 +1,12 @@
 """Each common mistake in an app gives one compiler error that names it, with g++ and clang."""
 
 import re
-import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from integration.lib import ROOT, main
+from integration.lib import ROOT, main, run_program
 
 BUILD = Path.cwd()
 
@@ -91,8 +90,7 @@ class Mistakes(unittest.TestCase):
         self.folder = Path(folder.name)
 
     def run_here(self, *command):
-        return subprocess.run(command, cwd=self.folder, capture_output=True, text=True,
-                              timeout=300, check=False)
+        return run_program(*command, cwd=self.folder, timeout=300)
 
     def generate(self, text):
         (self.folder / "shop.proto").write_text(text, encoding="utf-8")

@@ -9,14 +9,12 @@ import pty
 import re
 import select
 import signal
-import subprocess
 import urllib.error
 import urllib.request
 from pathlib import Path
 
-from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, is_gone, main,
-                             wait_until)
-from integration.lib.local_cluster import port_is_free
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, Process, environment, is_gone,
+                             main, port_is_free, run_program, wait_until)
 from integration.lib.seeds import SEED
 from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
@@ -47,8 +45,8 @@ class Script(ConsolePage, LocalClusterTest):
         return [x for x in (151, 152, 153, 250) if not port_is_free(self.base + x)]
 
     def run_once(self, **settings):
-        return subprocess.run([SCRIPT], env=self.settings(ONCE="1", LENGTH="2", **settings),
-                              capture_output=True, text=True, timeout=2 * TIMEOUT, check=False)
+        return run_program(SCRIPT, env=self.settings(ONCE="1", LENGTH="2", **settings),
+                           timeout=2 * TIMEOUT)
 
     def start(self, **settings):
         self.page = browser(self.base)
@@ -57,9 +55,8 @@ class Script(ConsolePage, LocalClusterTest):
         self.output = ""
         self.terminal, other_end = pty.openpty()
         self.addCleanup(os.close, self.terminal)
-        self.script = subprocess.Popen(
-            [SCRIPT], stdin=other_end, stdout=other_end, stderr=other_end, start_new_session=True,
-            env=self.settings(**settings))
+        self.script = Process(SCRIPT, stdin=other_end, stdout=other_end, stderr=other_end,
+                              start_new_session=True, env=self.settings(**settings))
         os.close(other_end)
         self.addCleanup(self.end_script)
 

@@ -13,11 +13,10 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 
 from integration.apps.shop_browser import DESKTOP, PHONE, Shopper
-from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
+from integration.lib import (MALL, ROOT, TIMEOUT, LocalClusterTest, environment, main, troupe,
                              wait_until)
 
 SHOP = ROOT / "examples/shop"
-MALL = Path(TROUPE).with_name("mall")
 PICTURES = Path.cwd() / "shop_test"
 MARKUP = "<img src=x onerror=alert(1)>"
 

@@ -3,12 +3,9 @@
 import json
 import signal
 import subprocess
-from pathlib import Path
 
 from integration.lib import (TIMEOUT, TROUPE, Connection, LocalClusterTest, environment,
                              free_base_port, troupe, wait_until)
-
-MALL = str(Path(TROUPE).with_name("mall"))
 
 
 def send_all(address, commands):
@@ -45,13 +42,8 @@ class BackedUpTest(LocalClusterTest):
         return troupe("restore", "--connect", node["link"], "--from", backup, *flags)
 
     def start(self, *arguments):
-        process = subprocess.Popen([TROUPE, *map(str, arguments)], stdout=subprocess.PIPE,
-                                   stderr=subprocess.STDOUT, text=True,
-                                   env=environment(TMPDIR=str(self.folder)))
-        self.addCleanup(process.stdout.close)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        return self.spawn(TROUPE, *arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, env=environment(TMPDIR=str(self.folder)))
 
     def stop_at(self, process, beginning):
         """Suspends the process when it has printed such a line."""

@@ -11,7 +11,8 @@ from typing import Any
 
 from integration.backups.backed_up import BackedUpTest, send_all
 from integration.backups.s3_mock import Refusal, S3Mock
-from integration.lib import TROUPE, environment, free_base_port, main, troupe, wait_until
+from integration.lib import (TROUPE, environment, free_base_port, main, self_signed, troupe,
+                             wait_until)
 
 
 def flip_largest(folder: Path, pattern: str) -> None:
@@ -120,12 +121,11 @@ class BackupFaultsTest(BackedUpTest):
         store.fault = refuse_writes
         self.scratch.mkdir()
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGKILL):
-            process = subprocess.Popen(
-                ["env", "--default-signal", TROUPE, "backup", "--connect", node["link"], "--to",
-                 "s3://backups", "--s3-endpoint", store.endpoint, "--backup-key-file", self.key],
-                stdout=subprocess.DEVNULL, start_new_session=True,
-                env=environment(TMPDIR=str(self.scratch), **store.environment()))
-            self.addCleanup(process.kill)
+            process = self.spawn("env", "--default-signal", TROUPE, "backup",
+                                 "--connect", node["link"], "--to", "s3://backups",
+                                 "--s3-endpoint", store.endpoint, "--backup-key-file", self.key,
+                                 stdout=subprocess.DEVNULL, start_new_session=True,
+                                 env=environment(TMPDIR=str(self.scratch), **store.environment()))
             wait_until(lambda: any(x[0].endswith("shard-2") for x in os.walk(self.scratch)), "data")
             self.succeeds(self.with_key("backup", "--connect", node["link"],
                                         "--to", self.folder / "second"))
@@ -184,9 +184,8 @@ class BackupFaultsTest(BackedUpTest):
         return "--connect", f"127.0.0.1:{base + 1}", "--key-file", folder / "operator.key"
 
     def test_certificates_are_restored_with_their_cluster_key(self) -> None:
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj",
-                        "/CN=s", "-addext", "subjectAltName=DNS:shop.test", "-keyout", "s.key",
-                        "-out", "s.crt"], check=True, capture_output=True, cwd=self.folder)
+        self_signed(self.folder / "s.crt", "s", "DNS:shop.test", self.folder / "s.key",
+                    kind=["rsa:2048"])
         self.scratch.mkdir()
         old, plain = self.init("old"), self.folder / "plain"
         self.succeeds(troupe("shell", *old, "-c", "certificate add s.crt s.key", cwd=self.folder))

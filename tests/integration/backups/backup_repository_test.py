@@ -4,12 +4,11 @@ import json
 import random
 import ssl
 import stat
-import subprocess
 import tarfile
 
 from integration.backups.backed_up import BackedUpTest, send_all
 from integration.backups.s3_mock import Refusal, S3Mock
-from integration.lib import Connection, environment, main, troupe, wait_until
+from integration.lib import Connection, environment, main, self_signed, troupe, wait_until
 from integration.lib.seeds import SEED
 from integration.releases.data_samples import SAMPLES
 
@@ -148,9 +147,7 @@ class RepositoryTest(BackedUpTest):
 
     def test_a_certificate_needs_its_authority(self):
         certificate, key = self.folder / "store.pem", self.folder / "store.key"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=s",
-                        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key,
-                        "-out", certificate], check=True, capture_output=True)
+        self_signed(certificate, "s", "IP:127.0.0.1", key, kind=["ed25519"])
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(certificate, key)
         self.mock(tls=tls)

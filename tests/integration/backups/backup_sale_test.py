@@ -8,14 +8,13 @@ import json
 import os
 import random
 import shutil
-import subprocess
 import sys
 import threading
 import time
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import (PROGRAMS, TROUPE, Connection, environment, free_base_port, main,
-                             troupe, wait_until)
+from integration.lib import (PROGRAMS, Connection, environment, free_base_port, main, troupe,
+                             wait_until)
 from integration.lib.seeds import SEED
 
 IS_FULL = os.environ.get("BACKUPS") == "full"
@@ -41,9 +40,8 @@ class Buyers(threading.Thread):
         while not self.stopping.is_set():  # A shell ends with its first error.
             orders = ({"item": self.draw.choice(ITEMS), "buyer": self.draw.choice(BUYERS)}
                       for _ in range(200))
-            subprocess.run([TROUPE, "shell", "--connect", self.link], text=True, check=False,
-                           input="".join(f"call till.Item Buy {json.dumps(x)}\n" for x in orders),
-                           capture_output=True, env=environment())
+            troupe("shell", "--connect", self.link, timeout=None,
+                   input="".join(f"call till.Item Buy {json.dumps(x)}\n" for x in orders))
 
 
 class Writer(threading.Thread):

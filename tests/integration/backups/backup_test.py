@@ -12,8 +12,8 @@ import urllib.error
 import urllib.request
 from datetime import datetime
 
-from integration.backups.backed_up import MALL, BackedUpTest, send_all
-from integration.lib import Connection, RespError, environment, main, troupe, wait_until
+from integration.backups.backed_up import BackedUpTest, send_all
+from integration.lib import MALL, Connection, RespError, environment, main, troupe, wait_until
 from integration.releases.data_samples import SAMPLES
 
 KEYS = 600  # k596 is in slot 0, as the rows of the catalog are.

@@ -8,13 +8,12 @@ import re
 import shutil
 import socket
 import struct
-import subprocess
 import sys
 from pathlib import Path
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, main, skip_script, slot_of, troupe,
-                             wait_until)
+from integration.lib import (ROOT, TROUPE, environment, main, run_program, skip_script, slot_of,
+                             troupe, wait_until)
 
 PAGE = ROOT / "docs/operate/cluster.md"
 KEYS = [f"k{i}" for i in range(600)]  # k596 is in slot 0, as the rows of the catalog are.
@@ -25,7 +24,7 @@ def continue_with_own_ports():
     """The page names fixed ports, so the script starts anew in a network namespace."""
     unshare = ["unshare", "--map-root-user", "--net"]
     if not os.environ.get("HAS_OWN_PORTS"):
-        if subprocess.run([*unshare, "true"], check=False).returncode != 0:
+        if run_program(*unshare, "true").returncode != 0:
             skip_script("this machine does not allow namespaces")
         os.execvpe(unshare[0], [*unshare, sys.executable, *sys.argv],
                    {**os.environ, "HAS_OWN_PORTS": "1"})
@@ -76,10 +75,8 @@ class LastResortTest(BackedUpTest):
 
         section = PAGE.read_text(encoding="utf-8").split("\n## The last resort\n")[1]
         lines = re.search(r"```\n(.*?)```", section, re.DOTALL)[1]
-        self.succeeds(subprocess.run(
-            ["bash", "-e", "-c", lines], cwd=self.folder, capture_output=True, text=True,
-            timeout=TIMEOUT, check=False,
-            env=environment(PATH=f"{Path(TROUPE).parent}:{os.environ['PATH']}")))
+        self.succeeds(run_program("bash", "-e", "-c", lines, cwd=self.folder, env=environment(
+            PATH=f"{Path(TROUPE).parent}:{os.environ['PATH']}")))
         self.assertEqual(
             send_all("127.0.0.1:7502", [("GET", x) for x in KEYS] + [("HGET", "hash", "field")]),
             ["kept"] * (len(KEYS) + 1))

@@ -5,12 +5,11 @@ import json
 import os
 import random
 import signal
-import subprocess
 import threading
 import urllib.request
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import TIMEOUT, TROUPE, Connection, environment, main, troupe, wait_until
+from integration.lib import TROUPE, Connection, environment, main, run_program, troupe, wait_until
 from integration.lib.seeds import SEED
 
 KEYS = [f"k{i}" for i in range(1500)]
@@ -175,10 +174,8 @@ class ScheduledBackupTest(BackedUpTest):
         closed.mkdir(0o555)
         # Without this capability, modes also bind root.
         bound = ["setpriv", "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
-        run = subprocess.run(
-            [*bound, TROUPE, "node", "--check", "--data-dir", self.folder / "data"],
-            env=self.settings(to=closed), capture_output=True, text=True,
-            timeout=TIMEOUT, check=False)
+        run = run_program(*bound, TROUPE, "node", "--check", "--data-dir", self.folder / "data",
+                          env=self.settings(to=closed))
         self.assertIn("warning: backup.to", self.succeeds(run).stderr)
         self.fails(check(to=self.key), 2, "is no folder")
         self.fails(check(to=self.folder / "none" / "store"), 2, "there is no folder")

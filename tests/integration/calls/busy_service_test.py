@@ -4,8 +4,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from integration.lib import (ONE_LOOP, PROGRAMS, TIMEOUT, Connection, LocalClusterTest, RespError,
-                             environment, main, wait_until)
+from integration.lib import (ONE_LOOP, PROGRAMS, TIMEOUT, Connection, LocalClusterTest, Process,
+                             RespError, environment, main, run_program, wait_until)
 
 COMMANDS_MIN = 100  # Far below what a busy machine serves in that time.
 
@@ -45,7 +45,7 @@ class BusyService(LocalClusterTest):
             clients[0].command("SET", key, 0)
         before = self.masterships()
         count = 0
-        with subprocess.Popen(self.compute_once(), stdout=subprocess.PIPE, text=True) as run:
+        with Process(*self.compute_once(), stdout=subprocess.PIPE, text=True, stop=None) as run:
             while run.poll() is None:
                 for key in keys:
                     client = clients[count % len(clients)]
@@ -63,7 +63,7 @@ class BusyService(LocalClusterTest):
         self.start(TROUPE_ENGINE_LOOPS="1")
         with Connection(self.nodes()[0]["resp"]) as client:
             self.assertEqual(client.command("SET", "key", "kept"), "OK")
-        subprocess.run(self.compute_once(), capture_output=True, timeout=TIMEOUT, check=False)
+        run_program(*self.compute_once())
         self.assertIn("an actor holds its thread", self.logs())
         for node in self.nodes():
             wait_until(lambda node=node: value_at(node, "key") == "kept", node["name"])

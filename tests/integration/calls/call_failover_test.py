@@ -6,7 +6,7 @@ import signal
 import subprocess
 import sys
 
-from integration.lib import PROGRAMS, LocalClusterTest, environment, main
+from integration.lib import PROGRAMS, LocalClusterTest, Process, environment, main
 
 CALLS = 3000
 IN_FLIGHT = 64
@@ -30,7 +30,7 @@ class CallFailover(LocalClusterTest):
                    "--method", method, "--calls", str(CALLS), "--in-flight", str(IN_FLIGHT),
                    "--prefix", f"{method}-"]
         lines = []
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as load:
+        with Process(*command, stdout=subprocess.PIPE, text=True, stop=None) as load:
             for line in load.stdout:
                 lines.append(line.split())
                 if len(lines) == CALLS // 3:

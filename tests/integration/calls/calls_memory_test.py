@@ -1,9 +1,6 @@
 """Calls that services make leave no memory behind."""
 
-import re
-from pathlib import Path
-
-from integration.lib import PROGRAMS, LocalClusterTest, main, troupe, wait_until
+from integration.lib import PROGRAMS, LocalClusterTest, main, memory_bytes, troupe, wait_until
 
 WARM_UP = 100_000
 MEASURED = 200_000
@@ -21,8 +18,7 @@ class CallsMemoryTest(LocalClusterTest):
         ended = troupe("shell", "--connect", f"127.0.0.1:{self.base + 1}",
                        *["-c", f"call bench.Driver Run {request}"] * runs)
         self.assertEqual(self.succeeds(ended).stdout.count('"failures": "0"'), runs)
-        status = Path(f"/proc/{self.pids()[0]}/status").read_text(encoding="utf-8")
-        return int(re.search(r"VmRSS:\s+(\d+) kB", status).group(1)) * 1_024
+        return memory_bytes(self.pids()[0])
 
     def test_calls_of_services_leave_nothing_behind(self):
         self.first_up(1, "--program", PROGRAMS / "service_bench")

@@ -1,12 +1,11 @@
 """Attachments and deadlines reach a service through each entrance, and reserved ones do not."""
 
 import json
-import subprocess
 import urllib.error
 import urllib.request
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, run_program,
+                             troupe, wait_until)
 
 APP = PROGRAMS / "attached_app"
 ROUTES = """
@@ -32,13 +31,12 @@ class EntrancesTest(LocalClusterTest):
         except urllib.error.HTTPError as why:
             return why.code, why.read().decode()
 
-    def run_program(self, *arguments):
-        return subprocess.run([*map(str, arguments)], capture_output=True, text=True,
-                              timeout=TIMEOUT, check=False, env=environment()).stdout
+    def output_of(self, *arguments):
+        return run_program(*arguments).stdout
 
     def redis(self, *arguments):
-        return self.run_program("redis-cli", "-p", self.base + 101, "CALL", "shop.Stock", "Read",
-                                *arguments)
+        return self.output_of("redis-cli", "-p", self.base + 101, "CALL", "shop.Stock", "Read",
+                              *arguments)
 
     def test_each_entrance(self):
         routes = self.folder / "routes.toml"
@@ -78,8 +76,8 @@ class EntrancesTest(LocalClusterTest):
                 self.shell("explain shop.Stock Read --attach a=1")).stdout, "attached +a=1")
         with self.subTest("a connection"):
             ask = (APP, "ask", self.nodes()[0]["link"])
-            self.assertEqual(self.run_program(*ask, "tenant", "acme"), "tenant=acme;")
-            self.assertIn("only nodes", self.run_program(*ask, "caller", "root"))
+            self.assertEqual(self.output_of(*ask, "tenant", "acme"), "tenant=acme;")
+            self.assertIn("only nodes", self.output_of(*ask, "caller", "root"))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,9 @@
 """Nodes leave and come back, one after the other, and no call fails."""
 
-import subprocess
 import sys
 
 from integration.calls.load_under_change import LoadUnderChange
-from integration.lib import TROUPE, environment, is_gone, main, wait_until
+from integration.lib import is_gone, main, troupe, wait_until
 
 NODES = 5
 
@@ -12,9 +11,7 @@ NODES = 5
 class LeaveUnderLoad(LoadUnderChange):
     def leave(self, node):
         """As an operator does, and then starts the node again."""
-        run = subprocess.run(
-            [TROUPE, "shell", "--connect", node["link"], "-c", "leave --yes"],
-            capture_output=True, text=True, timeout=60, check=False, env=environment())
+        run = troupe("shell", "--connect", node["link"], "-c", "leave --yes", timeout=60)
         self.succeeds(run)
         wait_until(lambda: is_gone(node["pid"]), f"end of {node['name']}")
         log = (self.directory / node["name"] / "log").read_text("utf-8")

@@ -4,7 +4,7 @@ import collections
 import contextlib
 import subprocess
 
-from integration.lib import PROGRAMS, LocalClusterTest, environment, wait_until
+from integration.lib import PROGRAMS, LocalClusterTest, Process, environment, wait_until
 
 
 class LoadUnderChange(LocalClusterTest):
@@ -25,9 +25,8 @@ class LoadUnderChange(LocalClusterTest):
         command = [str(self.program), "load", "--connect", self.nodes()[0]["link"],
                    "--method", "CountSlowly", "--calls", "0", "--in-flight", "64"]
         output = self.folder / "load"
-        with output.open("w", encoding="utf-8") as lines, subprocess.Popen(
-                command, stdin=subprocess.PIPE, stdout=lines) as load:
-            self.addCleanup(load.kill)
+        with (output.open("w", encoding="utf-8") as lines,
+              Process(*command, stdin=subprocess.PIPE, stdout=lines) as load):
             wait_until(lambda: output.stat().st_size > 0, "first answered call")
             yield
             load.stdin.close()

@@ -2,18 +2,16 @@
 
 import filecmp
 import shutil
-import subprocess
 
 from integration.calls.load_under_change import LoadUnderChange
-from integration.lib import TROUPE, main
+from integration.lib import TROUPE, main, run_program
 
 NODES = 5
 
 
 class RollingTest(LoadUnderChange):
     def program_of(self, node):
-        return subprocess.run(["readlink", f"/proc/{node['pid']}/exe"], capture_output=True,
-                              text=True, check=True).stdout.strip()
+        return run_program("readlink", f"/proc/{node['pid']}/exe", check=True).stdout.strip()
 
     def programs(self):
         return {self.program_of(node) for node in self.nodes()}

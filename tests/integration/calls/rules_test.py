@@ -1,11 +1,11 @@
 """`rules` and `explain`: rules for calls, on real nodes and with the clients that users have."""
 
 import json
-import subprocess
 import urllib.error
 import urllib.request
 
-from integration.lib import PROGRAMS, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (PROGRAMS, LocalClusterTest, environment, main, run_program, troupe,
+                             wait_until)
 
 ADMIT_ITSELF = """
 [[rule]]
@@ -65,9 +65,8 @@ class RulesTest(LocalClusterTest):
         wait_until(lambda: "does not allow anonymous" in self.explain(), "the rule on n2")
         self.fails(self.shell("call test.Counter Count", 2), 1, "unauthorized")
         self.assertEqual(self.post("Count"), (403, "unauthorized"))
-        redis = subprocess.run(
-            ["redis-cli", "-p", str(self.base + 100 + 2), "CALL", "test.Counter", "Count", "{}"],
-            capture_output=True, text=True, check=False)
+        redis = run_program("redis-cli", "-p", self.base + 100 + 2, "CALL", "test.Counter", "Count",
+                            "{}")
         self.assertIn("UNAUTHORIZED", redis.stdout)
         self.assertEqual(self.post("Relay"), 200)  # The service calls itself.
 

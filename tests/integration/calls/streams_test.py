@@ -1,9 +1,7 @@
 """Streams on real nodes: through a `troupe::connection`, the shell and HTTP."""
 
-import subprocess
-
 from integration.calls.ticker_nodes import TICKER, TickerTest
-from integration.lib import TIMEOUT, environment, main, wait_until
+from integration.lib import environment, main, wait_until
 
 ENDLESS = 2**62
 WINDOW = 64
@@ -12,10 +10,7 @@ WINDOW = 64
 class StreamsTest(TickerTest):
     def reader(self, name="", count=ENDLESS, size=0):
         """Returns the process, and a function that lets it take some messages."""
-        process = self.enterContext(subprocess.Popen(
-            [TICKER, "read", self.nodes()[0]["link"], name, str(count), str(size)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment()))
-        self.addCleanup(process.kill)
+        process = self.spawn(TICKER, "read", self.nodes()[0]["link"], name, count, size, piped=True)
 
         def take(wanted):
             print(wanted, file=process.stdin, flush=True)
@@ -43,8 +38,7 @@ class StreamsTest(TickerTest):
         self.assertLessEqual(self.counted("troupe_app_ticks_total"), 2010 + WINDOW)
 
         before = self.streams_ended(1)
-        slow.kill()
-        slow.wait(TIMEOUT)
+        slow.end()
         self.assertEqual(self.reader(count=100)[1](200), "100 end")
         self.assertEqual(self.reader("fails", 3)[1](200), "3 worn_out")
         self.assertEqual(self.reader(count=3, size=3_000_000)[1](200), "3 end")

@@ -3,7 +3,6 @@
 import http.client
 import json
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -44,12 +43,8 @@ class CaughtUp(LocalClusterTest):
 
     def start(self, number):
         folder = self.directory / f"n{number}"
-        with open(folder / "log", "ab") as log:
-            node = subprocess.Popen([TROUPE, "node", "--config", folder / "troupe.toml"],
-                                    stderr=log, env=environment(**SMALL))
-        self.addCleanup(node.wait, TIMEOUT)
-        self.addCleanup(node.kill)
-        return node
+        return self.spawn(TROUPE, "node", "--config", folder / "troupe.toml", log=folder / "log",
+                          env=environment(**SMALL))
 
     def replicas(self):
         run = troupe("shell", "--connect", self.all[0]["link"], "--json", "--timeout", "2 min",

@@ -12,8 +12,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from integration.lib import ROOT, TIMEOUT, environment, main, wait_until
-from integration.lib.local_cluster import is_locked
+from integration.lib import ROOT, TIMEOUT, environment, is_locked, main, run_program, wait_until
 from integration.lib.ordinary_user import (AS_USER, BIN, FILES, USER, OrdinaryUserTest,
                                            continue_with_own_run, do)
 
@@ -71,12 +70,10 @@ class Machines(OrdinaryUserTest):
     def on(machine, line, user=AS_USER, **variables):
         """Runs a line as a person would type it."""
         usual = {x: y for x, y in environment().items() if not x.startswith(("XDG_", "SUDO_"))}
-        return subprocess.run(
-            ["ip", "netns", "exec", machine, *user, "bash", "-c", line],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3 * TIMEOUT,
-            check=False, cwd=FILES / machine,
-            env={**usual, "HOME": str(FILES / machine), "PATH": f"{BIN}:{os.environ['PATH']}",
-                 **variables})
+        return run_program("ip", "netns", "exec", machine, *user, "bash", "-c", line,
+                           stdin=subprocess.DEVNULL, timeout=3 * TIMEOUT, cwd=FILES / machine,
+                           env={**usual, "HOME": str(FILES / machine),
+                                "PATH": f"{BIN}:{os.environ['PATH']}", **variables})
 
     def until_it_works(self, machine, line, **options):
         """For lines that may be repeated. On a busy machine, a shard can be between masters."""

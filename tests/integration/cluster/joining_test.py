@@ -4,11 +4,10 @@ With JOINING=full, 30 nodes also start at once."""
 
 import os
 import signal
-import subprocess
 import sys
 import time
 
-from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, wait_until
+from integration.lib import TROUPE, LocalClusterTest, environment, main, run_program, wait_until
 from integration.lib.own_mounts import continue_with_own_mounts
 
 KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach the nodes.
@@ -16,20 +15,15 @@ FOREIGN = "does not use the link protocol"
 
 
 def run(*words):
-    return subprocess.run(list(map(str, words)), capture_output=True, text=True, check=False,
-                          timeout=TIMEOUT, env=environment(**KEY))
+    return run_program(*words, env=environment(**KEY))
 
 
 class Joining(LocalClusterTest):
     def start(self, name, *flags, inside=(), key=True):
-        with open(self.folder / f"{name}.log", "ab") as log:
-            node = subprocess.Popen(
-                [*inside, TROUPE, "node", "--name", name, "--data-dir", self.folder / name,
-                 "--storage.segment_bytes", "4MiB", *flags],
-                stderr=log, env=environment(**KEY) if key else environment())
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        return node
+        return self.spawn(*inside, TROUPE, "node", "--name", name, "--data-dir", self.folder / name,
+                          "--storage.segment_bytes", "4MiB", *flags,
+                          log=self.folder / f"{name}.log",
+                          env=environment(**KEY) if key else environment())
 
     def ports_of(self, number):
         return ("--listen", f"127.0.0.1:{self.base + number}",
@@ -100,5 +94,5 @@ class Joining(LocalClusterTest):
 if __name__ == "__main__":
     continue_with_own_mounts()
     # `ip` keeps the names of namespaces there.
-    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/run"], check=True)
+    run_program("mount", "-t", "tmpfs", "tmpfs", "/run", check=True)
     sys.exit(main())

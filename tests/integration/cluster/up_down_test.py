@@ -9,9 +9,9 @@ import socket
 import subprocess
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port,
-                             is_gone, main, troupe, wait_until)
-from integration.lib.local_cluster import is_locked, port_is_free
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, Process, environment,
+                             free_base_port, is_gone, is_locked, main, port_is_free, troupe,
+                             wait_until)
 
 
 class UpTest(LocalClusterTest):
@@ -70,11 +70,9 @@ class UpTest(LocalClusterTest):
 
     def test_nothing_holds_the_streams_of_up(self):
         reader, writer = os.pipe()
-        with subprocess.Popen(
-                [TROUPE, "up", "--dir", self.directory, "--nodes", "2", "--base-port",
-                 str(self.base)],
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                pass_fds=[writer], env=environment()) as run:
+        with Process(TROUPE, "up", "--dir", self.directory, "--nodes", "2",
+                     "--base-port", self.base, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                     stderr=subprocess.PIPE, pass_fds=[writer]) as run:
             os.close(writer)
             # Each ends only when every process that has it open has closed it.
             _, errors = run.communicate(timeout=TIMEOUT)
@@ -88,8 +86,8 @@ class UpTest(LocalClusterTest):
     def test_concurrent_calls_start_each_node_once(self):
         command = [TROUPE, "up", "--dir", str(self.directory), "--nodes", "3", "--base-port",
                    str(self.base)]
-        runs = [subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                 text=True, env=environment()) for _ in range(3)]
+        runs = [Process(*command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                for _ in range(3)]
         said = [run.communicate(timeout=TIMEOUT)[0] for run in runs]
         self.assertEqual([run.returncode for run in runs], [0, 0, 0], said)
         started = sorted(text.split(";")[1].split()[0] for text in said)
@@ -189,11 +187,8 @@ class ForeignClusterTest(LocalClusterTest):
         self.succeeds(troupe("down", "--dir", other))
         ours, theirs = self.cluster_ids(self.directory), self.cluster_ids(other)
         log, seed_log = self.folder / "joiner.log", self.directory / "n1" / "log"
-        with open(log, "wb") as output, subprocess.Popen(
-                [TROUPE, "node", "--config", other / "n1" / "troupe.toml",
-                 "--join", f"127.0.0.1:{self.base + 1}"],
-                stdout=output, stderr=output, env=environment()) as node:
-            self.addCleanup(node.kill)
+        with Process(TROUPE, "node", "--config", other / "n1" / "troupe.toml",
+                     "--join", f"127.0.0.1:{self.base + 1}", log=log) as node:
             wait_until(lambda: self.refusals(log), "a warning of who dials")
             # Whom it has dialled says so, too.
             wait_until(lambda: self.refusals(seed_log), "a warning of the seed")
@@ -236,10 +231,7 @@ class NameTest(LocalClusterTest):
         self.first_up(2)
         self.end(self.pids()[1])
         log = self.folder / "impostor.log"
-        with log.open("wb") as out, subprocess.Popen(
-                [TROUPE, *map(str, self.impostor())], stdout=out, stderr=out,
-                env=environment()) as impostor:
-            self.addCleanup(impostor.kill)
+        with Process(TROUPE, *self.impostor(), log=log) as impostor:
             wait_until(lambda: "phase=ready" in log.read_text("utf-8"), "the impostor joins")
             self.succeeds(self.up())
             told = Path(self.directory, "n2", "log")
@@ -288,12 +280,10 @@ class DownTest(LocalClusterTest):
         self.first_up(1)
         node = self.nodes()[0]
         self.end(node["pid"])
-        with subprocess.Popen(["sleep", "600"]) as stranger:
-            self.addCleanup(stranger.kill)
+        with Process("sleep", "600") as stranger:
             Path(node["data_dir"], "LOCK").write_text(f"{stranger.pid}\n", encoding="utf-8")
             self.succeeds(self.down())
             self.assertIsNone(stranger.poll())
-            stranger.kill()
 
     def test_without_a_cluster_it_says_so(self):
         self.fails(self.down(), 1, "there is no cluster in")

@@ -4,8 +4,8 @@ timers; and the order after a restore."""
 import json
 import urllib.request
 
-from integration.backups.backed_up import MALL, BackedUpTest
-from integration.lib import PROGRAMS, TIMEOUT, environment, main, troupe, wait_until
+from integration.backups.backed_up import BackedUpTest
+from integration.lib import MALL, PROGRAMS, TIMEOUT, environment, main, troupe, wait_until
 
 TILL = PROGRAMS / "till_app"
 

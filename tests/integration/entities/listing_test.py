@@ -5,12 +5,11 @@ With EARLIER_TROUPE=PATH, the bin/troupe of a release without listings, also bes
 
 import json
 import os
-import subprocess
 import urllib.error
 import urllib.request
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, run_program,
+                             troupe, wait_until)
 from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
 ARCHIVE = PROGRAMS / "archive_app"
@@ -110,8 +109,7 @@ class ListingTest(ConsolePage, LocalClusterTest):
         self.assertIn("type is unknown", unknown["problem"])
 
     def from_outside(self):
-        listed = subprocess.run([ARCHIVE, "folders", f"127.0.0.1:{self.base + 2}"], text=True,
-                                capture_output=True, timeout=TIMEOUT, check=False)
+        listed = run_program(ARCHIVE, "folders", f"127.0.0.1:{self.base + 2}")
         self.assertCountEqual(self.succeeds(listed).stdout.splitlines(), FOLDERS)
 
     def in_the_console(self):
@@ -162,9 +160,8 @@ class ListingTest(ConsolePage, LocalClusterTest):
         self.succeeds(self.shell("stored archive.Folder", **operator))
 
         def list_as_app():
-            return subprocess.run([ARCHIVE, "folders", f"127.0.0.1:{self.base + 1}"], text=True,
-                                  capture_output=True, timeout=TIMEOUT, check=False,
-                                  env=environment(TROUPE_KEY=keys["app"]))
+            return run_program(ARCHIVE, "folders", f"127.0.0.1:{self.base + 1}",
+                               env=environment(TROUPE_KEY=keys["app"]))
         self.assertIn("app may list keys only if a rule has", list_as_app().stderr)
         rules = self.folder / "rules.toml"
         rules.write_text("[[rule]]\nname = 'reports'\nservice = 'archive.Folder'\n"

@@ -10,11 +10,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, free_base_port, is_gone, leave_out,
-                             main, wait_until)
-from integration.lib.local_cluster import release_ports
+from integration.lib import (MALL, ROOT, TIMEOUT, TROUPE, Process, free_base_port, is_gone,
+                             leave_out, main, release_ports, run_program, troupe, wait_until)
 
-MALL = str(Path(TROUPE).with_name("mall"))
 HERE = Path(__file__).resolve().parent
 SCENARIOS = ROOT / "tests/chaos"
 DOCS = ROOT / "docs/reference/faults.md"
@@ -71,14 +69,12 @@ class ChaosTest(unittest.TestCase):
                 "--base-port", str(free_base_port()), *more]
 
     def run_chaos(self, scenario, *more, program=TROUPE):
-        return subprocess.run(self.words(scenario, *more, program=program),
-                              capture_output=True, text=True, timeout=TIMEOUT, check=False,
-                              env=environment())
+        return run_program(*self.words(scenario, *more, program=program))
 
     def begin(self, scenario):
         """A run in the background, once its faults have begun."""
-        run = subprocess.Popen(self.words(scenario), stdout=subprocess.PIPE,
-                               stderr=subprocess.PIPE, text=True, env=environment())
+        run = Process(*self.words(scenario), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                      text=True)
         self.addCleanup(run.communicate)
         for line in run.stdout:
             if re.match(r"#\d+ at ", line):
@@ -98,8 +94,7 @@ class ChaosTest(unittest.TestCase):
         if shutil.which("node") is None:
             leave_out("drawing the page needs the package nodejs")
             return
-        drawn = subprocess.run(["node", HERE / "report_page.js", path], capture_output=True,
-                               text=True, check=False)
+        drawn = run_program("node", HERE / "report_page.js", path)
         self.assertEqual(drawn.returncode, 0, drawn.stderr)
         for part in ("PASS", "<svg", "epoch 2", "writes and"):
             self.assertIn(part, drawn.stdout)
@@ -223,8 +218,7 @@ class ChaosTest(unittest.TestCase):
 
     def test_the_docs_have_the_table_of_faults(self):
         docs = DOCS.read_text(encoding="utf-8")
-        listed = subprocess.run([TROUPE, "chaos", "faults"], capture_output=True, text=True,
-                                check=True).stdout.splitlines()
+        listed = troupe("chaos", "faults", check=True).stdout.splitlines()
         self.assertGreater(len(listed), 40)
         for line in listed:
             name, tools, meaning = re.split(" {2,}", line)

@@ -12,7 +12,7 @@ import unittest
 from dataclasses import replace
 from pathlib import Path
 
-from integration.lib import ROOT, TIMEOUT, is_gone, main, wait_until
+from integration.lib import ROOT, TIMEOUT, Process, is_gone, main, wait_until
 from integration.lib.seeds import SEED
 
 DRILL = ROOT / "tests/drill"
@@ -221,12 +221,10 @@ def descendants(pid):
 class Drill(unittest.TestCase):
     def start(self, *arguments, build="."):
         self.out = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="troupe drill ")))
-        drill = self.enterContext(subprocess.Popen(
-            ["/usr/bin/python3", "-B", DRILL / "run.py", build, "--out", self.out, f"--seed={SEED}",
-             *arguments],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
-        self.addCleanup(drill.kill)
-        return drill
+        return self.enterContext(
+            Process("/usr/bin/python3", "-B", DRILL / "run.py", build, "--out", self.out,
+                    f"--seed={SEED}", *arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                    text=True, env=os.environ))
 
     def skip_without_namespaces(self, drill, output):
         if drill.returncode == 2 and "needs root or user namespaces" in output:

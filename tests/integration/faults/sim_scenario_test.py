@@ -2,22 +2,19 @@
 
 import json
 import re
-import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from integration.lib import ROOT, TIMEOUT, TROUPE, environment, main
+from integration.lib import ROOT, main, troupe
 
 SCENARIOS = ROOT / "tests/chaos"
 NOT_SIMULATED = {"loss", "full_disk", "starve"}
 
 
 def sim(scenario, *flags):
-    return subprocess.run(
-        [TROUPE, "sim", "--scenario", scenario, *flags], env=environment(), timeout=TIMEOUT,
-        capture_output=True, text=True, check=False)
+    return troupe("sim", "--scenario", scenario, *flags)
 
 
 def kinds_of(scenario):
@@ -86,8 +83,7 @@ class SimScenarioTest(unittest.TestCase):
     def test_sizes_that_cores_alone_have_not_are_refused(self):
         for flags, words in [(["--nodes", "5", "--replicas", "3"], "give one"),
                              (["--shards", "2"], "omit --shards")]:
-            run = subprocess.run([TROUPE, "sim", "--cores-only", *flags], env=environment(),
-                                 timeout=TIMEOUT, capture_output=True, text=True, check=False)
+            run = troupe("sim", "--cores-only", *flags)
             self.assertEqual(run.returncode, 2, run.stderr)
             self.assertIn(words, run.stderr)
 

@@ -9,7 +9,7 @@ import subprocess
 import threading
 from collections import Counter
 
-from integration.lib import Connection, RespError
+from integration.lib import Connection, RespError, run_program
 from integration.lib.seeds import SEED
 
 KEYS = 500
@@ -123,10 +123,10 @@ class Load:
         self.request(node.front, "GET", "/page")
 
     def sql(self, node, number):
-        subprocess.run(
-            ["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{node.sql}", "-uapp", "-pa", "app",
-             "-e", f"replace into written values ({number}); select count(*) from written"],
-            capture_output=True, timeout=5, check=True)
+        run_program("mariadb", "--no-defaults", "-h127.0.0.1", f"-P{node.sql}", "-uapp",
+                    "-pa", "app",
+                    "-e", f"replace into written values ({number}); select count(*) from written",
+                    timeout=5, check=True)
 
     def monitor(self, node, number):
         paths = ("/metrics", "/api/status", "/api/shards", "/api/journal", "/api/alerts", "/")

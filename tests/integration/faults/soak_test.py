@@ -18,14 +18,13 @@ import time
 from pathlib import Path
 
 from integration.faults.soak_load import Load, Upstream
-from integration.lib import (ROOT, TROUPE, Connection, LocalClusterTest, environment,
+from integration.lib import (MALL, ROOT, Connection, LocalClusterTest, Process, environment,
                              free_base_port, main, skip_script, troupe, wait_until)
 from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
 from integration.lib.seeds import SEED
 from integration.sql.supervised_servers import TABLES, SupervisedServers
 
 MINUTES = float(os.environ.get("MINUTES", 0))
-MALL = str(Path(TROUPE).with_name("mall"))
 SETTINGS = ROOT / "docs/reference/settings.md"
 
 MINUTE, HOUR, DAY = 60, 3600, 86400
@@ -57,16 +56,14 @@ class Node:
     def start(self, flags, variables):
         ports = {"link": self.link, "resp": self.resp, "http": self.http, "front": self.front,
                  "sql": self.sql}
-        with open(self.folder / "log", "a", encoding="utf-8") as log:
-            self.process = subprocess.Popen(
-                [MALL, "node", "--name", self.name, "--data-dir", self.folder / "data", *flags,
-                 *(f"--{kind}.listen=127.0.0.1:{port}" for kind, port in ports.items())],
-                env=environment(**variables), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.process = Process(
+            MALL, "node", "--name", self.name, "--data-dir", self.folder / "data", *flags,
+            *(f"--{kind}.listen=127.0.0.1:{port}" for kind, port in ports.items()),
+            env=environment(**variables), stdin=subprocess.DEVNULL, log=self.folder / "log")
 
     def kill(self):
         if self.process:
-            self.process.kill()
-            self.process.wait()
+            self.process.end()
 
     def last_lines(self):
         lines = (self.folder / "log").read_text("utf-8", "replace").splitlines()

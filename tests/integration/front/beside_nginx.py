@@ -3,7 +3,6 @@ loopback addresses."""
 
 import re
 import shutil
-import socket
 import subprocess
 import tempfile
 import threading
@@ -11,8 +10,8 @@ import tomllib
 from pathlib import Path
 
 from integration.front.nginx_world import TcpServer, write_files
-from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                             skip_script, troupe, wait_until)
+from integration.lib import (LocalClusterTest, Process, environment, free_base_port, is_listening,
+                             main, skip_script, troupe, wait_until)
 
 NGINX = "/usr/sbin/nginx"
 THEIRS, OURS = "127.0.0.1", "127.0.0.2"
@@ -49,7 +48,7 @@ class BesideNginxTest(LocalClusterTest):
         base = free_base_port()
         self.port = {usual: base + i for i, usual in enumerate((80, 443, 8448, 8001))}
         self.settings: dict[str, str] = {}
-        self.nginx: subprocess.Popen[bytes] | None = None
+        self.nginx: Process | None = None
         self.addCleanup(self.end_nginx)
 
     def serve(self, handler: type) -> None:
@@ -71,20 +70,18 @@ class BesideNginxTest(LocalClusterTest):
         # IPv6 has only one loopback address, and the node gets it.
         file = self.written(re.sub(r"listen \[.*?;", "", configuration), "running.conf")
         port = self.port[int(re.findall(r"listen (\d+)", configuration)[-1])]
-        self.nginx = process = subprocess.Popen(
-            [NGINX, "-p", self.srv, "-e", self.srv / "error.log", "-c", file, "-g",
-             f"daemon off; master_process off; pid {self.srv}/pid;"])
+        self.nginx = process = Process(NGINX, "-p", self.srv, "-e", self.srv / "error.log",
+                                       "-c", file,
+                                       "-g", f"daemon off; master_process off; pid {self.srv}/pid;")
 
         def listens() -> bool:
             self.assertIsNone(process.poll(), f"nginx has ended with:\n{configuration[:5000]}")
-            with socket.socket() as probe:
-                return probe.connect_ex((THEIRS, port)) == 0
+            return is_listening(port, THEIRS)
         wait_until(listens, "nginx")
 
     def end_nginx(self) -> None:
         if self.nginx:
-            self.nginx.kill()
-            self.nginx.wait(TIMEOUT)
+            self.nginx.end()
 
     def imported(self, configuration: str) -> subprocess.CompletedProcess[str]:
         return troupe("front", "import", "--prefix", self.srv,

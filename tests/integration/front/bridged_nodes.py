@@ -2,10 +2,10 @@
 a bridge. Needs root."""
 
 import re
-import signal
 import subprocess
 
-from integration.lib import TROUPE, LocalClusterTest, environment, main, wait_until
+from integration.lib import (TROUPE, LocalClusterTest, Process, environment, main, run_program,
+                             wait_until)
 from integration.lib.own_mounts import continue_with_own_mounts
 
 ADDRESS = "10.77.0.100"
@@ -13,8 +13,7 @@ KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach th
 
 
 def run(*words: object, check: bool = True) -> subprocess.CompletedProcess:
-    return subprocess.run(list(map(str, words)), check=check, capture_output=True, text=True,
-                          env=environment(**KEY))
+    return run_program(*words, check=check, env=environment(**KEY))
 
 
 class BridgedNodesTest(LocalClusterTest):
@@ -47,7 +46,7 @@ class BridgedNodesTest(LocalClusterTest):
     def inside(space: str, *words: object, **options: bool) -> subprocess.CompletedProcess:
         return run("ip", "netns", "exec", space, *words, **options)
 
-    def start_node(self, i: int) -> subprocess.Popen:
+    def start_node(self, i: int) -> Process:
         founders = ",".join(f"n{j}=10.77.0.{j + 1}:7400" for j in range(3))
         settings = {
             **KEY,
@@ -57,15 +56,9 @@ class BridgedNodesTest(LocalClusterTest):
             "TROUPE_FRONT_LISTEN": "0.0.0.0:80",
             "TROUPE_FRONT_PUBLIC_ADDRESS": f"{ADDRESS}/24",
             "TROUPE_FRONT_PUBLIC_INTERFACE": "eth0"}
-        with open(self.folder / f"n{i}.log", "a", encoding="utf-8") as log:
-            node = subprocess.Popen(
-                ["ip", "netns", "exec", self.spaces[i], TROUPE, "node", "--name", f"n{i}",
-                 "--data-dir", self.folder / f"n{i}", "--listen", f"10.77.0.{i + 1}:7400"],
-                stderr=log, env=environment(**settings))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        self.addCleanup(node.send_signal, signal.SIGCONT)
-        return node
+        return self.spawn("ip", "netns", "exec", self.spaces[i], TROUPE, "node", "--name", f"n{i}",
+                          "--data-dir", self.folder / f"n{i}", "--listen", f"10.77.0.{i + 1}:7400",
+                          log=self.folder / f"n{i}.log", env=environment(**settings))
 
     def holders(self) -> list[int]:
         return [i for i, space in enumerate(self.spaces)

@@ -42,10 +42,7 @@ server.serve_forever()
 
 class HttpServerTest(LocalClusterTest):
     def start_server(self, name, port):
-        server = subprocess.Popen([sys.executable, "-c", SERVER, name, str(port)],
-                                  stdout=subprocess.PIPE, text=True)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.stdout.close)
-        self.addCleanup(server.kill)
+        server = self.spawn(sys.executable, "-c", SERVER, name, port, stdout=subprocess.PIPE,
+                            text=True)
         self.assertEqual(server.stdout.readline(), "ready\n")
         return server

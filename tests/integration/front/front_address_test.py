@@ -31,8 +31,7 @@ class PublicAddress(BridgedNodesTest):
 
     def test_the_address_moves_when_its_holder_fails(self):
         holder = self.holder()
-        self.nodes_running[holder].kill()
-        self.nodes_running[holder].wait()
+        self.nodes_running[holder].end()
         self.check_move("killed", holder)
         self.nodes_running[holder] = self.start_node(holder)
         self.wait_until_whole()

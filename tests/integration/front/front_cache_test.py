@@ -15,15 +15,15 @@ import json
 import random
 import signal
 import socket
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from integration.front.site_front import SiteFrontTest
-from integration.lib import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
+from integration.front.site_front import SiteFrontTest, start_founder
+from integration.lib import (TIMEOUT, free_base_port, is_listening, main, memory_bytes, run_program,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 
 
@@ -117,11 +117,6 @@ def is_read(*connections):
                for x in ends)
 
 
-def peak_bytes(process: subprocess.Popen) -> int:
-    status = Path(f"/proc/{process.pid}/status").read_text(encoding="ascii")
-    return int(status.split("VmHWM:")[1].split()[0]) << 10
-
-
 def receive(connection):
     try:
         response = connection.getresponse()
@@ -134,11 +129,6 @@ def receive(connection):
 
 def ask(port, path, fields=None, method="GET"):
     return receive(send(port, path, fields, method))
-
-
-def is_open(port):
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def route(prefix, keys):
@@ -202,24 +192,13 @@ class ThreeNodes(CacheTest):
         self.running = [self.start(i) for i in range(3)]
         for i in range(3):
             wait_until(lambda: self.shell("front cache", i).returncode == 0, "a node")
-            wait_until(lambda: is_open(self.fronts[i]), "a front")
+            wait_until(lambda: is_listening(self.fronts[i]), "a front")
             self.await_cache(self.fronts[i])
 
     def start(self, i):
-        founders = ",".join(f"n{j}=127.0.0.1:{self.base + j}" for j in range(3))
-        with open(self.folder / f"n{i}.log", "a", encoding="utf-8") as log:
-            node = subprocess.Popen(
-                [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
-                 "--listen", f"127.0.0.1:{self.base + i}",
-                 "--resp", f"127.0.0.1:{self.base + 10 + i}",
-                 "--http", f"127.0.0.1:{self.base + 20 + i}"],
-                stderr=log, env=environment(
-                    TROUPE_CLUSTER_FOUNDERS=founders, TROUPE_CLUSTER_KEY_FILE=str(self.key),
-                    TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.fronts[i]}", TROUPE_FRONT_LOOPS="2",
-                    TROUPE_FRONT_ROUTES=str(self.folder / "routes.toml")))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        return node
+        return start_founder(self, i, self.fronts[i], TROUPE_CLUSTER_KEY_FILE=str(self.key),
+                             TROUPE_FRONT_LOOPS="2",
+                             TROUPE_FRONT_ROUTES=str(self.folder / "routes.toml"))
 
     def shell(self, command, node=0):
         return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", "--json",
@@ -291,7 +270,7 @@ class ThreeNodes(CacheTest):
 
     def test_slow_large_and_failing_pages_cost_few_fetches(self) -> None:
         large = random.Random(SEED).randbytes(5_000_000)
-        before = [peak_bytes(x) for x in self.running]
+        before = [memory_bytes(x.pid, "VmHWM") for x in self.running]
         for name, count, page in (("slow", 200, {"seconds": 7}),
                                   ("failing", 200, {"status": 500, "seconds": 1}),
                                   ("large", 200, {"tail": large}),
@@ -300,7 +279,7 @@ class ThreeNodes(CacheTest):
             with self.subTest(name):
                 self.assertLessEqual(
                     self.fetches_for(self.fronts * count, f"/usual/{name}", **page), 10)
-        growth = max(peak_bytes(x) - old for x, old in zip(self.running, before))
+        growth = max(memory_bytes(x.pid, "VmHWM") - old for x, old in zip(self.running, before))
         print(f"the memory of a node has grown by {growth >> 20} MiB")
         self.assertLess(growth, 128 << 20)
 
@@ -606,10 +585,9 @@ class OneNode(CacheTest):
         part = self.get("/zip", {"Range": "bytes=3-5", "Accept-Encoding": "gzip"})
         self.assertEqual((part.status, part.body), (206, b"234"))
         self.assertEqual(self.get("/zip", {"Range": "bytes=65001-140000"}).body, text[65000:140000])
-        over_http2 = subprocess.run(
-            ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "-H", "Host: shop.test",
-             f"http://127.0.0.1:{self.plain}/zip"], capture_output=True, timeout=TIMEOUT,
-            check=True)
+        over_http2 = run_program("curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge",
+                                 "-H", "Host: shop.test", f"http://127.0.0.1:{self.plain}/zip",
+                                 check=True, text=False)
         self.assertEqual(over_http2.stdout, b"1" + text)
         self.assertEqual(self.get("/zip", method="POST").cache, "fwd=method")
         self.assertEqual(self.get("/zip").body, b"3" + text)
@@ -633,10 +611,8 @@ class OneNode(CacheTest):
         config = self.folder / "nginx.conf"
         config.write_text(NGINX.format(folder=self.folder, port=self.spare_port,
                                        server=self.server_port), encoding="utf-8")
-        nginx = subprocess.Popen(["/usr/sbin/nginx", "-p", self.folder, "-c", config])
-        self.addCleanup(nginx.wait)
-        self.addCleanup(nginx.terminate)
-        wait_until(lambda: is_open(self.spare_port), "nginx")
+        self.spawn("/usr/sbin/nginx", "-p", self.folder, "-c", config, stop=signal.SIGTERM)
+        wait_until(lambda: is_listening(self.spare_port), "nginx")
         draw, hits = random.Random(SEED), 0
         for i in range(150):
             page = drawn_page(draw)

@@ -9,7 +9,6 @@ import random
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 from collections import Counter
@@ -19,8 +18,8 @@ from urllib.parse import unquote
 
 from integration.front.nginx_world import (Message, Request, any_request, send, shakes_hands,
                                            start_server, write_files)
-from integration.lib import (ROOT, TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                             skip_script, troupe, wait_until)
+from integration.lib import (ROOT, LocalClusterTest, environment, free_base_port, is_listening,
+                             main, run_program, skip_script, troupe, wait_until)
 
 NGINX = "/usr/sbin/nginx"
 SAMPLES = sorted((ROOT / "tests/data/nginx").glob("*.conf"))
@@ -312,24 +311,13 @@ class Import(LocalClusterTest):
 
     def start_nginx(self):
         """Returns a function that ends it."""
-        process = subprocess.Popen(self.nginx_command(), start_new_session=True)
-
-        def end():
-            if process.poll() is None:
-                process.terminate()  # It ends after its workers.
-                try:
-                    process.wait(TIMEOUT)
-                except subprocess.TimeoutExpired:
-                    os.killpg(process.pid, signal.SIGKILL)
-                    raise
+        process = self.spawn(*self.nginx_command(), stop=signal.SIGTERM, with_children=True)
 
         def listens():
             self.assertIsNone(process.poll(), "nginx has ended")
-            with socket.socket() as probe:
-                return probe.connect_ex((THEIRS, self.port[80])) == 0
-        self.addCleanup(end)
+            return is_listening(self.port[80], THEIRS)
         wait_until(listens, "nginx")
-        return end
+        return process.end
 
     def set_routes(self, routes):
         (self.srv / "routes.toml").write_text(routes, "utf-8")
@@ -342,8 +330,7 @@ class Import(LocalClusterTest):
     def imported(self, file, from_dump):
         if not from_dump:
             return self.succeeds(troupe("front", "import", "--prefix", self.srv, file))
-        dump = subprocess.run(self.nginx_command("-T"), stdout=subprocess.PIPE, text=True,
-                              stderr=subprocess.STDOUT, timeout=TIMEOUT, check=True).stdout
+        dump = run_program(*self.nginx_command("-T"), stderr=subprocess.STDOUT, check=True).stdout
         return self.succeeds(troupe("front", "import", "--prefix", self.srv, "-", input=dump))
 
     def view(self, request, address):
@@ -381,11 +368,10 @@ class Import(LocalClusterTest):
 
     def check_http2(self):
         for address in (THEIRS, OURS):
-            run = subprocess.run(
-                ["curl", "-s", "--noproxy", "*", "--cacert", self.srv / "site.crt", "--resolve",
-                 f"social.test:{self.port[443]}:{address}", "-w", "HTTP/%{http_version}",
-                 f"https://social.test:{self.port[443]}/app.css"],
-                capture_output=True, text=True, timeout=TIMEOUT, check=True)
+            run = run_program("curl", "-s", "--noproxy", "*", "--cacert", self.srv / "site.crt",
+                              "--resolve", f"social.test:{self.port[443]}:{address}",
+                              "-w", "HTTP/%{http_version}",
+                              f"https://social.test:{self.port[443]}/app.css", check=True)
             self.assertEqual(run.stdout, "This is app.css.\n" * 3 + "HTTP/2")
 
     def check_compare(self, routes):

@@ -10,11 +10,11 @@ import itertools
 import json
 import os
 import re
-import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.front.site_front import start_founder
+from integration.lib import TIMEOUT, LocalClusterTest, main, troupe, wait_until
 
 NODES = range(3)
 SECONDS = int(os.environ.get("LIMITS_SECONDS", "4"))
@@ -49,19 +49,7 @@ class Limits(LocalClusterTest):
         wait_until(lambda: self.shell("get x").returncode == 0, "the cluster")
 
     def start_node(self, i):
-        with open(self.folder / f"n{i}.log", "w", encoding="utf-8") as log:
-            node = subprocess.Popen(
-                [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
-                 "--listen", f"127.0.0.1:{self.base + i}",
-                 "--resp", f"127.0.0.1:{self.base + 10 + i}",
-                 "--http", f"127.0.0.1:{self.base + 20 + i}"],
-                stderr=log, env=environment(
-                    TROUPE_CLUSTER_FOUNDERS=",".join(
-                        f"n{j}=127.0.0.1:{self.base + j}" for j in NODES),
-                    TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.base + 30 + i}"))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        return node
+        return start_founder(self, i, self.base + 30 + i)
 
     def shell(self, command, node=0, form=("--json",)):
         return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", *form,

@@ -7,10 +7,9 @@ import resource
 import socket
 import ssl
 import statistics
-import subprocess
-from pathlib import Path
 
-from integration.lib import TIMEOUT, LocalClusterTest, environment, free_base_port, main
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+                             memory_bytes, self_signed)
 
 CONNECTIONS = 15_000 if os.environ.get("FRONT_MEMORY") == "full" else 2_000
 # The median of these counts, because a node may grow once by megabytes for other reasons.
@@ -25,11 +24,6 @@ redirect = "http://other"
 """
 
 
-def resident_bytes(pid):
-    status = Path(f"/proc/{pid}/status").read_text(encoding="utf-8")
-    return int(status.split("VmRSS:")[1].split()[0]) << 10
-
-
 class FrontMemory(LocalClusterTest):
     def setUp(self):
         super().setUp()
@@ -40,13 +34,7 @@ class FrontMemory(LocalClusterTest):
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
         routes = self.folder / "routes.toml"
         routes.write_text(ROUTES, encoding="utf-8")
-        chain, key = self.folder / "chain.pem", self.folder / "key.pem"
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-days", "2", "-subj", "/CN=a", "-keyout", key, "-out", chain],
-            check=True, capture_output=True)
-        both = self.folder / "both.pem"
-        both.write_bytes(chain.read_bytes() + key.read_bytes())
+        both = self_signed(self.folder / "both.pem", "a", days=2)
         self.port = free_base_port()
         self.first_up(1, env=environment(
             TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.port}", TROUPE_FRONT_ROUTES=str(routes),
@@ -74,9 +62,9 @@ class FrontMemory(LocalClusterTest):
         count = CONNECTIONS // ROUNDS
         rounds = []
         for _ in range(ROUNDS):
-            before = resident_bytes(pid)
+            before = memory_bytes(pid)
             clients += [self.connect(encrypted) for _ in range(count)]
-            rounds.append((resident_bytes(pid) - before) / count)
+            rounds.append((memory_bytes(pid) - before) / count)
         used = statistics.median(rounds)
         for client in clients:
             client.close()

@@ -14,13 +14,12 @@ import re
 import resource
 import selectors
 import socket
-import subprocess
 import time
 import urllib.request
 from dataclasses import dataclass
 
-from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
-                             troupe, wait_until)
+from integration.front.site_front import start_founder
+from integration.lib import TIMEOUT, LocalClusterTest, free_base_port, main, troupe, wait_until
 from integration.lib.seeds import SEED
 
 IS_FULL = os.environ.get("ROOM") == "full"
@@ -153,20 +152,8 @@ class Room(LocalClusterTest):
         self.running = [self.start(i) for i in range(3)]
 
     def start(self, i):
-        founders = ",".join(f"n{j}=127.0.0.1:{self.base + j}" for j in range(3))
         key = {"TROUPE_CLUSTER_KEY_FILE": str(self.key)} if self.key else {}
-        with open(self.folder / f"n{i}.log", "a", encoding="utf-8") as log:
-            node = subprocess.Popen(
-                [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
-                 "--listen", f"127.0.0.1:{self.base + i}",
-                 "--resp", f"127.0.0.1:{self.base + 10 + i}",
-                 "--http", f"127.0.0.1:{self.base + 20 + i}"],
-                stderr=log, env=environment(
-                    TROUPE_CLUSTER_FOUNDERS=founders, **self.settings, **key,
-                    TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.fronts[i]}"))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
-        return node
+        return start_founder(self, i, self.fronts[i], **self.settings, **key)
 
     def shell(self, command, node=0, form=("--json",)):
         key = ("--key-file", self.key) if self.key else ()

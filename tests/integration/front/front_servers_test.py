@@ -7,14 +7,13 @@ import json
 import socket
 import socketserver
 import ssl
-import subprocess
 import threading
 import time
 from contextlib import suppress
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
-                             troupe, wait_until)
+                             self_signed, troupe, wait_until)
 
 UNKNOWN = "a..b"  # The resolver refuses it without asking a name server.
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
@@ -88,11 +87,7 @@ class Servers(LocalClusterTest):
     def tls_server(self):
         """Its certificate is its own authority."""
         certificate, key = self.folder / "app.pem", self.folder / "key.pem"
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-days", "2", "-subj", "/CN=app", "-addext",
-             "subjectAltName=DNS:app.test,IP:127.0.0.1", "-keyout", key, "-out", certificate],
-            check=True, capture_output=True)
+        self_signed(certificate, "app", "DNS:app.test,IP:127.0.0.1", key, days=2)
         server = TlsServer(("127.0.0.1", 0), Handler)
         server.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         server.context.load_cert_chain(certificate, key)
@@ -105,17 +100,13 @@ class Servers(LocalClusterTest):
         return path
 
     def start(self, *before, **settings):
-        with open(self.folder / "node.log", "ab") as log:
-            node = subprocess.Popen(
-                [*before, TROUPE, "node", "--name", "n1", "--data-dir", self.folder / "n1",
-                 "--listen", f"127.0.0.1:{self.base}", "--resp", f"127.0.0.1:{self.base + 1}",
-                 "--http", f"127.0.0.1:{self.base + 2}"],
-                stderr=log, env=environment(
-                    TROUPE_CLUSTER_FOUNDERS=f"n1=127.0.0.1:{self.base}",
-                    TROUPE_ALERTS_END_AFTER="0 s", TROUPE_ALERTS_INTERVAL="100 ms",
-                    **{f"TROUPE_FRONT_{k.upper()}": str(v) for k, v in settings.items()}))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
+        node = self.spawn(
+            *before, TROUPE, "node", "--name", "n1", "--data-dir", self.folder / "n1",
+            "--listen", f"127.0.0.1:{self.base}", "--resp", f"127.0.0.1:{self.base + 1}",
+            "--http", f"127.0.0.1:{self.base + 2}", log=self.folder / "node.log",
+            env=environment(TROUPE_CLUSTER_FOUNDERS=f"n1=127.0.0.1:{self.base}",
+                            TROUPE_ALERTS_END_AFTER="0 s", TROUPE_ALERTS_INTERVAL="100 ms",
+                            **{f"TROUPE_FRONT_{k.upper()}": str(v) for k, v in settings.items()}))
         wait_until(lambda: self.shell("get x").returncode == 0, "the node")
         return node
 
@@ -187,8 +178,7 @@ class Servers(LocalClusterTest):
             refused = self.shell(f"front {action} '{self.write(doubtful)}'")
             self.fails(refused, 1, "sticky_cookie is not")
             self.fails(refused, 1, "probe_path has no effect")
-        node.kill()
-        node.wait()
+        node.end()
 
         self.start_front(doubtful + group("c", UNKNOWN))
         self.assertEqual((self.ask("/a")[0], self.ask("/c")[0]), (200, 503))
@@ -209,8 +199,7 @@ class Servers(LocalClusterTest):
         node = self.start()  # Without a load balancer, it looks up no names.
         for text in (good + group("c", UNKNOWN), good):
             self.succeeds(self.shell(f"front set '{self.write(text)}'"))
-        node.kill()
-        node.wait()
+        node.end()
         self.start_front("", http2="false")
         with socket.create_connection(("127.0.0.1", self.port), timeout=TIMEOUT) as client:
             client.sendall(HTTP2_PREFACE)

@@ -5,12 +5,12 @@ import http.client
 import json
 import socket
 import ssl
-import subprocess
 import time
 
 from integration.front.echo_server import HttpServerTest
-from integration.lib import (PROGRAMS, TIMEOUT, TROUPE, environment, free_base_port, main, troupe,
-                             wait_until)
+from integration.front.site_front import start_founder
+from integration.lib import (PROGRAMS, TIMEOUT, environment, free_base_port, main, self_signed,
+                             troupe, wait_until)
 
 GROUP = """
 [groups.{name}]
@@ -49,15 +49,7 @@ class OneNode(FrontTest):
 
     def certificate(self, host):
         """Makes one that is its own authority."""
-        file = self.folder / f"{host}.pem"
-        key = self.folder / "key.pem"
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-days", "2", "-subj", f"/CN={host}", "-addext", f"subjectAltName=DNS:{host}",
-             "-keyout", key, "-out", file], check=True, capture_output=True)
-        file.write_text(file.read_text(encoding="utf-8") + key.read_text(encoding="utf-8"),
-                        encoding="utf-8")
-        return file
+        return self_signed(self.folder / f"{host}.pem", host, f"DNS:{host}", days=2)
 
     def ask_encrypted(self, port, host, trusted):
         """The body; fails if the front does not show the certificate `trusted`."""
@@ -202,22 +194,8 @@ class ThreeNodes(FrontTest):
         super().setUp()
         self.port = free_base_port()
         self.fronts = [self.port + i for i in range(3)]
-        self.running = []
-        founders = ",".join(f"n{i}=127.0.0.1:{self.base + i}" for i in range(3))
-        for i, front in enumerate(self.fronts):
-            with open(self.folder / f"n{i}.log", "w", encoding="utf-8") as log:
-                node = subprocess.Popen(
-                    [TROUPE, "node", "--name", f"n{i}", "--data-dir", self.folder / f"n{i}",
-                     "--listen", f"127.0.0.1:{self.base + i}",
-                     "--resp", f"127.0.0.1:{self.base + 10 + i}",
-                     "--http", f"127.0.0.1:{self.base + 20 + i}"],
-                    stderr=log, env=environment(
-                        TROUPE_CLUSTER_FOUNDERS=founders,
-                        TROUPE_FRONT_LISTEN=f"127.0.0.1:{front}",
-                        TROUPE_FRONT_SERVERS=f"own=127.0.0.1:{self.port + 10 + i}"))
-            self.running.append(node)
-            self.addCleanup(node.wait)
-            self.addCleanup(node.kill)
+        self.running = [start_founder(self, i, x, TROUPE_FRONT_SERVERS=f"own=127.0.0.1:{x + 10}")
+                        for i, x in enumerate(self.fronts)]
 
     def shell(self, command, node=0):
         return troupe("shell", "--connect", f"127.0.0.1:{self.base + node}", "--json",

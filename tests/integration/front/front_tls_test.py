@@ -6,11 +6,10 @@ import shutil
 import signal
 import socket
 import ssl
-import subprocess
 import urllib.request
 
-from integration.lib import (TIMEOUT, TROUPE, BareNodes, LocalClusterTest, environment, main,
-                             troupe, wait_until)
+from integration.lib import (TIMEOUT, TROUPE, BareNodes, LocalClusterTest, environment,
+                             is_listening, main, self_signed, troupe, wait_until)
 
 LONG_LIFE = 90 * 86400
 SITE = """
@@ -78,11 +77,7 @@ class FrontTls(LocalClusterTest):
 
     def make(self, name, host, days=90, key=("ec", "-pkeyopt", "ec_paramgen_curve:P-256")):
         """Writes NAME.crt and NAME.key, and returns the certificate in DER."""
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", *key, "-nodes", "-days", str(days),
-             "-subj", f"/CN={name}", "-addext", f"subjectAltName={host}",
-             "-keyout", f"{name}.key", "-out", f"{name}.crt"],
-            cwd=self.folder, check=True, capture_output=True, timeout=TIMEOUT)
+        self_signed(self.folder / f"{name}.crt", name, host, self.folder / f"{name}.key", days, key)
         return ssl.PEM_cert_to_DER_cert((self.folder / f"{name}.crt").read_text("ascii"))
 
     def connect(self, node, host, context, session=None):
@@ -261,17 +256,10 @@ class Catalog(FrontTls):
 
 
 class Acme(FrontTls):
-    def spawn(self, port, *command, **variables):
-        with open(self.folder / f"{command[0]}.log", "wb") as log:
-            process = subprocess.Popen(command, stdout=log, stderr=log, cwd=self.folder,
-                                       env=environment(**variables))
-        self.addCleanup(process.wait, TIMEOUT)
-        self.addCleanup(process.kill)
-
-        def listens():
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", port)) == 0
-        wait_until(listens, command[0])
+    def start_server(self, port, *command, **variables):
+        process = self.spawn(*command, log=self.folder / f"{command[0]}.log", cwd=self.folder,
+                             env=environment(**variables))
+        wait_until(lambda: is_listening(port), command[0])
         return process
 
     def start_pebble(self, validated_node, life=LONG_LIFE):
@@ -279,9 +267,9 @@ class Acme(FrontTls):
         if not shutil.which("pebble"):
             self.skipTest("needs the package pebble")
         dns, own = f"127.0.0.1:{self.base + 20}", f"127.0.0.1:{self.base + 22}"
-        self.spawn(self.base + 20, "pebble-challtestsrv", "-dns01", dns, "-defaultIPv6", "",
-                   "-http01", "", "-https01", "", "-tlsalpn01", "",
-                   "-management", f"127.0.0.1:{self.base + 21}")
+        self.start_server(self.base + 20, "pebble-challtestsrv", "-dns01", dns, "-defaultIPv6", "",
+                          "-http01", "", "-https01", "", "-tlsalpn01", "",
+                          "-management", f"127.0.0.1:{self.base + 21}")
         self.make("pebble", "IP:127.0.0.1")
         self.run_pebble(validated_node, life)
         return ("--acme.directory", f"https://{own}/dir", "--acme.agree_to_terms",
@@ -295,9 +283,9 @@ class Acme(FrontTls):
             "certificate": "pebble.crt", "privateKey": "pebble.key",
             "httpPort": self.base + validated_node, "tlsPort": self.base + 24,
             "certificateValidityPeriod": life}}), "utf-8")
-        self.pebble = self.spawn(self.base + 22, "pebble", "-config", "pebble.json", "-strict",
-                                 "-dnsserver", f"127.0.0.1:{self.base + 20}",
-                                 PEBBLE_VA_NOSLEEP="1", PEBBLE_AUTHZREUSE="0")
+        self.pebble = self.start_server(self.base + 22, "pebble", "-config", "pebble.json",
+                                        "-strict", "-dnsserver", f"127.0.0.1:{self.base + 20}",
+                                        PEBBLE_VA_NOSLEEP="1", PEBBLE_AUTHZREUSE="0")
 
     def trusting_pebble(self):
         context = ssl.create_default_context(cafile=self.folder / "pebble.crt")
@@ -349,8 +337,7 @@ class Acme(FrontTls):
         self.start(1, *acme, port=self.base + 5)
         self.await_other(1, self.await_other(1, None))
         # On a slow machine, each short certificate is due at once, which is a failure too.
-        self.pebble.kill()
-        self.pebble.wait(TIMEOUT)
+        self.pebble.end()
         self.run_pebble(validated_node=5, life=LONG_LIFE)
         self.await_alert("acme_failed", stands=False)
 

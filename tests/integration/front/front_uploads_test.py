@@ -1,15 +1,13 @@
 """Slow uploads do not occupy the threads of a Tomcat behind the load balancer."""
 
 import http.client
-import os
 import shutil
-import subprocess
 import time
 from statistics import median
 
 from integration.front.site_front import SiteFrontTest
-from integration.lib import TIMEOUT, main, skip_script, wait_until
-from integration.sessions.tomcat_server import HOME, JAVA_OPTIONS
+from integration.lib import TIMEOUT, main, run_program, skip_script, wait_until
+from integration.sessions.tomcat_server import HOME, run_tomcat
 
 UPLOADS = 210  # Tomcat has 200 threads by default.
 PIECES, PIECE = 8, b"x" * 1_000
@@ -60,15 +58,9 @@ class FrontUploadsTest(SiteFrontTest):
         for name, text in FILES.items():
             (base / name).parent.mkdir(parents=True, exist_ok=True)
             (base / name).write_text(text.replace("PORT", str(self.server_port)), encoding="ascii")
-        subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-cp", HOME / "lib/servlet-api.jar",
-                        *base.rglob("*.java")], check=True)
-        with open(base / "logs/out", "wb") as log:
-            process = subprocess.Popen(
-                [HOME / "bin/catalina.sh", "run"], stdout=log, stderr=log,
-                env={**os.environ, "CATALINA_BASE": str(base), "CATALINA_HOME": str(HOME),
-                     "JAVA_OPTS": JAVA_OPTIONS})
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        run_program("javac", "-J-XX:TieredStopAtLevel=1", "-cp", HOME / "lib/servlet-api.jar",
+                    *base.rglob("*.java"), check=True)
+        self.enterContext(run_tomcat(base))
         return base / "logs/out"
 
     def connect(self):

@@ -5,12 +5,11 @@ import http.client
 import os
 import shutil
 import socket
-import subprocess
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                             skip_script, troupe, wait_until)
-from integration.sessions.tomcat_server import JAVA_OPTIONS
+                             run_program, skip_script, troupe, wait_until)
+from integration.sessions.tomcat_server import JAVA_OPTIONS, run_tomcat
 
 ROUTES = """
 [groups.tomcat]
@@ -49,24 +48,14 @@ SESSION = "/examples/servlets/servlet/SessionExample"
 
 
 class Upstreams(LocalClusterTest):
-    def start(self, *command, **options):
-        process = subprocess.Popen(
-            list(map(str, command)), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **options)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
-
     def start_tomcat(self, port):
         base = self.folder / f"tomcat{port}"
-        subprocess.run(["tomcat10-instance-create", "-p", str(port), "-c", str(port + 10), base],
-                       check=True, capture_output=True)
+        run_program("tomcat10-instance-create", "-p", port, "-c", port + 10, base, check=True)
         context = base / "conf" / "Catalina" / "localhost"
         context.mkdir(parents=True, exist_ok=True)
         (context / "examples.xml").write_text(
             f'<Context path="/examples" docBase="{EXAMPLES}"/>', encoding="utf-8")
-        return self.start("/usr/share/tomcat10/bin/catalina.sh", "run", env={
-            **os.environ, "CATALINA_BASE": str(base), "CATALINA_HOME": "/usr/share/tomcat10",
-            "JAVA_OPTS": f"{JAVA_OPTIONS} -Xmx128m"})
+        return self.enterContext(run_tomcat(base, java_options=f"{JAVA_OPTIONS} -Xmx128m"))
 
     def ask(self, port, path, cookies=None):
         client = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
@@ -95,7 +84,7 @@ class Upstreams(LocalClusterTest):
         tomcats = {port: self.start_tomcat(port) for port in (one, one + 1)}
         config = self.folder / "nginx.conf"
         config.write_text(NGINX.format(folder=self.folder, port=one + 2), encoding="utf-8")
-        self.start("/usr/sbin/nginx", "-p", self.folder, "-c", config)
+        self.spawn("/usr/sbin/nginx", "-p", self.folder, "-c", config, log=os.devnull)
         for port in tomcats:
             wait_until(lambda port=port: self.answers(port, SESSION), "Tomcat")
         wait_until(lambda: self.answers(one + 2, "/"), "nginx")
@@ -128,8 +117,7 @@ class Upstreams(LocalClusterTest):
         # The client reaches the other server when its own dies.
         own = next(port for port in tomcats
                    if "fruit = pear" in self.ask(port, SESSION, dict(cookies))[1])
-        tomcats[own].kill()
-        tomcats[own].wait()
+        tomcats[own].end()
         for _ in range(4):
             self.assertEqual(self.ask(front, SESSION, cookies)[0], 200)
         self.assertNotEqual(cookies["route"], route)

@@ -10,14 +10,13 @@ import random
 import socket
 import socketserver
 import ssl
-import subprocess
 import threading
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from integration.lib import TIMEOUT
+from integration.lib import TIMEOUT, self_signed
 
 Fields = list[tuple[str, str]]
 
@@ -36,11 +35,7 @@ def write_files(folder: Path) -> None:
     (folder / "www/assets/big.js.gz").write_bytes(gzip.compress(b"compressed before\n"))
     digest = base64.b64encode(hashlib.sha1(b"secret").digest()).decode()
     (folder / "htpasswd").write_text(f"ann:{{SHA}}{digest}\n", "utf-8")
-    subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-         "-nodes", "-days", "90", "-subj", "/CN=social.test",
-         "-addext", "subjectAltName=DNS:social.test", "-keyout", str(folder / "site.key"),
-         "-out", str(folder / "site.crt")], check=True, capture_output=True, timeout=TIMEOUT)
+    self_signed(folder / "site.crt", "social.test", "DNS:social.test", folder / "site.key", days=90)
     for path in (folder, *folder.rglob("*")):  # The workers of nginx have another user.
         path.chmod(0o755)
 

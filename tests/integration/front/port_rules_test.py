@@ -6,13 +6,12 @@ import http.client
 import os
 import socket
 import ssl
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.lib import (TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, RespError,
-                             main, troupe, wait_until)
+                             main, run_program, troupe, wait_until)
 
 RESTARTS = int(os.environ.get("RESTARTS", "6"))
 SITE = '[[sites]]\nhosts = ["127.0.0.1"]\n'
@@ -173,9 +172,8 @@ class PortRules(LocalClusterTest):
         self.cluster.kill(3)
         self.start(3)
         make = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout a.key -out a.crt"
-        subprocess.run(
-            [*make.split(), "-addext", "subjectAltName=DNS:a.test"],
-            cwd=self.folder, check=True, capture_output=True)
+        run_program(*make.split(), "-addext", "subjectAltName=DNS:a.test", cwd=self.folder,
+                    check=True)
         self.shell("certificate add a.crt a.key")
         self.shell("rights set bob read=public:*")
         self.close_site()

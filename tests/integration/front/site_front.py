@@ -1,12 +1,26 @@
-"""A node whose load balancer has a plain port and one with TLS, for tests of HTTP."""
+"""Nodes with a load balancer."""
 
-import subprocess
 import threading
 
-from integration.lib import LocalClusterTest, environment, free_base_port
+from integration.lib import TROUPE, LocalClusterTest, environment, free_base_port, self_signed
+
+
+def start_founder(case, i, front, **settings):
+    """Starts n0, n1 or n2 of a cluster, with its load balancer at the port `front`."""
+    def address(offset):
+        return f"127.0.0.1:{case.base + offset}"
+
+    return case.spawn(
+        TROUPE, "node", "--name", f"n{i}", "--data-dir", case.folder / f"n{i}",
+        "--listen", address(i), "--resp", address(10 + i), "--http", address(20 + i),
+        log=case.folder / f"n{i}.log", env=environment(
+            TROUPE_CLUSTER_FOUNDERS=",".join(f"n{j}={address(j)}" for j in range(3)),
+            TROUPE_FRONT_LISTEN=f"127.0.0.1:{front}", **settings))
 
 
 class SiteFrontTest(LocalClusterTest):
+    """One node with a plain port and one with TLS."""
+
     def setUp(self):
         super().setUp()
         self.plain = free_base_port()
@@ -25,11 +39,7 @@ class SiteFrontTest(LocalClusterTest):
     def start_front(self, routes):
         """The group `app` has the server at `server_port`."""
         both = self.folder / "site.pem"
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-days", "90", "-subj", "/CN=localhost", "-addext",
-             "subjectAltName=DNS:localhost,IP:127.0.0.1", "-keyout", both,
-             "-out", self.certificate], check=True, capture_output=True)
+        self_signed(self.certificate, "localhost", "DNS:localhost,IP:127.0.0.1", both, days=90)
         both.write_bytes(both.read_bytes() + self.certificate.read_bytes())
         file = self.folder / "routes.toml"
         file.write_text(f'[groups.app]\nservers = ["127.0.0.1:{self.server_port}"]\n'

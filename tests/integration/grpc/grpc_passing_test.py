@@ -9,7 +9,6 @@ import itertools
 import json
 import os
 import queue
-import re
 import signal
 import struct
 import threading
@@ -18,11 +17,10 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from integration.grpc.mirror_nodes import Code, MirrorTest, descriptor_pb2, grpc
-from integration.lib import TIMEOUT, TROUPE, environment, main, troupe, wait_until
+from integration.lib import TIMEOUT, TROUPE, environment, main, memory_bytes, troupe, wait_until
 
 Fields = Sequence[tuple[str, Any]]
 SHAPES = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")  # The methods.
@@ -283,8 +281,7 @@ class GrpcPassingTest(MirrorTest):
         self.assertEqual((call.code(), ended.wait(PATIENCE)), (Code.UNKNOWN, True))
 
     def peaks_mib(self) -> int:
-        return sum(int(re.findall(r"VmHWM:\s*(\d+)", Path(f"/proc/{x}/status").read_text())[0])
-                   for x in self.pids()) // 1024
+        return sum(memory_bytes(x, "VmHWM") for x in self.pids()) >> 20
 
     def test_a_server_that_does_not_read_stops_its_clients(self) -> None:
         self.cluster(TROUPE_LINK_QUEUE_BYTES_MAX="64 KiB")

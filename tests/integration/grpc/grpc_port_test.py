@@ -4,13 +4,12 @@ import json
 import os
 import random
 import signal
-import subprocess
 
 from integration.grpc.mirror_nodes import (DESCRIPTORS, NOT_SERVING, SERVICE_UNKNOWN, SERVING,
                                            TYPES, Code, MirrorTest, Wish, descriptor_pb2, grpc)
 from integration.grpc.mirror_server import CODES, stock_server
-from integration.lib import (PROGRAMS, ROOT, TIMEOUT, environment, main, node_environment, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, environment, main, node_environment,
+                             run_program, troupe, wait_until)
 from integration.lib.seeds import SEED
 
 CALLS = int(os.environ.get("CALLS", 1_000))
@@ -47,10 +46,9 @@ class GrpcPortTest(MirrorTest):
     def run_javascript(self, case):
         if variables := node_environment("grpc/grpc_clients"):
             (self.folder / "all.pb").write_bytes(DESCRIPTORS)
-            self.assertIn(f"{case}: done", self.succeeds(subprocess.run(
-                ["node", ROOT / "tests/integration/grpc/grpc_clients/clients.js", case,
-                 self.addresses[0], self.folder / "all.pb"],
-                env=variables, capture_output=True, text=True, timeout=TIMEOUT)).stdout)
+            self.assertIn(f"{case}: done", self.succeeds(
+                run_program("node", ROOT / "tests/integration/grpc/grpc_clients/clients.js", case,
+                            self.addresses[0], self.folder / "all.pb", env=variables)).stdout)
 
     def test_generated_calls_end_as_at_a_stock_server(self):
         ours = self.start()
@@ -212,10 +210,9 @@ class GrpcPortTest(MirrorTest):
         self.assertEqual(len(listed.list_services_response.service), 1)
         self.assertEqual(described.error_response.error_code, 5)
         (self.folder / "ca.pem").write_text(root, encoding="ascii")
-        body, version = subprocess.run(
-            ["curl", "-s", "--cacert", self.folder / "ca.pem", "-w", "%{http_version}",
-             f"https://{self.nodes()[0]['http']}/health"],
-            capture_output=True, text=True, timeout=TIMEOUT).stdout.splitlines()
+        body, version = run_program("curl", "-s", "--cacert", self.folder / "ca.pem",
+                                    "-w", "%{http_version}",
+                                    f"https://{self.nodes()[0]['http']}/health").stdout.splitlines()
         self.assertEqual((json.loads(body), version), ({"phase": "ready"}, "2"))
 
 

@@ -5,7 +5,6 @@ import json
 import os
 import random
 import signal
-import subprocess
 import sys
 import urllib.error
 import urllib.request
@@ -63,10 +62,7 @@ class GrpcProvidersTest(MirrorTest):
         return self.client(self.addresses[0])
 
     def process(self, *command, **variables):
-        result = self.enterContext(
-            subprocess.Popen(list(map(str, command)), env=environment(**variables)))
-        self.addCleanup(result.kill)
-        return result
+        return self.spawn(*command, env=environment(**variables))
 
     def server(self, number, *features):
         return self.process(*SERVER, *features, PORT=str(self.base + number))

@@ -2,16 +2,14 @@
 
 import gzip
 import os
-import re
 import signal
 import socket
 import struct
-from pathlib import Path
 
 import hpack
 
 from integration.grpc.mirror_nodes import MirrorTest, Wish, serialized
-from integration.lib import TIMEOUT, main, wait_until
+from integration.lib import TIMEOUT, main, memory_bytes, wait_until
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, CONTINUATION = 0, 1, 3, 4, 6, 7, 9
 END_STREAM, ACK, END_HEADERS = 1, 1, 4
@@ -87,8 +85,7 @@ class Http2LimitsTest(MirrorTest):
         return result
 
     def peak_mib(self):
-        status = Path(f"/proc/{self.pids()[0]}/status").read_text(encoding="ascii")
-        return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) // 1024
+        return memory_bytes(self.pids()[0], "VmHWM") >> 20
 
     def test_each_excess_is_refused(self):
         other = self.start(TROUPE_HTTP_HTTP2_RESETS_MAX="100")

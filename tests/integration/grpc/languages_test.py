@@ -6,7 +6,6 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -18,8 +17,8 @@ from pathlib import Path
 
 import grpc
 
-from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, Process, environment, main,
+                             run_program, troupe, wait_until)
 from integration.lib.node_packages import find, lack
 
 HERE = Path(__file__).resolve().parent
@@ -68,8 +67,7 @@ def kill_all(runner):
         for pid in children_of(runner):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        runner.kill()
-        runner.wait(TIMEOUT)
+        runner.end()
 
 
 class LanguagesTest(LocalClusterTest):
@@ -87,8 +85,8 @@ class LanguagesTest(LocalClusterTest):
         for command in (["make", "-s", f"TROUPE='{TROUPE}'", "python", "java",
                          "ledger.pb", "JAVAC_FLAGS=-Xlint:all,-path -Werror"],
                         ["protoc", "--python_out=python", "ledger.proto"]):
-            subprocess.run(command, cwd=cls.examples, check=True, timeout=3 * TIMEOUT,
-                           env=environment(MAKEFLAGS=""))
+            run_program(*command, cwd=cls.examples, check=True, timeout=3 * TIMEOUT,
+                        env=environment(MAKEFLAGS=""))
         sys.path.append(str(cls.examples / "python"))
         cls.greeter = importlib.import_module("greeter_pb2")
         cls.counter = importlib.import_module("counter_pb2")
@@ -109,10 +107,9 @@ class LanguagesTest(LocalClusterTest):
     def serve(self, language, name, node=1):
         """Returns the process of `troupe run`, when its server is a provider."""
         port = next(self.server_ports)
-        runner = subprocess.Popen(
-            [TROUPE, "run", "--connect", f"127.0.0.1:{self.base + node}", "--port", str(port),
-             "--descriptors", f"{name}.pb", "--", *SERVERS[language][name]],
-            cwd=self.examples, env=environment())
+        runner = Process(TROUPE, "run", "--connect", f"127.0.0.1:{self.base + node}",
+                         "--port", port, "--descriptors", f"{name}.pb",
+                         "--", *SERVERS[language][name], cwd=self.examples)
         self.addCleanup(kill_all, runner)
         service = "books.Ledger" if name == "ledger" else f"demo.{name.title()}"
 
@@ -200,13 +197,13 @@ class LanguagesTest(LocalClusterTest):
 
         changed = LEDGER.replace("int32 amount", "string amount")
         (self.examples / "changed.proto").write_text(changed, encoding="utf-8")
-        subprocess.run(["protoc", "--include_imports", "-ochanged.pb", "changed.proto"],
-                       cwd=self.examples, check=True, timeout=TIMEOUT)
+        run_program("protoc", "--include_imports", "-ochanged.pb", "changed.proto",
+                    cwd=self.examples, check=True)
         log = self.folder / "run.log"
-        self.addCleanup(kill_all, subprocess.Popen(
-            [TROUPE, "run", "--connect", self.nodes()[0]["link"], "--port", str(self.base + 99),
-             "--descriptors", "changed.pb", "--", *SERVERS["Python"]["ledger"]],
-            cwd=self.examples, env=environment(), stderr=self.enterContext(log.open("w"))))
+        self.addCleanup(kill_all, Process(TROUPE, "run", "--connect", self.nodes()[0]["link"],
+                                          "--port", self.base + 99, "--descriptors", "changed.pb",
+                                          "--", *SERVERS["Python"]["ledger"], cwd=self.examples,
+                                          stderr=self.enterContext(log.open("w"))))
         wait_until(lambda: "would misread" in log.read_text(), "the reason")
         self.assertNotIn("provides", log.read_text())
 

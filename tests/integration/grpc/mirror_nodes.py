@@ -1,6 +1,5 @@
 """What the tests of gRPC clients share. Import it before Debian's modules."""
 
-import subprocess
 import threading
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
@@ -9,16 +8,15 @@ from pathlib import Path
 import grpc
 from google.protobuf import descriptor_pb2, message_factory
 
-from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, run_program,
+                             troupe, wait_until)
 
 PROTO_FOLDERS = (Path(__file__).parent, ROOT / "examples/visits", ROOT / "apps/kit/include",
                  Path("/usr/share/grpc-proto"))
-DESCRIPTORS = subprocess.run(
-    ["protoc", *(f"-I{x}" for x in PROTO_FOLDERS), "--include_imports", "-o/dev/stdout",
-     "mirror.proto", "visits.proto", "grpc/health/v1/health.proto",
-     "grpc/reflection/v1/reflection.proto"],
-    capture_output=True, check=True, timeout=TIMEOUT).stdout
+DESCRIPTORS = run_program("protoc", *(f"-I{x}" for x in PROTO_FOLDERS), "--include_imports",
+                          "-o/dev/stdout", "mirror.proto", "visits.proto",
+                          "grpc/health/v1/health.proto", "grpc/reflection/v1/reflection.proto",
+                          check=True, text=False).stdout
 TYPES = message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString(DESCRIPTORS).file)
 Wish, Image = TYPES["mirror.Wish"], TYPES["mirror.Image"]
 Code = grpc.StatusCode

@@ -2,12 +2,11 @@
 
 import json
 import os
-import subprocess
 from pathlib import Path
 
 from integration.lib import (LocalClusterTest, environment, free_base_port, leave_out, main, troupe,
                              wait_until)
-from integration.sessions.tomcat_server import HOME, JAVA_OPTIONS
+from integration.sessions.tomcat_server import HOME, run_tomcat
 
 # Longer runs: JOBS_RUNS=20 JOBS_SECONDS=2
 RUNS = int(os.environ.get("JOBS_RUNS", "8"))
@@ -39,11 +38,7 @@ class Tomcat:
         for name, text in (("conf/server.xml", SERVER.format(port=self.port)),
                            ("conf/web.xml", FILES_ONLY), ("webapps/ROOT/work", "done\n")):
             (self.folder / name).write_text(text, encoding="utf-8")
-        with open(self.folder / "logs" / "out", "wb") as log:
-            self.process = subprocess.Popen(
-                [HOME / "bin" / "catalina.sh", "run"], stdout=log, stderr=log,
-                env={**os.environ, "CATALINA_BASE": str(self.folder),
-                     "CATALINA_HOME": str(HOME), "JAVA_OPTS": JAVA_OPTIONS})
+        self.process = run_tomcat(self.folder)
 
     def is_up(self):
         return "Server startup in" in (self.folder / "logs" / "out").read_text(encoding="utf-8")
@@ -55,8 +50,7 @@ class Tomcat:
         return [line.split() for line in lines]
 
     def kill(self):
-        self.process.kill()
-        self.process.wait()
+        self.process.end()
 
 
 class JobsTest(LocalClusterTest):

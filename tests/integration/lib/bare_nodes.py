@@ -1,14 +1,8 @@
 """Nodes that are started without `troupe up`, so that any release can run on their data."""
 
-import subprocess
-
-from .local_cluster import TIMEOUT, environment, free_base_port, wait_until
+from .local_cluster import free_base_port, wait_until
+from .processes import TIMEOUT, Process
 from .resp_client import Connection, RespError
-
-
-def run(program, *arguments):
-    return subprocess.run([str(program), *map(str, arguments)], capture_output=True, text=True,
-                          timeout=TIMEOUT, check=False, env=environment())
 
 
 class BareNodes:
@@ -43,13 +37,11 @@ class BareNodes:
 
     def start(self, program, number, *flags):
         founders = ",".join(f"n{x}={self.link(x)}" for x in self.numbers)
-        with open(self.folder / f"n{number}.log", "ab") as log:
-            self.processes[number] = subprocess.Popen(
-                [str(program), "node", "--name", f"n{number}", "--data-dir", self.data(number),
-                 "--listen", self.link(number), "--resp", self.resp(number),
-                 "--http", self.http(number), "--founders", founders,
-                 "--shards", "2", "--storage.segment_bytes", "4MiB", *flags],
-                stdout=log, stderr=log, env=environment())
+        self.processes[number] = Process(
+            program, "node", "--name", f"n{number}", "--data-dir", self.data(number),
+            "--listen", self.link(number), "--resp", self.resp(number), "--http", self.http(number),
+            "--founders", founders, "--shards", "2", "--storage.segment_bytes", "4MiB", *flags,
+            log=self.folder / f"n{number}.log")
 
     def wait_until_served(self, number):
         """Until both shards answer through the node."""

@@ -2,13 +2,11 @@
 
 import os
 import socket
-import subprocess
 import sys
 import unittest
 from unittest import mock
 
-from integration.lib import TIMEOUT, free_base_port, local_cluster, run_cases
-from integration.lib.local_cluster import release_ports
+from integration.lib import free_base_port, local_cluster, release_ports, run_cases, run_program
 from integration.lib.skipping import SKIPPED
 
 CASE = """
@@ -22,9 +20,7 @@ run_cases()
 
 
 def python(code, ci=""):
-    return subprocess.run([sys.executable, "-B", "-c", code],
-                          env={**os.environ, "CI": ci}, capture_output=True, text=True,
-                          timeout=TIMEOUT, check=False)
+    return run_program(sys.executable, "-B", "-c", code, env={**os.environ, "CI": ci})
 
 
 class Ports(unittest.TestCase):

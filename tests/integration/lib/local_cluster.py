@@ -7,43 +7,36 @@ import random
 import shutil
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import time
 import unittest
 from pathlib import Path
 
+from .processes import TIMEOUT, Process, run_program
 from .skipping import run_cases
 
 ROOT = Path(__file__).resolve().parents[3]
 TROUPE = os.environ.get("TROUPE_PROGRAM") or str(Path.cwd() / "bin" / "troupe")
+MALL = str(Path(TROUPE).with_name("mall"))
 # Programs that only tests have.
 PROGRAMS = Path(os.environ.get("TROUPE_TEST_PROGRAMS") or Path.cwd() / "tests-bin")
-TIMEOUT = 120
 # Whether services share the only loop with their node. One that computes then stops the node.
 ONE_LOOP = os.environ.get("TROUPE_ENGINE_LOOPS") == "1"
 # Whether upper limits of wall time count. They need a machine that runs nothing else.
 CHECKS_TIMES = os.environ.get("TIMES") == "full"
 # Whether the programs have a sanitizer, and so are many times slower and larger.
 SANITIZED = os.environ.get("SANITIZED") == "yes"
-# So tests pass on a disk with little room. The reserve also sets the sizes of the log and of
-# merges, so the benchmarks that use this module keep the default.
-RESERVE = {"TROUPE_LIMITS_DISK_RESERVE": "256 MiB"} if sys.argv[0].endswith("_test.py") else {}
-PASSED_ON = ("TROUPE_ENGINE_LOOPS", "TROUPE_LIMITS_DISK_RESERVE")
-
-
-def environment(**more):
-    """Ours without settings that would change the nodes, except for those of PASSED_ON."""
-    return {**RESERVE, **{name: value for name, value in os.environ.items()
-                          if not name.startswith("TROUPE_") or name in PASSED_ON}, **more}
 
 
 def troupe(*arguments, **options):
     """Runs a command to its end; the result has returncode, stdout and stderr."""
-    options.setdefault("env", environment())
-    return subprocess.run([TROUPE, *map(str, arguments)], capture_output=True, text=True,
-                          timeout=TIMEOUT, check=False, **options)
+    return run_program(TROUPE, *arguments, **options)
+
+
+def is_listening(port, host="127.0.0.1"):
+    with socket.socket() as probe:
+        return probe.connect_ex((host, port)) == 0
 
 
 def port_is_free(port):
@@ -132,6 +125,10 @@ class LocalClusterTest(unittest.TestCase):
         self.directory = self.folder / "cluster"
         self.base = free_base_port()
         self.addCleanup(troupe, "down", "--dir", self.directory)
+
+    def spawn(self, *command, **options):
+        """Starts a Process that ends with the test."""
+        return self.enterContext(Process(*command, **options))
 
     def up(self, *arguments, **options):
         return troupe("up", "--dir", self.directory, *arguments, **options)

@@ -1,11 +1,11 @@
 """Lets tests run troupe as a user who is not root. The user has a number, and no account."""
 
 import os
-import subprocess
 from pathlib import Path
 
 from .local_cluster import TROUPE, LocalClusterTest
 from .own_mounts import continue_with_own_mounts
+from .processes import run_program
 
 USER = 61_234
 AS_USER = ["setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups"]
@@ -15,7 +15,7 @@ FILES = Path("/run/test files")
 
 
 def do(*words: object) -> None:
-    subprocess.run(list(map(str, words)), check=True, timeout=120)
+    run_program(*words, check=True)
 
 
 def continue_with_own_run() -> None:

@@ -1,9 +1,9 @@
 """Mounts that only one test sees. They end with its processes, also if these are killed."""
 
 import os
-import subprocess
 import sys
 
+from .processes import run_program
 from .skipping import skip_script
 
 MARK = "TEST_HAS_OWN_MOUNTS"
@@ -17,8 +17,7 @@ def continue_with_own_mounts(*more: str) -> None:
         return
     if os.geteuid() != 0:
         skip_script("only root may mount")
-    tried = subprocess.run([*UNSHARE, *more, "true"], capture_output=True, text=True, timeout=60,
-                           check=False)
+    tried = run_program(*UNSHARE, *more, "true", timeout=60)
     if tried.returncode != 0:
         skip_script(f"this machine does not allow namespaces: {tried.stderr}")
     os.execvpe(UNSHARE[0], [*UNSHARE, *more, sys.executable, *sys.argv],

@@ -12,7 +12,7 @@ import unittest
 from dataclasses import dataclass
 from pathlib import Path
 
-from integration.lib import ROOT, environment, skip_script
+from integration.lib import ROOT, environment, run_program, skip_script
 
 BLOCK = re.compile(r"^(?:<!-- file (\S+) -->\n)?```(\w*)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)", re.MULTILINE)
@@ -53,7 +53,7 @@ def steps_of(page: str) -> list[Step]:
 
 
 def need_namespaces() -> None:
-    if subprocess.run([*UNSHARE, "true"], check=False, timeout=60).returncode != 0:
+    if run_program(*UNSHARE, "true", timeout=60).returncode != 0:
         skip_script("this machine does not allow namespaces")
 
 
@@ -63,10 +63,9 @@ def check_steps(case: unittest.TestCase, steps: list[Step], prelude: str, second
     variables = {name: value for name, value in environment().items()
                  if name != "TMPDIR" and not name.startswith("XDG_")}
     try:
-        printed = subprocess.run(
-            [*UNSHARE, "bash", "-c", f"{ISOLATE}{prelude}\n{script}"], cwd=ROOT, text=True,
-            timeout=seconds, check=False, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, env=variables).stdout
+        printed = run_program(*UNSHARE, "bash", "-c", f"{ISOLATE}{prelude}\n{script}", cwd=ROOT,
+                              timeout=seconds, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT,
+                              env=variables).stdout
     except subprocess.TimeoutExpired as late:
         printed = (late.stdout or b"").decode(errors="replace") + f"\nno end within {seconds} s"
     *results, rest = re.split(rf"\n{END} (\d+)\n", printed)

@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from integration.lib import ROOT, environment, main
+from integration.lib import ROOT, main, run_program
 
 SNIPPETS = ROOT / "tests/integration/manual/snippets"
 PROTOS = [SNIPPETS / "shop.proto", ROOT / "tests/apps/kit/ticker.proto",
@@ -59,8 +59,7 @@ int main() { return clock::now(); }
 
 
 def attempt(*command: str | Path) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          timeout=600, check=False, env=environment())
+    return run_program(*command, stderr=subprocess.STDOUT, timeout=600)
 
 
 class Snippets(unittest.TestCase):

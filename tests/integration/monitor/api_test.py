@@ -6,7 +6,8 @@ import signal
 import socket
 import subprocess
 
-from integration.lib import ROOT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (ROOT, TROUPE, LocalClusterTest, Process, environment, main,
+                             run_program, troupe, wait_until)
 from integration.manual.page_session import steps_of
 
 PAGE = ROOT / "docs/reference/api.md"
@@ -16,8 +17,7 @@ DELIBERATE = "-H", "X-Troupe: test"
 
 def curl(*arguments):
     """The status, the head and the body of a response."""
-    run = subprocess.run(["curl", "-s", "-i", "--max-time", "60", *map(str, arguments)],
-                         capture_output=True, check=True)
+    run = run_program("curl", "-s", "-i", "--max-time", "60", *arguments, check=True, text=False)
     head, _, body = run.stdout.partition(b"\r\n\r\n")
     return int(head.split()[1]), head.decode(), body
 
@@ -26,9 +26,7 @@ class Events:
     """A stream of events, which is read line by line."""
 
     def __init__(self, url, *arguments):
-        # pylint: disable-next=consider-using-with
-        self.process = subprocess.Popen(["curl", "-sN", *arguments, url], stdout=subprocess.PIPE,
-                                        text=True)
+        self.process = Process("curl", "-sN", *arguments, url, stdout=subprocess.PIPE, text=True)
 
     def next(self):
         """The kind and the data of the next event; None at the end of the stream."""
@@ -42,9 +40,7 @@ class Events:
         return None
 
     def close(self):
-        self.process.kill()
-        self.process.stdout.close()
-        self.process.wait()
+        self.process.end()
 
 
 class Api(LocalClusterTest):
@@ -74,8 +70,7 @@ class Api(LocalClusterTest):
         steps = steps_of(page.replace("build/bin/troupe", TROUPE))
         self.assertGreater(len(steps), 8)
         for step in steps:
-            run = subprocess.run(["bash", "-c", step.command], capture_output=True, text=True,
-                                 timeout=60, check=False, env=environment())
+            run = run_program("bash", "-c", step.command, timeout=60)
             self.assertEqual(run.returncode, 0, f"{step.command}\n{run.stdout}{run.stderr}")
             self.assertTrue(step.shows(run.stdout), f"{step}\n{run.stdout}")
 

@@ -5,7 +5,6 @@ TIMES=full limits how far the page is behind `members`."""
 import json
 import os
 import re
-import subprocess
 import time
 import unittest
 import urllib.error
@@ -18,8 +17,8 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, Process, environment, main,
+                             troupe, wait_until)
 from integration.lib.local_cluster import CHECKS_TIMES
 from integration.sql.sharded_groups import ShardedGroups
 
@@ -384,10 +383,8 @@ class ShardedDatabases(ConsolePage, unittest.TestCase):
             ".map(x => [x.title, getComputedStyle(x).backgroundColor])"))
 
     def start_client(self, statements):
-        client = self.enterContext(subprocess.Popen(
-            ["mariadb", *self.cluster.login(), "-NB", "--unbuffered", "shop"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
-        self.addCleanup(client.kill)
+        client = self.enterContext(
+            Process("mariadb", *self.cluster.login(), "-NB", "--unbuffered", "shop", piped=True))
         print(statements, file=client.stdin, flush=True)
         return client
 

@@ -6,13 +6,13 @@ import json
 import os
 import signal
 import ssl
-import subprocess
 import sys
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from integration.lib import TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (TROUPE, LocalClusterTest, environment, main, self_signed, troupe,
+                             wait_until)
 
 SECRETS = ("pass-of-url", "path-of-url", "value-of-header", "value-of-app", "value-of-user")
 
@@ -66,10 +66,7 @@ class InventoryTest(LocalClusterTest):
         """n3 has another log level, does not trust the chat, and has a setting of an app."""
         self.key, self.viewer = self.folder / "key", self.folder / "viewer"
         certificate, key = self.folder / "chat.pem", self.folder / "chat.key"
-        subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-subj", "/CN=chat", "-addext", "subjectAltName=IP:127.0.0.1",
-             "-keyout", key, "-out", certificate], capture_output=True, check=True, timeout=60)
+        self_signed(certificate, "chat", "IP:127.0.0.1", key)
         self.chat = Chat(certificate, key)
         self.addCleanup(self.chat.close)
         self.headers = self.folder / "headers"
@@ -86,11 +83,8 @@ class InventoryTest(LocalClusterTest):
         config = self.logs()[2].with_name("troupe.toml")
         with open(config, "a", encoding="utf-8") as file:
             file.write('\n[app.shop]\nword = "value-of-app"\n')
-        with open(self.logs()[2], "a", encoding="utf-8") as log:
-            self.n3 = subprocess.Popen([TROUPE, "node", "--config", config, "--log-level", "debug"],
-                                       env=environment(**self.settings), stdout=log, stderr=log)
-        self.addCleanup(self.n3.wait)
-        self.addCleanup(self.n3.kill)
+        self.n3 = self.spawn(TROUPE, "node", "--config", config, "--log-level", "debug",
+                             env=environment(**self.settings), log=self.logs()[2])
 
     def check_members_and_shards(self):
         version = self.succeeds(troupe("version")).stdout.split()[1]

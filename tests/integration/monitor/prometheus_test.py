@@ -6,16 +6,14 @@ import json
 import re
 import shutil
 import ssl
-import subprocess
 import sys
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
-from pathlib import Path
 
 from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, main,
-                             skip_script, troupe, wait_until)
+                             run_program, skip_script, troupe, wait_until)
 from integration.lib.local_cluster import CHECKS_TIMES
 
 DEPLOY = ROOT / "deploy/monitoring"
@@ -34,21 +32,14 @@ def get(url, headers=None, context=None):
         return answer.read().decode()
 
 
-def promtool(*arguments, **options):
-    return subprocess.run(["promtool", *map(str, arguments)], capture_output=True, text=True,
-                          timeout=TIMEOUT, check=False, **options)
-
-
 class PrometheusTest(LocalClusterTest):
     def start(self, program, address, *arguments):
-        with open(self.folder / f"{program}.log", "w", encoding="utf-8") as log:
-            process = subprocess.Popen([program, f"--web.listen-address={address}", *arguments],
-                                       stdout=log, stderr=log, cwd=self.folder)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        log = self.folder / f"{program}.log"
+        process = self.spawn(program, f"--web.listen-address={address}", *arguments, log=log,
+                             cwd=self.folder)
 
         def is_ready():
-            self.assertIsNone(process.poll(), Path(log.name).read_text(encoding="utf-8"))
+            self.assertIsNone(process.poll(), log.read_text(encoding="utf-8"))
             try:
                 return get(f"http://{address}/-/ready")
             except (urllib.error.URLError, ConnectionError):
@@ -128,7 +119,7 @@ class PrometheusTest(LocalClusterTest):
         key = (self.folder / "troupe-viewer.key").read_text(encoding="utf-8").strip()
         text = get(f"https://{self.nodes()[0]['http']}/metrics", {"Authorization": f"Bearer {key}"},
                    ssl.create_default_context(cafile=self.folder / "troupe-ca.pem"))
-        complaints = promtool("check", "metrics", input=text).stderr
+        complaints = run_program("promtool", "check", "metrics", input=text).stderr
         self.assertEqual({x.split()[0] for x in complaints.splitlines()}, FORMER_NAMES, complaints)
         self.assertIn("\ntroupe_monitor_dropped_intervals_total ", text)
 
@@ -167,7 +158,7 @@ class PrometheusTest(LocalClusterTest):
                    f"--storage.path={self.folder / 'silences'}")
         self.start_cluster()
         self.start_prometheus()
-        self.succeeds(promtool("test", "rules", DEPLOY / "troupe.rules_test.yml"))
+        self.succeeds(run_program("promtool", "test", "rules", DEPLOY / "troupe.rules_test.yml"))
         self.succeeds(self.shell("alerts test n2"))
         self.assertEqual([x["labels"]["subject"] for x in self.alerts("test")], ["n2"])
         self.check_dashboard()

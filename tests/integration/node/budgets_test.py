@@ -14,8 +14,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError, environment,
-                             main, troupe, wait_until)
+from integration.lib import (MALL, TIMEOUT, Connection, LocalClusterTest, Process, RespError,
+                             environment, main, memory_bytes, run_program, troupe, wait_until)
 from integration.lib.own_mounts import continue_with_own_mounts
 from integration.lib.seeds import SEED
 
@@ -24,14 +24,13 @@ IDLE_COUNT = 5000 if FULL else 1100
 ANSWERS_WITHIN = 1 if FULL else 10
 MEMORY_BUDGET = 256 << 20
 DISK_BYTES = 200_000_000
-MALL = str(Path(TROUPE).with_name("mall"))
 PORTS = {"link": 0, "resp": 10, "http": 20, "front": 30, "sql": 40}
 draw = random.Random(SEED)
 VALUE = draw.randbytes(256 << 10)  # Larger than a block of RocksDB, so it is not compressed.
 
 
 def run(*words):
-    subprocess.run(list(map(str, words)), check=True, timeout=TIMEOUT, capture_output=True)
+    run_program(*words, check=True)
 
 
 def value_of(key):
@@ -88,12 +87,12 @@ class Nodes(LocalClusterTest):
             TROUPE_SQL_LISTEN=self.address(number, "sql"),
             TROUPE_SQL_SERVERS=f"127.0.0.1:{self.base + 99}",
             TROUPE_SQL_PASSWORD_FILE=str(password))
-        with open(self.folder / f"n{number}.log", "ab") as log:
-            self.processes[number] = subprocess.Popen(
-                ["prlimit", "--nofile=256:1024", MALL, "node", "--name", f"n{number}",
-                 "--data-dir", self.disk(number) / "data", "--founders", founders,
-                 "--listen", self.address(number, "link"), "--resp", self.address(number, "resp"),
-                 "--http", self.address(number, "http")], stdout=log, stderr=log, env=settings)
+        self.processes[number] = Process(
+            "prlimit", "--nofile=256:1024", MALL, "node", "--name", f"n{number}",
+            "--data-dir", self.disk(number) / "data", "--founders", founders,
+            "--listen", self.address(number, "link"), "--resp", self.address(number, "resp"),
+            "--http", self.address(number, "http"), log=self.folder / f"n{number}.log",
+            env=settings)
 
     def kill(self, number):
         self.processes[number].kill()
@@ -211,13 +210,9 @@ class Budgets(Nodes):
                    f"    idle[-1].connect(('127.0.0.1', {self.port(number, kind)}))\n"
                    "print(len(idle), flush=True)\n"
                    "sys.stdin.read()\n")
-        process = self.enterContext(subprocess.Popen(
-            ["python3", "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        process = self.spawn("python3", "-c", program, stdin=subprocess.PIPE,
+                             stdout=subprocess.PIPE, stop=None)
         self.assertEqual(process.stdout.readline(), b"%d\n" % IDLE_COUNT)
-
-    def memory(self, number, field):
-        status = Path(f"/proc/{self.processes[number].pid}/status").read_text()
-        return int(status.split(f"{field}:")[1].split()[0]) << 10
 
     def check_answers(self, number, client, when):
         with self.in_time(f"{when}: a client of n{number}"):
@@ -240,14 +235,14 @@ class Budgets(Nodes):
     def check_clients_that_do_not_read(self, deaf, client):
         pid = self.processes[1].pid
         Path(f"/proc/{pid}/clear_refs").write_text("5")  # Resets VmHWM.
-        before = self.memory(1, "VmRSS")
+        before = memory_bytes(self.processes[1].pid, "VmRSS")
         for each in deaf:
             each.socket.sendall(b"".join(b"GET big%d\r\n" % (i % 4) for i in range(100)))
         time.sleep(0.5)
         self.check_answers(1, client, "deaf clients")
         self.wait(lambda: self.metric(1, "closed_clients_total") > 0
                   and self.metric(1, "client_memory_bytes") <= MEMORY_BUDGET / 4, "closed clients")
-        growth = self.memory(1, "VmHWM") - before
+        growth = memory_bytes(self.processes[1].pid, "VmHWM") - before
         print(f"memory grew by {growth >> 20} MiB from {before >> 20} MiB;",
               self.metric(1, "closed_clients_total"), "clients were closed")
         self.assertLess(growth, MEMORY_BUDGET * 1.2)
@@ -472,9 +467,9 @@ class HangingDisk(Nodes):
     def freeze(self, number):
         """Another process thaws the disk when this one lets go of its input, or is killed.
         Processes that wait for a frozen disk cannot be ended."""
-        thawer = self.enterContext(subprocess.Popen(
-            ["sh", "-c", 'timeout 100 cat; fsfreeze --unfreeze "$0"', self.disk(number)],
-            stdin=subprocess.PIPE, start_new_session=True))
+        thawer = self.spawn("sh", "-c", 'timeout 100 cat; fsfreeze --unfreeze "$0"',
+                            self.disk(number), stdin=subprocess.PIPE, start_new_session=True,
+                            stop=None)
         run("fsfreeze", "--freeze", self.disk(number))
         return thawer
 

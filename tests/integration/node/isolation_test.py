@@ -8,15 +8,13 @@ only a third of the time."""
 import contextlib
 import multiprocessing
 import os
-import re
 import resource
 import signal
-import subprocess
 import time
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, Connection, RespError, main, node_environment, request_of,
-                             troupe, wait_until)
+from integration.lib import (TIMEOUT, Connection, RespError, main, memory_bytes, node_environment,
+                             request_of, run_program, troupe, wait_until)
 from integration.node.open_nodes import OpenNodesTest, fetch
 from integration.zookeeper import client as zk
 
@@ -61,10 +59,6 @@ def throttle(pids):
             for pid in pids:
                 os.kill(pid, how)
             time.sleep(seconds)
-
-
-def memory_of(pid, field):
-    return 1024 * int(re.search(rf"{field}:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1])
 
 
 def cpu_seconds_of(pid):
@@ -113,7 +107,7 @@ class Isolation(OpenNodesTest):
         for pid in pids:
             resource.prlimit(pid, resource.RLIMIT_DATA, (MEMORY_CAP, MEMORY_CAP))
             Path(f"/proc/{pid}/clear_refs").write_text("5")  # Resets the peak.
-        before = [memory_of(x, "VmRSS") for x in pids]
+        before = [memory_bytes(x, "VmRSS") for x in pids]
         longest = multiprocessing.RawValue("d")
         others = [multiprocessing.Process(
             target=probe, args=([self.cluster.resp(x) for x in self.cluster.numbers], longest))]
@@ -136,7 +130,7 @@ class Isolation(OpenNodesTest):
                 for pid in pids:
                     os.kill(pid, signal.SIGCONT)
             self.check_all_live()
-            growth = max(memory_of(x, "VmHWM") - y for x, y in zip(pids, before, strict=True))
+            growth = max(memory_bytes(x, "VmHWM") - y for x, y in zip(pids, before, strict=True))
             print(f"{what:48}{took:6.2f} s, CPU of n1 {used:5.2f} s, "
                   f"others wait {longest.value * 1000:4.0f} ms, {growth // MIB:4} MiB", flush=True)
             self.assertEqual(self.epochs(), epochs)
@@ -227,9 +221,8 @@ class Isolation(OpenNodesTest):
         if with_packages is None:
             self.skipTest("BullMQ is not there")
         with self.watched("BullMQ adds and drains 20000 jobs"):
-            run = subprocess.run(["node", "-e", DRAIN, f"redis://{self.cluster.resp(1)}/3"],
-                                 env=with_packages, capture_output=True, text=True,
-                                 timeout=3 * TIMEOUT, check=False)
+            run = run_program("node", "-e", DRAIN, f"redis://{self.cluster.resp(1)}/3",
+                              env=with_packages, timeout=3 * TIMEOUT)
             self.assertEqual(run.stdout, "20000 0\n", run.stderr)
 
     def test_a_script_over_rows_on_the_disk(self):

@@ -4,14 +4,13 @@ import os
 import pty
 import re
 import select
-import subprocess
 import tempfile
 import termios
 import time
 import unittest
 from pathlib import Path
 
-from integration.lib import PROGRAMS, TIMEOUT, TROUPE, environment, main
+from integration.lib import PROGRAMS, TIMEOUT, TROUPE, environment, main, run_program, troupe
 
 COUNTER = PROGRAMS / "counter_app"  # It calls itself counter, and has the command load.
 
@@ -42,8 +41,8 @@ COMPLETED = [
 
 
 def output_of(*command, **options):
-    return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=True,
-                          env=environment(MANWIDTH="1000", LC_ALL="C.UTF-8"), **options)
+    return run_program(*command, check=True, env=environment(MANWIDTH="1000", LC_ALL="C.UTF-8"),
+                       **options)
 
 
 class Terminal:
@@ -53,13 +52,10 @@ class Terminal:
         self.side, other = pty.openpty()
         termios.tcsetwinsize(other, (50, 200))  # zsh marks a line that is too long with "<".
         case.addCleanup(os.close, self.side)
-        shell = subprocess.Popen(
-            ["setsid", "--ctty", *command], stdin=other, stdout=other, stderr=other,
-            cwd=case.folder,
-            env={"PATH": "/usr/bin:/bin", "HOME": str(case.folder), "TERM": "dumb"})
+        case.spawn("setsid", "--ctty", *command, stdin=other, stdout=other, stderr=other,
+                   cwd=case.folder,
+                   env={"PATH": "/usr/bin:/bin", "HOME": str(case.folder), "TERM": "dumb"})
         os.close(other)
-        case.addCleanup(shell.wait, TIMEOUT)
-        case.addCleanup(shell.kill)
         self.enter("""PS1='rea''dy> '; troupe() { printf '<%s>' "$@"; }; """
                    """counter() { troupe "$@"; }""")
 
@@ -115,8 +111,7 @@ class Manual(unittest.TestCase):
 
     def test_a_full_disk_is_an_error(self):
         with open("/dev/full", "w", encoding="utf-8") as full:
-            run = subprocess.run([TROUPE, "manual"], stdout=full, stderr=subprocess.PIPE,
-                                 text=True, timeout=TIMEOUT, check=False)
+            run = troupe("manual", stdout=full)
         self.assertEqual(run.returncode, 1)
         self.assertIn("cannot write", run.stderr)
 
@@ -140,9 +135,8 @@ class Manual(unittest.TestCase):
         """It finds one script as a package installs it, and is given the other."""
         self.save(TROUPE, "zsh", "data/_troupe")
         self.save(COUNTER, "zsh", "2.sh")
-        run = subprocess.run(
-            ["zsh", "-f", "-c", 'source <("$0" completion zsh); echo $_comps[troupe]', TROUPE],
-            capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        run = run_program("zsh", "-f", "-c", 'source <("$0" completion zsh); echo $_comps[troupe]',
+                          TROUPE)
         self.assertEqual((run.stdout, run.stderr), ("_troupe_complete_troupe\n", ""))
         terminal = Terminal(self, "zsh", "-f", "-i")
         terminal.enter("fpath=($PWD/data $fpath); autoload compinit; compinit -u -D; source ./2.sh")

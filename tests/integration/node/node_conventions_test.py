@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, leave_out, main,
-                             troupe, wait_until)
+                             run_program, troupe, wait_until)
 
 
 class Conventions(LocalClusterTest):
@@ -24,12 +24,9 @@ class Conventions(LocalClusterTest):
                for i, port in enumerate(("LINK", "RESP", "HTTP"))}}
 
     def start(self, *flags, before=(), stdin=subprocess.DEVNULL, **variables):
-        node = subprocess.Popen([*before, TROUPE, "node", *flags], stdin=stdin,
-                                start_new_session=not before,
-                                env=environment(**self.settings | variables))
-        self.addCleanup(node.wait, TIMEOUT)
-        self.addCleanup(node.kill)
-        return node
+        return self.spawn(*before, TROUPE, "node", *flags, stdin=stdin,
+                          start_new_session=not before,
+                          env=environment(**self.settings | variables))
 
     def run_node(self, *flags, **variables):
         return troupe("node", *flags, env=environment(**self.settings | variables))
@@ -102,8 +99,7 @@ class Conventions(LocalClusterTest):
         for i, way in enumerate(("nocreate", "copytruncate")):
             rules.write_text(f'"{self.log}" {{\nrotate 3\n{way}\n}}\n', encoding="utf-8")
             rules.chmod(0o644)
-            subprocess.run([logrotate, "--force", "--state", self.folder / "state", rules],
-                           check=True, timeout=TIMEOUT)
+            run_program(logrotate, "--force", "--state", self.folder / "state", rules, check=True)
             troupe("shell", "--connect", f"127.0.0.1:{self.base}", "--timeout", "60s",
                    "-c", f"revoke person{i}")
             self.says(f"person{i}")

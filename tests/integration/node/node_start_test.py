@@ -7,8 +7,8 @@ import subprocess
 import sys
 import time
 
-from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError,
-                             environment, main, wait_until)
+from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, Process,
+                             RespError, environment, main, wait_until)
 
 RELEASED = ROOT / "tests/data/0c2b9207/troupe.toml.example"
 
@@ -18,12 +18,12 @@ STARTS = 24
 
 class NodeStart(LocalClusterTest):
     def start(self):
-        return subprocess.Popen(
-            [TROUPE, "node", "--name", "n1", "--data-dir", self.folder / "data",
-             "--listen", f"127.0.0.1:{self.base + 1}", "--resp", f"127.0.0.1:{self.base + 2}",
-             "--http", f"127.0.0.1:{self.base + 3}"],
-            stderr=subprocess.PIPE, text=True,
-            env=environment(TROUPE_STORAGE_SEGMENT_BYTES="4 MiB"))  # Made sooner.
+        # Small segments are made sooner.
+        return Process(TROUPE, "node", "--name", "n1", "--data-dir", self.folder / "data",
+                       "--listen", f"127.0.0.1:{self.base + 1}",
+                       "--resp", f"127.0.0.1:{self.base + 2}",
+                       "--http", f"127.0.0.1:{self.base + 3}", stderr=subprocess.PIPE, text=True,
+                       env=environment(TROUPE_STORAGE_SEGMENT_BYTES="4 MiB"))
 
     def test_a_signal_ends_it_at_every_step(self):
         for i in range(STARTS):
@@ -47,14 +47,9 @@ class NodeStart(LocalClusterTest):
 
     def test_it_serves_with_every_setting_of_a_release(self):
         log, resp = self.folder / "log", f"127.0.0.1:{self.base + 2}"
-        with log.open("wb") as output:
-            node = subprocess.Popen(
-                [TROUPE, "node", "--config", RELEASED, "--name", "n1",
-                 "--listen", f"127.0.0.1:{self.base + 1}", "--resp", resp,
-                 "--http", f"127.0.0.1:{self.base + 3}"],
-                cwd=self.folder, stderr=output, env=environment())
-        self.addCleanup(node.wait, TIMEOUT)
-        self.addCleanup(node.kill)
+        node = self.spawn(TROUPE, "node", "--config", RELEASED, "--name", "n1",
+                          "--listen", f"127.0.0.1:{self.base + 1}", "--resp", resp,
+                          "--http", f"127.0.0.1:{self.base + 3}", cwd=self.folder, log=log)
 
         def stores():
             self.assertIsNone(node.poll(), log.read_text("utf-8"))

@@ -6,11 +6,10 @@ import pty
 import re
 import select
 import socket
-import subprocess
 import time
 
-from integration.lib import (PROGRAMS, TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, TROUPE, LocalClusterTest, Process, environment,
+                             main, troupe, wait_until)
 
 
 class Terminal:
@@ -19,16 +18,14 @@ class Terminal:
     def __init__(self, *arguments, history):
         self.screen = ""
         self.main, side = pty.openpty()
-        self.process = subprocess.Popen(
-            [TROUPE, "shell", *arguments], stdin=side, stdout=side, stderr=side,
-            env=environment(TERM="vt100", TROUPE_HISTORY=str(history), NO_COLOR="1"),
-            start_new_session=True)
+        self.process = Process(TROUPE, "shell", *arguments, stdin=side, stdout=side, stderr=side,
+                               env=environment(TERM="vt100", TROUPE_HISTORY=str(history),
+                                               NO_COLOR="1"), start_new_session=True)
         os.close(side)
 
     def close(self):
         os.close(self.main)
-        self.process.kill()
-        self.process.wait()
+        self.process.end()
 
     def type(self, keys):
         self.screen = ""

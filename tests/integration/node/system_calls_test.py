@@ -5,7 +5,7 @@ import shutil
 import signal
 import subprocess
 
-from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, main
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, Process, environment, main
 from integration.storage.durable_write_test import may_trace
 
 REQUESTS = 300
@@ -63,8 +63,8 @@ class SystemCallsTest(LocalClusterTest):
         path = self.folder / "trace"
         # With some clock sources, such as those of older virtual machines, the time is a call.
         strace = ["strace", "-f", "-y", "-s", "64", "-e", "trace=!clock_gettime"]
-        with subprocess.Popen([*strace, "-o", path, "-p", str(self.pids()[0])],
-                              stderr=subprocess.PIPE, text=True) as tracer:
+        with Process(*strace, "-o", path, "-p", self.pids()[0], stderr=subprocess.PIPE, text=True,
+                     stop=None) as tracer:
             try:
                 self.assertIn("attached", tracer.stderr.readline())
                 for i in range(REQUESTS):

@@ -7,14 +7,13 @@ import shutil
 import signal
 import socket
 import ssl
-import subprocess
 import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from integration.lib import TIMEOUT, Connection, environment
+from integration.lib import TIMEOUT, Connection, Process, environment, run_program
 from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
 
 HOST = "127.0.0.1"
@@ -66,7 +65,7 @@ class World(contextlib.ExitStack):
         # The nodes begin in the past, so that the long outage ends at the real time.
         self.seconds_behind = 3 * DAY
         self.cluster_number = 1
-        self.nodes: dict[int, subprocess.Popen[bytes]] = {}
+        self.nodes: dict[int, Process] = {}
         self.settings = {  # Probes add theirs.
             "cluster.founders": ",".join(f"n{x}={HOST}:{LINK + x}" for x in NODES),
             "limits.disk_reserve": "40MiB", "tls.automatic": "true", "http.client_deadline": "5min",
@@ -77,8 +76,8 @@ class World(contextlib.ExitStack):
             "membership.probe_interval": "2s", "membership.probe_timeout": "1500ms"}
         self.idle_clients: dict[int, list[http.client.HTTPSConnection]] = {x: [] for x in NODES}
         self.key_locks: dict[str, threading.Lock] = {}
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", folder / "timers.so"],
-                       input=REAL_TIMERS, text=True, check=True, timeout=TIMEOUT)
+        run_program("cc", "-shared", "-fPIC", "-xc", "-", "-o", folder / "timers.so",
+                    input=REAL_TIMERS, check=True)
         self.run(program, "key", "init", "--out", "cluster.key")
         self.tls = ssl.create_default_context(
             cadata=self.run(program, "key", "ca", "--key-file", "cluster.key"))
@@ -99,19 +98,14 @@ class World(contextlib.ExitStack):
         return environment(**more)
 
     def run(self, *words: object, **variables: str) -> str:
-        ran = subprocess.run(list(map(str, words)), cwd=self.folder, text=True, check=False,
-                             env=self.variables(**variables), capture_output=True, timeout=TIMEOUT)
+        ran = run_program(*words, cwd=self.folder, env=self.variables(**variables))
         if ran.returncode != 0:
             raise Refused(f"exit code {ran.returncode}: {ran.stdout}{ran.stderr}")
         return ran.stdout
 
-    def spawn(self, name: str, *words: object, **variables: str) -> subprocess.Popen[bytes]:
-        with open(self.folder / f"{name}.log", "ab") as log:
-            process = subprocess.Popen(list(map(str, words)), cwd=self.folder, stdout=log,
-                                       stderr=log, env=environment(**variables))
-        self.callback(process.wait, TIMEOUT)
-        self.callback(process.kill)
-        return process
+    def spawn(self, name: str, *words: object, **variables: str) -> Process:
+        return self.enter_context(Process(*words, cwd=self.folder, log=self.folder / f"{name}.log",
+                                          env=environment(**variables)))
 
     def disk(self, node: int) -> Path:
         return self.folder / f"disk{node}"

@@ -6,9 +6,8 @@ import re
 import sys
 import time
 import urllib.request
-from pathlib import Path
 
-from integration.lib import TIMEOUT, Connection, LocalClusterTest, main, troupe
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, main, memory_bytes, troupe
 
 VALUE_BYTES = 6 << 20
 READS = 200
@@ -21,8 +20,7 @@ SLOWER_MAX = 6
 
 
 def peak_bytes(pid):
-    status = Path(f"/proc/{pid}/status").read_text(encoding="ascii")
-    return int(re.search(r"VmHWM:\s+(\d+) kB", status)[1]) << 10
+    return memory_bytes(pid, "VmHWM")
 
 
 def metric(node, name):

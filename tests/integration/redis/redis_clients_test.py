@@ -1,18 +1,13 @@
 """Redis's own tools and two cluster clients work against any node, under each redirect."""
 
 import json
-import subprocess
 import sys
 from pathlib import Path
 
-from integration.lib import TIMEOUT, LocalClusterTest, environment, main, node_environment, troupe
+from integration.lib import (LocalClusterTest, environment, main, node_environment, run_program,
+                             troupe)
 
 HERE = Path(__file__).parent
-
-
-def run(*command, **options):
-    return subprocess.run([*map(str, command)], capture_output=True, text=True,
-                          timeout=TIMEOUT, check=False, **options)
 
 
 class RedisClients(LocalClusterTest):
@@ -33,13 +28,13 @@ class RedisClients(LocalClusterTest):
         return len({shard["master"] for shard in self.shards() if shard["slots"]})
 
     def cli(self, port, *words, follow=False):
-        answer = self.succeeds(run("redis-cli", "-p", port, *(["-c"] if follow else []),
-                                   *words))
+        answer = self.succeeds(
+            run_program("redis-cli", "-p", port, *(["-c"] if follow else []), *words))
         return answer.stdout.rstrip("\n")
 
     def benchmark(self, port, tests, *options):
-        ran = self.succeeds(run("redis-benchmark", "-p", port, "-t", tests, "-n", 2000, "-q",
-                                *options))
+        ran = self.succeeds(
+            run_program("redis-benchmark", "-p", port, "-t", tests, "-n", 2000, "-q", *options))
         shown = ran.stdout + ran.stderr
         for word in ("rror", "MOVED", "WARNING"):
             self.assertNotIn(word, shown)
@@ -56,11 +51,11 @@ class RedisClients(LocalClusterTest):
                     self.assertEqual(self.cli(port, "get", f"cli:{i}", follow=True), str(port))
                 self.benchmark(port, "set,get,incr", "--cluster", "-r", 1000)
                 self.benchmark(port, "set,get", "--cluster", "-P", 16)
-                self.succeeds(run(sys.executable, HERE / "redis_py_client.py", port,
-                                  self.master_count()))
+                self.succeeds(run_program(sys.executable, HERE / "redis_py_client.py", port,
+                                          self.master_count()))
                 if with_ioredis := node_environment("redis/ioredis"):
-                    self.succeeds(run("node", HERE / "ioredis" / "cluster_client.js",
-                                      "127.0.0.1", port, env=with_ioredis))
+                    self.succeeds(run_program("node", HERE / "ioredis" / "cluster_client.js",
+                                              "127.0.0.1", port, env=with_ioredis))
 
     def check_plain_clients(self):
         """Those that know of one server: they are served by any."""

@@ -11,12 +11,10 @@ it has a variable of that name. KEEP_GOING=1 prints the first difference of each
 import json
 import os
 import random
-import shutil
-import subprocess
 import sys
 
-from integration.lib import (ROOT, TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                             troupe, wait_until)
+from integration.lib import (ROOT, LocalClusterTest, environment, free_base_port, main, troupe,
+                             wait_until)
 from integration.lib.seeds import SEED
 from integration.redis.comparison.differences import DIFFERENCES
 from integration.redis.comparison.forms import name_of
@@ -27,8 +25,9 @@ from integration.redis.comparison.servers import Record, Servers
 from integration.redis.comparison.state import compare_state
 from integration.redis.comparison.uncompared import UNCOMPARED
 from integration.redis.comparison.waiters import WaitingScene
-from integration.redis.comparison.wire import Connection, leaves
+from integration.redis.comparison.wire import leaves
 from integration.redis.comparison.workload import Workload
+from integration.redis.real_redis import start_redis
 
 COMMANDS = int(os.environ.get("COMMANDS", "20000"))
 SELECTED = os.environ.get("GROUPS", ",".join(GROUPS)).split(",")
@@ -48,27 +47,10 @@ def drawn_commands():
 
 class RedisComparison(LocalClusterTest):
     def start_redis(self):
-        # Debian's redis-tools have this program under another name. The package redis-server
-        # would start a server of its own. With the default `hz`, each timeout takes 100 ms.
         port = free_base_port()
-        process = subprocess.Popen(
-            ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "",
-             "--hz", "500", "--dir", str(self.folder)],
-            executable=shutil.which("redis-check-rdb"), stdout=subprocess.DEVNULL,
-            env=environment(LC_ALL="C"))
-        self.addCleanup(process.wait, TIMEOUT)
-        self.addCleanup(process.terminate)
-        address = f"127.0.0.1:{port}"
-
-        def listens():
-            try:
-                Connection(address).close()
-            except OSError:
-                return False
-            return True
-
-        wait_until(listens, "redis-server")
-        return address
+        # With the default `hz`, each timeout takes 100 ms.
+        start_redis(self, port, "--hz", 500, env=environment(LC_ALL="C"))
+        return f"127.0.0.1:{port}"
 
     def start_both(self, **settings):
         self.first_up(1, env=dict(FEW_ROWS_IN_MEMORY, **settings))

@@ -4,13 +4,12 @@ import json
 import logging
 import os
 import signal
-import subprocess
 import sys
 
 import redis
 
 from integration.lib import (ROOT, TIMEOUT, Connection, LocalClusterTest, environment, main,
-                             node_environment, slot_of, troupe, wait_until)
+                             node_environment, run_program, slot_of, troupe, wait_until)
 
 RESP3_CLIENT = ROOT / "tests/integration/sessions/session_clients/resp3_client.js"
 logging.getLogger("redis.cluster").disabled = True  # It prints each redirection.
@@ -86,9 +85,8 @@ class RedisConnection(LocalClusterTest):
 
     def check_node_redis(self):
         if with_packages := node_environment("sessions/session_clients"):
-            self.succeeds(subprocess.run(
-                ["node", RESP3_CLIENT, self.nodes()[0]["resp"]],
-                env=with_packages, capture_output=True, text=True, timeout=TIMEOUT, check=False))
+            self.succeeds(
+                run_program("node", RESP3_CLIENT, self.nodes()[0]["resp"], env=with_packages))
 
     def check_waiting_clients(self):
         client = self.client(db=3)
@@ -163,8 +161,7 @@ class RedisConnection(LocalClusterTest):
         port = str(port_of(self.nodes()[0]["resp"]))
 
         def is_covered():
-            checked = subprocess.run(["redis-cli", "--cluster", "check", f"127.0.0.1:{port}"],
-                                     capture_output=True, text=True, timeout=TIMEOUT, check=False)
+            checked = run_program("redis-cli", "--cluster", "check", f"127.0.0.1:{port}")
             return checked.returncode == 0 and "All 16384 slots covered" in checked.stdout
         wait_until(is_covered, "a map that redis-cli accepts")
         self.assertNotIn(self.link_port(2), self.masters_in_map(0).values())

@@ -7,13 +7,12 @@ import os
 import resource
 import shutil
 import signal
-import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import TIMEOUT, TROUPE, environment, main, troupe, wait_until
+from integration.lib import TIMEOUT, TROUPE, environment, main, run_program, troupe, wait_until
 from integration.redis.redis_import_test import FILL, SAMPLES, RedisMoveTest
 
 STRICT = "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes"
@@ -130,8 +129,7 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
         unmarked = shutil.copy(SAMPLES / "7.0.15.rdb", self.folder / base.name)
         for path in base.parent, *base.parent.iterdir(), renamed, unmarked:
             self.fails(self.run_redis("import", path), 1, "(AOF)", "redis-cli --rdb")
-        subprocess.run(["redis-cli", "-u", f"redis://{self.source}", "--rdb", self.file],
-                       check=True, capture_output=True, timeout=TIMEOUT)
+        run_program("redis-cli", "-u", f"redis://{self.source}", "--rdb", self.file, check=True)
         self.succeeds(self.run_redis("import", self.file))
         self.assertEqual(self.ours()("GET", "late"), b"1")
 

@@ -7,12 +7,12 @@ import gzip
 import os
 import shutil
 import signal
-import subprocess
 import threading
 import time
 
 from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError,
                              environment, free_base_port, main, troupe, wait_until)
+from integration.redis.real_redis import start_redis
 
 SAMPLES = ROOT / "tests/data/rdb"
 FILL = """for i = 1, ARGV[1] do
@@ -64,12 +64,7 @@ class RedisMoveTest(LocalClusterTest):
 
     def start_redis(self, *flags, program=None):
         port = free_base_port()
-        process = subprocess.Popen(
-            ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "", "--dir",
-             self.folder, "--repl-diskless-sync-delay", "0", *flags],
-            executable=program or shutil.which("redis-check-rdb"), stdout=subprocess.DEVNULL)
-        self.addCleanup(process.wait, TIMEOUT)
-        self.addCleanup(process.kill)
+        process = start_redis(self, port, "--repl-diskless-sync-delay", 0, *flags, program=program)
         self.source, self.redis = f"127.0.0.1:{port}", process
 
         def answers():
@@ -112,12 +107,8 @@ class RedisMoveTest(LocalClusterTest):
     def begin(self, *words, **settings):
         """Returns the process, with the function `said` for its output so far."""
         path = self.folder / f"output-{time.monotonic_ns()}"
-        with open(path, "wb") as output:
-            process = subprocess.Popen(
-                [TROUPE, "redis", *map(str, words), "--connect", self.node["link"]],
-                stdout=output, stderr=output, env=environment(**settings))
-        self.addCleanup(process.wait, TIMEOUT)
-        self.addCleanup(process.kill)
+        process = self.spawn(TROUPE, "redis", *words, "--connect", self.node["link"], log=path,
+                             env=environment(**settings))
         process.said = lambda: path.read_text(encoding="utf-8")
         return process
 
@@ -212,8 +203,7 @@ class RedisImportTest(RedisMoveTest):
                     self.assertRegex(key, b"^[a-z0-9]+$")
                     if key.startswith(b"long"):
                         self.assertEqual(ours("LLEN", key), 10_000)
-            process.kill()
-            process.wait(TIMEOUT)
+            process.end()
         run = self.run_redis("export", self.folder / "part.rdb", "--pause-max", "2s")
         self.assertIn("import into database 1 has not ended", self.succeeds(run).stderr)
         said = self.succeeds(self.run_redis(*words)).stdout
@@ -253,8 +243,7 @@ class RedisImportTest(RedisMoveTest):
         for _ in range(6):
             follower = self.follow()
             goes_on()
-            follower.kill()
-            follower.wait(TIMEOUT)
+            follower.end()
         follower = self.follow()
         source("CLIENT", "KILL", "TYPE", "replica")
         goes_on()

@@ -8,7 +8,6 @@ Each use gets the URL that `up` prints. Those on single keys also get the spread
 import operator
 import os
 import re
-import signal
 import subprocess
 import sys
 import tempfile
@@ -16,7 +15,8 @@ from pathlib import Path
 
 import redis
 
-from integration.lib import TIMEOUT, LocalClusterTest, main, node_environment, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, Process, main, node_environment,
+                             run_program, wait_until)
 
 HERE = Path(__file__).parent / "redis_libraries"
 AGAINST_REDIS = os.environ.get("AGAINST") == "redis"
@@ -76,26 +76,20 @@ class RedisLibraries(LocalClusterTest):
             self.addCleanup(client.connection_pool.disconnect)
         return made
 
-    def execute(self, *command, **options):
-        return subprocess.run([*map(str, command)], capture_output=True, text=True,
-                              timeout=TIMEOUT, check=False, **options)
-
     def is_done(self, *command, **options):
-        self.assertEqual(self.succeeds(self.execute(*command, **options)).stdout, "done\n")
+        self.assertEqual(self.succeeds(run_program(*command, **options)).stdout, "done\n")
 
     def start(self, *command, **options):
         """Returns a function that shows the output so far."""
         output = tempfile.TemporaryFile()
         self.addCleanup(output.close)
-        process = subprocess.Popen([*map(str, command)], stdout=output, stderr=output,
-                                   start_new_session=True, cwd=self.folder, **options)
-        self.addCleanup(process.wait)
-        self.addCleanup(os.killpg, process.pid, signal.SIGKILL)
+        self.spawn(*command, stdout=output, stderr=output, cwd=self.folder, with_children=True,
+                   **options)
         return lambda: os.pread(output.fileno(), 1 << 20, 0).decode(errors="replace")
 
     def cli(self, *words):
         host, port = self.addresses[0].split(":")
-        return self.execute("redis-cli", "-h", host, "-p", port, *words)
+        return run_program("redis-cli", "-h", host, "-p", port, *words)
 
     # -- Python
 
@@ -178,10 +172,10 @@ class RedisLibraries(LocalClusterTest):
         self.assertNotRegex(shown(), "ERROR|WARN")
 
     def php(self, address, session, *settings):
-        return subprocess.Popen(
-            ["php", "-d", "session.save_handler=redis", "-d", f"session.save_path=tcp://{address}",
-             *(word for setting in settings for word in ("-d", setting)), "-r", PHP, session],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        return Process("php", "-d", "session.save_handler=redis",
+                       "-d", f"session.save_path=tcp://{address}",
+                       *(word for setting in settings for word in ("-d", setting)), "-r", PHP,
+                       session, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     def php_sessions(self):
         counts = [self.php(address, "plain").communicate(timeout=TIMEOUT)[0]
@@ -215,8 +209,7 @@ class RedisLibraries(LocalClusterTest):
 
     def benchmark(self):
         host, port = self.addresses[0].split(":")
-        ran = self.succeeds(self.execute("redis-benchmark", "-h", host, "-p", port, "-n", 700,
-                                         "-q"))
+        ran = self.succeeds(run_program("redis-benchmark", "-h", host, "-p", port, "-n", 700, "-q"))
         self.assertNotRegex(ran.stdout + ran.stderr, "rror|WARNING")
         self.assertEqual(ran.stdout.count("requests per second"), 20, ran.stdout)
 

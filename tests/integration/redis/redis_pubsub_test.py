@@ -1,10 +1,8 @@
 """Channels, notifications, blocking commands and single flight on three nodes, with redis-py."""
 
 import json
-import shutil
 import signal
 import socket
-import subprocess
 import sys
 import threading
 import time
@@ -15,6 +13,7 @@ import redis
 
 from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
 from integration.lib.local_cluster import PORTS_OF_A_BASE
+from integration.redis.real_redis import start_redis
 
 # No poll hides a lost wake-up, and a busy machine makes no node look silent.
 PATIENT = {"TROUPE_PUBSUB_POLL_INTERVAL": "1h", "TROUPE_PUBSUB_CONFIRM_DEADLINE": "1min",
@@ -36,11 +35,6 @@ COMPARED = [
     "config set notify-keyspace-events q", "config set notify-keyspace-events AKEmn",
     "config get notify-keyspace-events", 'config set notify-keyspace-events ""',
     "subscribe a", "reset", "get a"]
-
-
-def is_listening(port):
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 def transcript(port, protocol):
@@ -120,18 +114,11 @@ class PubsubTest(LocalClusterTest):
 
     def check_replies_are_those_of_redis(self):
         port = self.base + PORTS_OF_A_BASE - 1
-        # Debian's redis-tools have this program under another name.
-        with subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(port),
-                               "--save", ""], cwd=self.folder, stdout=subprocess.DEVNULL,
-                              executable=shutil.which("redis-check-rdb")) as peer:
-            try:
-                wait_until(lambda: is_listening(port), "redis-server")
-                ours = int(self.nodes()[1]["resp"].rsplit(":", 1)[1])
-                for protocol in (2, 3):
-                    wait_until(lambda: not self.shell(1, "channels")["channels"], "no channels")
-                    self.assertEqual(transcript(ours, protocol), transcript(port, protocol))
-            finally:
-                peer.terminate()
+        with start_redis(self, port):
+            ours = int(self.nodes()[1]["resp"].rsplit(":", 1)[1])
+            for protocol in (2, 3):
+                wait_until(lambda: not self.shell(1, "channels")["channels"], "no channels")
+                self.assertEqual(transcript(ours, protocol), transcript(port, protocol))
 
     def check_a_confirmed_subscription_gets_the_next_message(self):
         publishers = [self.client(node) for node in range(3)]

@@ -6,7 +6,6 @@ import hashlib
 import json
 import os
 import queue
-import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -130,11 +129,8 @@ class ScriptsInFailovers(RedisClusterTest):
         slot = self.shell("redis limit --database 1")["slot"]
         urls = [f"redis://{address}/1" for address in self.addresses]
         killed = set()
-        process = subprocess.Popen(
-            ["node", HERE / "many_jobs.js", str(JOBS), str(KILLS + 1), *urls],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=with_packages)
-        self.enterContext(process)
-        self.addCleanup(process.kill)
+        process = self.spawn("node", HERE / "many_jobs.js", JOBS, KILLS + 1, *urls, piped=True,
+                             env=with_packages)
         lines = queue.Queue()
         threading.Thread(target=lambda: [*map(lines.put, process.stdout), lines.put("ended")],
                          daemon=True).start()

@@ -5,7 +5,6 @@ ALL_LIBRARIES=1 adds Celery, which `tools/setup.sh test redis-clients` installs.
 import os
 import re
 import signal
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -68,11 +67,7 @@ class RedisSentinel(LocalClusterTest):
 
     def start(self, name: str, *command: object, **options: Any) -> Path:
         """Returns the file with its output."""
-        with open(self.folder / name, "ab") as output:
-            process = subprocess.Popen([*map(str, command)], stdout=output, stderr=output,
-                                       start_new_session=True, cwd=self.folder, **options)
-        self.addCleanup(process.wait)
-        self.addCleanup(os.killpg, process.pid, signal.SIGKILL)
+        self.spawn(*command, log=self.folder / name, cwd=self.folder, with_children=True, **options)
         return self.folder / name
 
     def connect(self, address: str, *commands: str) -> Connection:

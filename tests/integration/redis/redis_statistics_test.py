@@ -87,11 +87,8 @@ class RedisStatistics(ConsolePage, LocalClusterTest):
         self.assertTrue(shutil.which(EXPORTER), f"{EXPORTER} is not there; run tools/setup.sh")
         self.use_databases()
         address = f"127.0.0.1:{self.base}"
-        exporter = subprocess.Popen(
-            [EXPORTER, "-redis.addr", "redis://" + self.nodes()[0]["resp"],
-             "-web.listen-address", address], stderr=subprocess.DEVNULL)
-        self.addCleanup(exporter.wait)
-        self.addCleanup(exporter.kill)
+        self.spawn(EXPORTER, "-redis.addr", "redis://" + self.nodes()[0]["resp"],
+                   "-web.listen-address", address, stderr=subprocess.DEVNULL)
         text = wait_until(lambda: fetch(f"http://{address}/metrics"), "the exporter")
         for line in ("redis_up 1", 'redis_exporter_last_scrape_error{err=""} 0',
                      'redis_db_keys{db="db0"} 20', 'redis_db_keys{db="db3"} 2',

@@ -9,7 +9,8 @@ import re
 import socket
 import subprocess
 
-from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (TROUPE, LocalClusterTest, environment, main, run_program, troupe,
+                             wait_until)
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 PHP_TRANSACTION = """
@@ -23,8 +24,7 @@ try {
 
 
 def output_of(*command: object) -> str:
-    return subprocess.run([*map(str, command)], capture_output=True, text=True, timeout=TIMEOUT,
-                          check=True, env=environment()).stdout.strip()
+    return run_program(*command, check=True).stdout.strip()
 
 
 def redis(url: str, *words: object) -> str:
@@ -74,8 +74,7 @@ class RedisUrl(LocalClusterTest):
         self.addCleanup(os.close, screen)
         self.addCleanup(os.close, terminal)
         self.assertRegex(self.first_up(1).stdout, r"\An1  pid .*\nRedis URL: .*\n1 node is .*\n\Z")
-        subprocess.run([TROUPE, "up", "--dir", self.directory], stdout=terminal, check=True,
-                       timeout=TIMEOUT, env=environment())
+        troupe("up", "--dir", self.directory, stdout=terminal, check=True, stderr=None)
         self.assertRegex(os.read(screen, 4096).decode(), f"^Redis URL: {self.url_at(156)}")
 
     def test_a_taken_port_is_reported_and_never_recommended(self) -> None:
@@ -142,10 +141,8 @@ class RedisUrl(LocalClusterTest):
     if EARLIER:
         def test_the_directory_of_an_earlier_release_keeps_its_data_and_output(self) -> None:
             own_port = environment(TROUPE_RESP_DATABASE_PORTS=f"shop=127.0.0.1:{self.base + 20}")
-            before = subprocess.run(
-                [EARLIER, "up", "--dir", self.directory, "--nodes", "1", "--base-port",
-                 str(self.base)], capture_output=True, text=True, timeout=TIMEOUT, check=True,
-                env=own_port)
+            before = run_program(EARLIER, "up", "--dir", self.directory, "--nodes", "1",
+                                 "--base-port", self.base, check=True, env=own_port)
             self.await_format(4)
             places = [self.url_at(20), *(f"{self.url_at(101)}/{i}" for i in (0, 1, 15))]
             for place in places:

@@ -2,13 +2,12 @@
 serving everyone else."""
 
 import contextlib
-import os
 import random
 import socket
 import sys
 
 from integration.lib import (SANITIZED, TIMEOUT, LocalClusterTest, environment, is_gone, main,
-                             troupe, wait_until)
+                             memory_bytes, troupe, wait_until)
 
 CLIENTS_MAX = 40
 
@@ -125,14 +124,14 @@ class RespDoor(LocalClusterTest):
     def test_a_client_that_does_not_read_is_stopped_and_the_node_stays_small(self):
         pid = self.nodes()[0]["pid"]
         self.assertEqual(self.answer(b"SET big %b\r\n" % (b"x" * 60_000)), ["+OK"])
-        before = resident_bytes(pid)
+        before = memory_bytes(pid)
         greedy = self.connect()
         greedy.settimeout(2)
         with contextlib.suppress(TimeoutError, BrokenPipeError, ConnectionResetError):
             while True:
                 greedy.sendall(b"GET big\r\n" * 1000)
         # AddressSanitizer keeps 256 MiB of what is freed.
-        self.assertLess(resident_bytes(pid) - before, (512 if SANITIZED else 64) << 20)
+        self.assertLess(memory_bytes(pid) - before, (512 if SANITIZED else 64) << 20)
         self.check_serves()
 
     def test_a_node_that_leaves_answers_its_clients_first(self):
@@ -145,11 +144,6 @@ class RespDoor(LocalClusterTest):
         wait_until(lambda: is_gone(node["pid"]), "end of the node")
         self.assertEqual(client.recv(64), b":0\r\n")
         self.assertEqual(client.recv(64), b"")
-
-
-def resident_bytes(pid):
-    with open(f"/proc/{pid}/statm", encoding="ascii") as file:
-        return int(file.read().split()[1]) * os.sysconf("SC_PAGESIZE")
 
 
 if __name__ == "__main__":

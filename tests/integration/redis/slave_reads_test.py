@@ -2,14 +2,13 @@
 
 import json
 import re
-import subprocess
 import sys
 import time
 import urllib.request
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, environment, main,
-                             node_environment, slot_of, troupe, wait_until)
+                             node_environment, run_program, slot_of, troupe, wait_until)
 
 HERE = Path(__file__).parent
 KEYS = [f"key{i}" for i in range(40)]
@@ -96,16 +95,14 @@ class SlaveReadsTest(LocalClusterTest):
             self.assertEqual(connection.command("CLUSTER", "NODES").count(" slave "), 8)
 
         def has_last_writes(port):  # A new client may get rows that are LAG_MAX old.
-            got = subprocess.run(["redis-cli", "-c", "-p", str(port)], text=True, check=True,
-                                 input="".join(f"get {key}\n" for key in KEYS),
-                                 capture_output=True, timeout=TIMEOUT)
+            got = run_program("redis-cli", "-c", "-p", port, check=True,
+                              input="".join(f"get {key}\n" for key in KEYS))
             return got.stdout.split().count("n3-4") == len(KEYS)
         wait_until(lambda: all(map(has_last_writes, ports)), "the last writes on all ports")
         if with_ioredis := node_environment("redis/ioredis"):
             port = self.nodes()[0]["resp"].rsplit(":", 1)[1]
-            ran = subprocess.run(["node", HERE / "ioredis" / "slave_reads.js", "127.0.0.1", port],
-                                 capture_output=True, text=True, timeout=TIMEOUT, check=False,
-                                 env=with_ioredis)
+            ran = run_program("node", HERE / "ioredis" / "slave_reads.js", "127.0.0.1", port,
+                              env=with_ioredis)
             print(self.succeeds(ran).stdout, end="", flush=True)
 
     def check_without_master(self):

@@ -11,8 +11,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from integration.lib import PROGRAMS, TIMEOUT, BareNodes, main
-from integration.lib.bare_nodes import run
+from integration.lib import PROGRAMS, TIMEOUT, BareNodes, main, run_program
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_BENCH", ""))
 CURRENT = os.path.realpath(PROGRAMS / "service_bench")
@@ -44,8 +43,8 @@ class CallsUpgradeTest(unittest.TestCase):
 
     def frames_for_calls(self, shell):
         before = frames_out(self.nodes.http(DRIVER))
-        ended = run(shell, "shell", "--connect", self.nodes.link(DRIVER), "--json", "-c",
-                    f"""call bench.Driver Run '{{"calls":"{CALLS}","in_flight":64}}'""")
+        ended = run_program(shell, "shell", "--connect", self.nodes.link(DRIVER), "--json", "-c",
+                            f"""call bench.Driver Run '{{"calls":"{CALLS}","in_flight":64}}'""")
         self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
         self.assertEqual(int(json.loads(ended.stdout)["reply"]["failures"]), 0)
         return frames_out(self.nodes.http(DRIVER)) - before

@@ -5,15 +5,12 @@ import json
 import signal
 import tarfile
 import time
-from pathlib import Path
 
-from integration.lib import (ROOT, TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, troupe,
-                             wait_until)
-from integration.lib.bare_nodes import run
+from integration.lib import (MALL, ROOT, TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest,
+                             run_program, troupe, wait_until)
 from integration.lib.seeds import SEED
 
 SAMPLES = ROOT / "tests/data"
-MALL = Path(TROUPE).with_name("mall")
 
 
 def files_in(folder):
@@ -43,8 +40,8 @@ class SampleTest(LocalClusterTest):
                              self.replies)
         if (self.folder / "sale").exists():
             wait_until(lambda: "mall.Inventory" in str(self.ask(link, "services")), "the mall")
-            books = self.succeeds(
-                run(MALL, "check", "--connect", link, "--journal", self.folder / "sale")).stdout
+            books = self.succeeds(run_program(MALL, "check", "--connect", link,
+                                              "--journal", self.folder / "sale")).stdout
             print(books, flush=True)
             self.assertRegex(books, r"; [1-9]\d* acknowledged orders read back")
 
@@ -107,6 +104,7 @@ class SampleTest(LocalClusterTest):
         nodes.kill(2)
         nodes.wait_until_served(3)
         self.check_contents(nodes.link(3), nodes.resp(3))
-        self.succeeds(run(MALL, "sale", "--connect", nodes.link(3), "--buyers", 2, "--seconds", 1,
-                          "--seed", SEED + 1, "--journal", self.folder / "next sale"))
+        self.succeeds(
+            run_program(MALL, "sale", "--connect", nodes.link(3), "--buyers", 2, "--seconds", 1,
+                        "--seed", SEED + 1, "--journal", self.folder / "next sale"))
         return nodes

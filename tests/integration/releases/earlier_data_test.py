@@ -6,9 +6,10 @@ import sys
 import time
 from unittest import mock
 
-from integration.lib import PROGRAMS, TROUPE, Connection, environment, main, troupe, wait_until
+from integration.lib import (MALL, PROGRAMS, TROUPE, Connection, environment, main, troupe,
+                             wait_until)
 from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
-from integration.releases.data_samples import MALL, SAMPLES, SampleTest
+from integration.releases.data_samples import SAMPLES, SampleTest
 
 
 class EarlierDataTest(SampleTest):

@@ -1,17 +1,17 @@
 """What users wrote for the release 7d9aa6a still works: its settings, scripts and apps."""
 
 import json
+import os
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
 from integration.apps.app_builds import cached_below
-from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, environment,
-                             is_gone, main, troupe, wait_until)
+from integration.lib import (MALL, ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, Process,
+                             environment, is_gone, main, run_program, troupe, wait_until)
 
 RELEASED = ROOT / "tests/data/7d9aa6a"
-MALL = Path(TROUPE).with_name("mall")
 
 
 class FirstRelease(LocalClusterTest):
@@ -23,24 +23,19 @@ class FirstRelease(LocalClusterTest):
         return json.loads(self.succeeds(self.shell(command, link)).stdout)
 
     def run_tool(self, *command):
-        return self.succeeds(subprocess.run(
-            list(map(str, command)), capture_output=True, text=True, timeout=600, check=False))
+        return self.succeeds(run_program(*command, timeout=600, env=os.environ))
 
     def test_a_node_starts_with_its_example_config(self):
         link, resp, http = (f"127.0.0.1:{self.base + i}" for i in (1, 2, 3))
-        with subprocess.Popen(
-                [TROUPE, "node", "--config", RELEASED / "troupe.toml.example", "--threads", "4",
-                 "--name", "n1", "--listen", link, "--resp", resp, "--http", http],
-                cwd=self.folder, stderr=subprocess.PIPE, text=True,
-                env=environment(TROUPE_DOOR_THREADS="2")) as node:
-            try:
-                wait_until(lambda: node.poll() is not None
-                           or self.shell("set k v", link).returncode == 0, "a write")
-                self.assertIsNone(node.poll(), node.poll() and node.stderr.read())
-                self.assertEqual(self.ask("leave --yes", link)["left"], "n1")
-                log = node.communicate(timeout=TIMEOUT)[1]
-            finally:
-                node.kill()
+        with Process(TROUPE, "node", "--config", RELEASED / "troupe.toml.example", "--threads", "4",
+                     "--name", "n1", "--listen", link, "--resp", resp, "--http", http,
+                     cwd=self.folder, stderr=subprocess.PIPE, text=True,
+                     env=environment(TROUPE_DOOR_THREADS="2")) as node:
+            wait_until(lambda: node.poll() is not None
+                       or self.shell("set k v", link).returncode == 0, "a write")
+            self.assertIsNone(node.poll(), node.poll() and node.stderr.read())
+            self.assertEqual(self.ask("leave --yes", link)["left"], "n1")
+            log = node.communicate(timeout=TIMEOUT)[1]
         ignored = [line for line in log.splitlines() if "a setting is ignored" in line]
         self.assertEqual(len(ignored), 4, log)
         for key in ("node.threads", "door.threads", "storage.sync_threads", "service.callers_max"):

@@ -13,8 +13,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import PROGRAMS, TIMEOUT, main, wait_until
-from integration.lib.bare_nodes import run
+from integration.lib import PROGRAMS, TIMEOUT, main, run_program, wait_until
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TILL", ""))
 CURRENT = os.path.realpath(PROGRAMS / "till_app")
@@ -57,7 +56,8 @@ class MessagesUpgradeTest(BackedUpTest):
         node = self.nodes()[0]
 
         def has_moved():
-            run(CURRENT, "shell", "--connect", node["link"], "-c", f"shard transfer {shard} {name}")
+            run_program(CURRENT, "shell", "--connect", node["link"],
+                        "-c", f"shard transfer {shard} {name}")
             return any((x["shard"], x.get("master")) == (shard, name)
                        for x in self.ask(node, "shards"))
 
@@ -76,8 +76,8 @@ class MessagesUpgradeTest(BackedUpTest):
             self.sale_goes_on()
 
     def test_no_message_is_lost_or_doubled(self):
-        self.succeeds(run(EARLIER, "up", "--dir", self.directory, "--nodes", 3, "--shards", 2,
-                          "--base-port", self.base))
+        self.succeeds(run_program(EARLIER, "up", "--dir", self.directory, "--nodes", 3,
+                                  "--shards", 2, "--base-port", self.base))
         self.bought = dict.fromkeys(ITEMS, 0)
         self.stopping = threading.Event()
         addresses = [x["http"] for x in self.nodes()]

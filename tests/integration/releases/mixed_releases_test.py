@@ -4,13 +4,11 @@
 
 import os
 import signal
-import subprocess
 import sys
 from pathlib import Path
 
-from integration.lib import BareNodes, Connection, main, wait_until
-from integration.lib.bare_nodes import run
-from integration.releases.data_samples import MALL, SAMPLES, SampleTest
+from integration.lib import MALL, BareNodes, Connection, main, run_program, wait_until
+from integration.releases.data_samples import SAMPLES, SampleTest
 
 FIRST = Path(os.environ.get("FIRST_MALL", "")).resolve()
 REMEDY = "stop all its nodes"
@@ -20,8 +18,8 @@ class MixedReleasesTest(SampleTest):
     def test_a_cluster_is_killed_during_a_large_sale_and_migrated(self):
         sample = self.folder / "sample"
         # Without a time limit: it has its own, and a kill would leave its nodes running.
-        subprocess.run([SAMPLES / "write_sample.py", FIRST, sample, "--three-killed",
-                        "--buyers", "32", "--seconds", "60"], check=True)
+        run_program(SAMPLES / "write_sample.py", FIRST, sample, "--three-killed", "--buyers", "32",
+                    "--seconds", "60", check=True, timeout=None)
         self.migrate_three(sample)
 
     def test_a_node_that_was_updated_alone_is_refused_until_all_are(self):
@@ -38,7 +36,8 @@ class MixedReleasesTest(SampleTest):
         with Connection(nodes.resp(1)) as client:
             client.command("SET", "a", "meanwhile")
 
-        self.fails(run(MALL, "shell", "--connect", nodes.link(1), "-c", "status"), 3, REMEDY)
+        self.fails(run_program(MALL, "shell", "--connect", nodes.link(1), "-c", "status"), 3,
+                   REMEDY)
         for number in (1, 2):
             nodes.stop(number)
         for number in (1, 2):
@@ -46,16 +45,16 @@ class MixedReleasesTest(SampleTest):
         nodes.wait_until_served(3)
         with Connection(nodes.resp(3)) as client:
             self.assertEqual(client.command("GET", "a"), "meanwhile")
-        refused = run(FIRST, "shell", "--connect", nodes.link(1), "-c", "status")
+        refused = run_program(FIRST, "shell", "--connect", nodes.link(1), "-c", "status")
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("use the program that the node runs", refused.stderr)
 
     def test_a_cluster_of_up_is_migrated_by_up(self):
-        self.succeeds(run(FIRST, "up", "--dir", self.directory, "--nodes", 3, "--base-port",
-                          self.base))
+        self.succeeds(run_program(FIRST, "up", "--dir", self.directory, "--nodes", 3,
+                                  "--base-port", self.base))
         with Connection(self.nodes()[0]["resp"]) as client:
             client.command("SET", "a", "kept")
-        self.succeeds(run(FIRST, "down", "--dir", self.directory))
+        self.succeeds(run_program(FIRST, "down", "--dir", self.directory))
         self.succeeds(self.up("--program", MALL))
         with Connection(self.nodes()[2]["resp"]) as client:
             self.assertEqual(client.command("GET", "a"), "kept")

@@ -4,13 +4,12 @@
 
 import json
 import os
-import subprocess
 import sys
 import urllib.error
 import urllib.request
 from pathlib import Path
 
-from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, main, run_program, troupe, wait_until
 
 EARLIER = os.environ.get("EARLIER_MALL", "")
 CURRENT = Path(TROUPE).with_name("mall")
@@ -47,9 +46,7 @@ class RulesUpgradeTest(LocalClusterTest):
         return any("plain text" in x["text"] for x in json.loads(self.shell(1, "alerts", "--json")))
 
     def up_earlier(self, *arguments):
-        self.succeeds(subprocess.run(
-            [EARLIER, "up", "--dir", self.directory, *arguments], capture_output=True,
-            text=True, timeout=TIMEOUT, check=False, env=environment()))
+        self.succeeds(run_program(EARLIER, "up", "--dir", self.directory, *arguments))
 
     def test_both_versions_apply_what_they_understand(self):
         file = self.folder / "rules.toml"

@@ -11,7 +11,7 @@ import sys
 import time
 
 from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, environment, main,
-                             troupe, wait_until)
+                             run_program, troupe, wait_until)
 from integration.lib.sharded_load import Load, Writer, tag_in
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TROUPE", ""))
@@ -93,10 +93,8 @@ class UpgradeTest(LocalClusterTest):
                    "each writer gets an acknowledgement")
 
     def test_no_write_is_refused_or_lost(self):
-        self.succeeds(subprocess.run(
-            [EARLIER, "up", "--dir", self.directory, "--nodes", "3", "--base-port",
-             str(self.base)],
-            capture_output=True, text=True, timeout=TIMEOUT, check=False, env=NO_WAIT))
+        self.succeeds(run_program(EARLIER, "up", "--dir", self.directory, "--nodes", "3",
+                                  "--base-port", self.base, env=NO_WAIT))
         self.assertEqual(self.programs(), [EARLIER] * 3)
         shards = [x for x in self.ask("shards") if x["slots"]]
         addresses = [node["resp"] for node in self.nodes()]

@@ -4,12 +4,14 @@ import json
 import os
 import select
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-from integration.lib import ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, troupe, wait_until
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, environment, run_program,
+                             troupe, wait_until)
 from integration.lib.node_packages import find, lack
 from integration.sdk.scenario import PROTO
 
@@ -54,8 +56,7 @@ class Project:
             self.must(*self.command, "generate", name)
 
     def run(self, *command, **variables):
-        return subprocess.run(command, cwd=self.folder, env=ENVIRONMENT | variables, text=True,
-                              capture_output=True, timeout=TIMEOUT, check=False)
+        return run_program(*command, cwd=self.folder, env=ENVIRONMENT | variables)
 
     def must(self, *command):
         done = self.run(*command)
@@ -124,10 +125,8 @@ class SdkTest(LocalClusterTest):
     key = ()
 
     def start(self, project, command, **options):
-        process = self.enterContext(subprocess.Popen(
-            command, cwd=project.folder, env=ENVIRONMENT, text=True, **options))
-        self.addCleanup(process.terminate)
-        return process
+        return self.spawn(*command, cwd=project.folder, env=ENVIRONMENT, text=True,
+                          stop=signal.SIGTERM, **options)
 
     def player(self, project, *arguments):
         return Player(self.start(project, [*project.player, *arguments], stdin=subprocess.PIPE,

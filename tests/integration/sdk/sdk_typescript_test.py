@@ -1,7 +1,6 @@
 """The SDK for TypeScript works from its tarball."""
 
-from integration.lib import main, wait_until
-from integration.lib.local_cluster import port_is_free
+from integration.lib import main, port_is_free, wait_until
 from integration.sdk.cases import Cases
 from integration.sdk.projects import SdkTest, TypeScript
 

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, Connection, LocalClusterTest, free_base_port, main,
-                             node_environment, troupe, wait_until)
+                             node_environment, run_program, troupe, wait_until)
 from integration.sessions.tomcat_server import Browser
 
 HERE = Path(__file__).parent / "session_clients"
@@ -86,9 +86,8 @@ class SessionClients(LocalClusterTest):
         return self.run_php("rediscluster", seeds + "&timeout=5&read_timeout=5")
 
     def run_php(self, handler, path):
-        ran = subprocess.run(
-            ["php", "-d", f"session.save_handler={handler}", "-d", f'session.save_path="{path}"',
-             "-r", PHP], capture_output=True, text=True, check=False, timeout=TIMEOUT)
+        ran = run_program("php", "-d", f"session.save_handler={handler}",
+                          "-d", f'session.save_path="{path}"', "-r", PHP)
         return ran.stdout + ran.stderr
 
     def start_node_js(self):
@@ -97,12 +96,8 @@ class SessionClients(LocalClusterTest):
         if with_packages is None:
             return None
         port = free_base_port()
-        server = subprocess.Popen(["node", HERE / "server.js", str(port), *self.resp],
-                                  stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
-                                  env=with_packages)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.stdout.close)
-        self.addCleanup(server.kill)
+        server = self.spawn("node", HERE / "server.js", port, *self.resp, stdout=subprocess.PIPE,
+                            stderr=subprocess.DEVNULL, text=True, env=with_packages)
         self.assertEqual(server.stdout.readline(), "ready\n")
         return port
 

@@ -7,7 +7,6 @@ import re
 import select
 import socket
 import socketserver
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -15,7 +14,7 @@ from contextlib import suppress
 from urllib.parse import quote
 
 from integration.lib import (ROOT, TIMEOUT, Connection, environment, free_base_port, leave_out,
-                             main, troupe, wait_until)
+                             main, run_program, troupe, wait_until)
 from integration.sessions.tomcat_server import (HERE, HOME, JAR, JAR9, LIBRARIES9, Browser,
                                                 TomcatTest, manager)
 
@@ -369,8 +368,8 @@ class TomcatContract(TomcatTest):
         source = self.folder / "ContractApp.java"
         text = (HERE / "contract_app" / source.name).read_text(encoding="utf-8")
         source.write_text(text.replace("jakarta.", package + "."), encoding="utf-8")
-        subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-cp", libraries, "-d",
-                        self.app / "WEB-INF" / "classes", source], check=True)
+        run_program("javac", "-J-XX:TieredStopAtLevel=1", "-cp", libraries,
+                    "-d", self.app / "WEB-INF" / "classes", source, check=True)
         self.a = free_base_port()
         self.b = self.a + 1
         shared = ("server", "sticky", "cookie", "limit")
@@ -591,8 +590,7 @@ class TomcatContract(TomcatTest):
         """The other one has never seen the session."""
         user = self.user("server")
         user.do(self.a, "hold:orphan,set:a:1,idle:3600")
-        self.process_a.kill()
-        self.process_a.wait()
+        self.process_a.end()
         # An hour passes: the session's end moves to the past.
         accessed, _, expiry_of_key = self.redis.command("HGET", user.key(), ":accessed").split()
         self.redis.command("HSET", user.key(), ":accessed", f"{accessed} 1 {expiry_of_key}")

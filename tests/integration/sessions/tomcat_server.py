@@ -3,15 +3,16 @@
 import http.client
 import os
 import shutil
-import subprocess
 from pathlib import Path
 
-from integration.lib import TIMEOUT, LocalClusterTest, skip_script, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, Process, environment, run_program,
+                             skip_script, wait_until)
 
 HERE = Path(__file__).parent
 JAR = os.environ.get("TROUPE_TOMCAT_JAR") or Path.cwd() / "troupe-sessions.jar"
 JAR9 = Path(JAR).with_name("troupe-sessions-tomcat9.jar")
 HOME = Path("/usr/share/tomcat10")
+CATALINA = (HOME / "bin" / "catalina.sh", "run")
 LIBRARIES9 = [Path(f"/usr/share/java/tomcat9-{name}.jar") for name in (
     "annotations-api", "api", "catalina", "coyote", "jaspic-api", "juli", "servlet-api", "util",
     "util-scan", "websocket", "websocket-api")]
@@ -70,6 +71,14 @@ class Browser:
             client.close()
 
 
+def run_tomcat(base, command=CATALINA, java_options=JAVA_OPTIONS):
+    """Starts the Tomcat of the folder `base`, with an empty logs/out."""
+    log = base / "logs" / "out"
+    log.unlink(missing_ok=True)
+    return Process(*command, log=log, env=environment(
+        CATALINA_BASE=str(base), CATALINA_HOME=str(HOME), JAVA_OPTS=java_options))
+
+
 class TomcatTest(LocalClusterTest):
     @classmethod
     def setUpClass(cls):
@@ -80,8 +89,8 @@ class TomcatTest(LocalClusterTest):
         self.app = self.folder / "app"
         classes = self.app / "WEB-INF" / "classes"
         classes.mkdir(parents=True)
-        subprocess.run(["javac", "-cp", HOME / "lib" / "servlet-api.jar", "-d", classes,
-                        HERE / "session_app" / "SessionServlet.java"], check=True)
+        run_program("javac", "-cp", HOME / "lib" / "servlet-api.jar", "-d", classes,
+                    HERE / "session_app" / "SessionServlet.java", check=True)
         (self.app / "WEB-INF" / "web.xml").write_text(WEB_XML, encoding="utf-8")
 
     def start_tomcat(self, port, **applications):
@@ -105,19 +114,12 @@ class TomcatTest(LocalClusterTest):
                  **{f"Catalina/localhost/{path}.xml": text for path, text in contexts.items()}}
         for name, text in files.items():
             (base / "conf" / name).write_text(text, encoding="utf-8")
-        command = [HOME / "bin" / "catalina.sh", "run"]
+        command = CATALINA
         if jar == JAR9:  # Debian has no scripts for it.
             command = ["java", *JAVA_OPTIONS.split(), f"-Dcatalina.home={base}", "-cp",
                        ":".join(map(str, LIBRARIES9 + [jar])),
                        "org.apache.catalina.startup.Bootstrap", "start"]
-        with open(base / "logs" / "out", "wb") as log:
-            process = subprocess.Popen(
-                command, stdout=log, stderr=log,
-                env={**os.environ, "CATALINA_BASE": str(base), "CATALINA_HOME": str(HOME),
-                     "JAVA_OPTS": JAVA_OPTIONS})
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        return self.enterContext(run_tomcat(base, command))
 
     def log_of(self, port):
         return (self.folder / f"tomcat{port}" / "logs" / "out").read_text(encoding="utf-8")

@@ -3,11 +3,11 @@ sql_server_kind says otherwise."""
 
 import shutil
 import signal
-import subprocess
 import tempfile
 import time
 from pathlib import Path
 
+from integration.lib import Process, run_program
 from integration.sql import server_kind as kind
 from integration.sql.server_kind import either
 
@@ -66,8 +66,7 @@ class MariadbGroup:
 
     def __exit__(self, *_):
         for process in self.processes.values():
-            process.kill()
-            process.wait()
+            process.end()
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def temporary(self, server):
@@ -82,14 +81,11 @@ class MariadbGroup:
             shutil.copytree(self.folder / "0", self.folder / str(server))
 
     def start(self, server):
-        with open(self.folder / f"{server}.log", "ab") as log:
-            self.processes[server] = subprocess.Popen(
-                [kind.SERVER, *OPTIONS, *self.options,
-                 f"--datadir={self.folder}/{server}",
-                 f"--server-id={server + 1}", f"--port={self.ports[server]}",
-                 f"--tmpdir={self.temporary(server)}",
-                 f"--socket={self.folder}/{server}.sock", f"--read-only={int(server > 0)}"],
-                stdout=log, stderr=log)
+        self.processes[server] = Process(
+            kind.SERVER, *OPTIONS, *self.options, f"--datadir={self.folder}/{server}",
+            f"--server-id={server + 1}", f"--port={self.ports[server]}",
+            f"--tmpdir={self.temporary(server)}", f"--socket={self.folder}/{server}.sock",
+            f"--read-only={int(server > 0)}", log=self.folder / f"{server}.log")
 
     def wait_for(self, server):
         deadline = time.monotonic() + 60
@@ -127,9 +123,8 @@ class MariadbGroup:
                 raise TimeoutError(f"server {slave} does not catch up")
 
     def client(self, server, statements):
-        return subprocess.run(
-            [kind.CLIENT, "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}.sock", "-NB",
-             "-e", statements], capture_output=True, text=True, timeout=60, check=False)
+        return run_program(kind.CLIENT, "--no-defaults", "-uroot", "-S",
+                           f"{self.folder}/{server}.sock", "-NB", "-e", statements, timeout=60)
 
     def pids(self):
         return [process.pid for process in self.processes.values()]
@@ -163,8 +158,7 @@ class MariadbGroup:
 
 def sysbench(port, test, command, *options):
     """Runs a test of sysbench with the account of the application. It ends at the first error."""
-    return subprocess.run(
-        ["sysbench", "--db-driver=mysql", "--mysql-host=127.0.0.1", f"--mysql-port={port}",
-         "--mysql-user=app", "--mysql-password=a", "--mysql-db=app", "--tables=1",
-         "--table-size=1000", *options, test, command],
-        capture_output=True, text=True, timeout=300, check=False)
+    return run_program("sysbench", "--db-driver=mysql", "--mysql-host=127.0.0.1",
+                       f"--mysql-port={port}", "--mysql-user=app", "--mysql-password=a",
+                       "--mysql-db=app", "--tables=1", "--table-size=1000", *options, test, command,
+                       timeout=300)

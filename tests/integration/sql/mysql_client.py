@@ -6,9 +6,10 @@ import itertools
 import socket
 import ssl
 import struct
-import subprocess
 import tempfile
 import zlib
+
+from integration.lib import run_program
 
 # Capabilities. Those above 32 bits are MariaDB's.
 FOUND_ROWS, WITH_DATABASE, COMPRESS, TLS = 2, 8, 32, 1 << 11
@@ -67,10 +68,9 @@ def encrypted(data, public_key):
     with tempfile.NamedTemporaryFile() as key:
         key.write(public_key)
         key.flush()
-        return subprocess.run(
-            ["openssl", "pkeyutl", "-encrypt", "-pubin", "-inkey", key.name, "-pkeyopt",
-             "rsa_padding_mode:oaep"], input=data, capture_output=True, check=True,
-            timeout=60).stdout
+        return run_program("openssl", "pkeyutl", "-encrypt", "-pubin", "-inkey", key.name,
+                           "-pkeyopt", "rsa_padding_mode:oaep", input=data, check=True, timeout=60,
+                           text=False).stdout
 
 
 def error_in(packet):

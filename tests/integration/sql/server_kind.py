@@ -6,9 +6,10 @@ import functools
 import os
 import pwd
 import shutil
-import subprocess
 import tempfile
 from pathlib import Path
+
+from integration.lib import run_program
 
 FOLDER = os.environ.get("SQL_MYSQL", "")
 IS_MYSQL = bool(FOLDER)
@@ -44,8 +45,7 @@ def wait_for_position(position, seconds):
 @functools.cache
 def version():
     """Such as (8, 4, 2)."""
-    words = subprocess.run([SERVER, "--version"], capture_output=True, text=True, check=True,
-                           timeout=60).stdout.split()
+    words = run_program(SERVER, "--version", check=True, timeout=60).stdout.split()
     return tuple(map(int, words[words.index("Ver") + 1].split("-")[0].split(".")))
 
 
@@ -56,10 +56,9 @@ def mysql_template():
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not template.exists():
             with tempfile.TemporaryDirectory(dir=template.parent) as work:
-                subprocess.run(
-                    [SERVER, "--no-defaults", "--initialize-insecure", f"--user={USER}",
-                     f"--datadir={work}/data", f"--tmpdir={work}", "--skip-log-bin",
-                     *(f"--{x}" for x in SMALL)], check=True, capture_output=True, timeout=600)
+                run_program(SERVER, "--no-defaults", "--initialize-insecure", f"--user={USER}",
+                            f"--datadir={work}/data", f"--tmpdir={work}",
+                            "--skip-log-bin", *(f"--{x}" for x in SMALL), check=True, timeout=600)
                 Path(work, "data", "auto.cnf").unlink()  # Each copy makes its own server_uuid.
                 Path(work, "data").rename(template)
     return template
@@ -71,8 +70,6 @@ def install(data, temporary):
     if IS_MYSQL:
         shutil.copytree(mysql_template(), data)
         return
-    subprocess.run(
-        ["mariadb-install-db", "--no-defaults", f"--datadir={data}", f"--user={USER}",
-         f"--tmpdir={temporary}", "--auth-root-authentication-method=normal", "--skip-test-db",
-         "--skip-name-resolve", "--innodb-log-file-size=8M"],
-        check=True, capture_output=True, timeout=120)
+    run_program("mariadb-install-db", "--no-defaults", f"--datadir={data}", f"--user={USER}",
+                f"--tmpdir={temporary}", "--auth-root-authentication-method=normal",
+                "--skip-test-db", "--skip-name-resolve", "--innodb-log-file-size=8M", check=True)

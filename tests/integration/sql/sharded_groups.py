@@ -10,11 +10,10 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import tempfile
 from pathlib import Path
 
-from integration.lib import TIMEOUT, environment, free_base_port, is_gone, troupe, wait_until
+from integration.lib import environment, free_base_port, is_gone, run_program, troupe, wait_until
 from integration.sql import server_kind as kind
 from integration.sql.supervised_servers import SupervisedServers
 
@@ -214,10 +213,8 @@ class ShardedGroups:
 
     def client(self, statements, database="", user="app", node=0):
         """The result has returncode, stdout and stderr."""
-        return subprocess.run(
-            [kind.CLIENT, *self.login(user, node), "--default-character-set=utf8mb4", "-NB",
-             *([database] if database else [])],
-            input=statements, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+        return run_program(kind.CLIENT, *self.login(user, node), "--default-character-set=utf8mb4",
+                           "-NB", *([database] if database else []), input=statements)
 
     def sql(self, statements, database="", user="app", node=0):
         """The output of statements that must succeed."""

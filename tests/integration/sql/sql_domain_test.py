@@ -7,10 +7,9 @@ supervises them again in the end.
 import json
 import os
 import signal
-import subprocess
 import threading
 
-from integration.lib import TIMEOUT, TROUPE, environment, free_base_port, main, wait_until
+from integration.lib import TROUPE, environment, free_base_port, main, run_program, wait_until
 from integration.sql.sql_commits_test import ADMINISTRATOR, Writers
 from integration.sql.supervised_servers import TABLES, SupervisedGroupTest, SupervisedServers
 
@@ -35,10 +34,8 @@ class SqlDomain(SupervisedGroupTest):
 
     def test_groups_have_domains_of_their_own(self):
         if EARLIER:
-            self.succeeds(subprocess.run(
-                [EARLIER, "up", "--dir", self.directory, "--nodes", "1", "--base-port",
-                 str(self.base)], env=self.env, capture_output=True, text=True, timeout=TIMEOUT,
-                check=False))
+            self.succeeds(run_program(EARLIER, "up", "--dir", self.directory, "--nodes", "1",
+                                      "--base-port", self.base, env=self.env))
         else:
             self.first_up(1, env=self.env)
         self.init_group()

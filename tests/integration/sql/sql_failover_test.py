@@ -15,7 +15,7 @@ import sys
 import time
 from pathlib import Path
 
-from integration.lib import free_base_port, main, wait_until
+from integration.lib import Process, free_base_port, main, run_program, wait_until
 from integration.sql.mariadb_group import sysbench
 from integration.sql.server_kind import CLIENT, POSITION, either
 from integration.sql.supervised_servers import SupervisedGroupTest
@@ -95,11 +95,9 @@ class SqlFailover(SupervisedGroupTest):
         self.assertNotEqual(self.insert(self.servers.ports[master], -1, seconds=1).returncode, 0)
 
     def insert(self, port, number, seconds=30):
-        return subprocess.run(
-            ["timeout", str(seconds), CLIENT, "--no-defaults", "-uapp", "-pa", "-h127.0.0.1",
-             *either([], ["--get-server-public-key"]), f"-P{port}", "app", "-e",
-             f"insert into written values ({number})"],
-            capture_output=True, text=True, check=False, timeout=60)
+        return run_program("timeout", seconds, CLIENT, "--no-defaults", "-uapp", "-pa",
+                           "-h127.0.0.1", *either([], ["--get-server-public-key"]), f"-P{port}",
+                           "app", "-e", f"insert into written values ({number})", timeout=60)
 
     def check_switchover(self):
         former = self.master()
@@ -185,19 +183,18 @@ class Load:
     """sysbench, until its end."""
 
     def __init__(self, port):
-        self.process = subprocess.Popen(
-            ["sysbench", "--db-driver=mysql", "--mysql-host=127.0.0.1", f"--mysql-port={port}",
-             "--mysql-user=app", "--mysql-password=a", "--mysql-db=app", "--tables=1",
-             "--table-size=1000", "--threads=2", "--mysql-ignore-errors=all", "--time=0",
-             "--rate=20", "oltp_read_write", "run"], stdout=subprocess.DEVNULL)
+        self.process = Process("sysbench", "--db-driver=mysql", "--mysql-host=127.0.0.1",
+                               f"--mysql-port={port}", "--mysql-user=app", "--mysql-password=a",
+                               "--mysql-db=app", "--tables=1", "--table-size=1000", "--threads=2",
+                               "--mysql-ignore-errors=all", "--time=0", "--rate=20",
+                               "oltp_read_write", "run", stdout=subprocess.DEVNULL)
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
         has_ended = self.process.poll() is not None
-        self.process.kill()
-        self.process.wait()
+        self.process.end()
         if has_ended:
             raise RuntimeError("sysbench has ended too early")
 
@@ -205,9 +202,7 @@ class Load:
 class Writer:
     def __init__(self, port, path):
         self.path = path
-        self.process = subprocess.Popen(
-            [sys.executable, HERE / "writer.py", str(port), str(path)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.process = Process(sys.executable, HERE / "writer.py", port, path, piped=True)
 
     def __enter__(self):
         return self

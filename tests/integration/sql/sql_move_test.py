@@ -1,9 +1,8 @@
 """A database moves between two groups with all that it has, or is refused by name."""
 
-import subprocess
 import unittest
 
-from integration.lib import main, wait_until
+from integration.lib import main, run_program, wait_until
 from integration.sql import mysql_client as mysql, server_kind as kind
 from integration.sql.sharded_groups import ShardedGroups, output_of
 
@@ -94,9 +93,8 @@ class Move(unittest.TestCase):
             options="max-allowed-packet = 16M\n", TROUPE_SQL_MOVE_PAUSE_MAX="60 s"))
 
     def direct(self, group, statements, database="mysql"):
-        return output_of(subprocess.run(
-            [kind.CLIENT, *self.login(group), "-NB", "--binary-as-hex", database], input=statements,
-            capture_output=True, text=True, timeout=120, check=False))
+        return output_of(run_program(kind.CLIENT, *self.login(group), "-NB",
+                                     "--binary-as-hex", database, input=statements))
 
     def login(self, group):
         return ["--no-defaults", "-h127.0.0.1", f"-P{self.port_of(group)}", "-uadmin", "-pb",

@@ -8,10 +8,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from integration.lib import LocalClusterTest, environment, free_base_port, main, troupe, wait_until
+from integration.lib import (LocalClusterTest, Process, environment, free_base_port, main,
+                             run_program, troupe, wait_until)
 from integration.sql import mysql_client as mysql, server_kind as kind
 from integration.sql.mariadb_group import MariadbGroup
-from integration.sql.sql_test import run
 
 ELSEWHERE = "127.0.0.9"
 SECRET = "a long and secret pass phrase, more than 20 bytes: ü"
@@ -172,12 +172,13 @@ class SqlMysql(LocalClusterTest):
                 ("oracle", "a", []), ("oracle", "a", ["--ssl-mode=disabled", "--compress"]),
                 ("oracle2", "a", ["--ssl-mode=disabled", "--get-server-public-key"]),
                 ("empty_one", "", []), ("old", "a", [])]:
-            shown = self.succeeds(run(
+            shown = self.succeeds(run_program(
                 kind.CLIENT, "--no-defaults", "-h127.0.0.1", f"-P{self.port}", f"-u{user}",
                 f"--password={password}", *options, "-NBe", "select current_user()"))
             self.assertEqual(shown.stdout, f"{user}@%\n")
-        dumped = self.succeeds(run(kind.DUMP, "--no-defaults", "-h127.0.0.1", f"-P{self.port}",
-                                   "-uadmin", "-pb", "--single-transaction", "app"))
+        dumped = self.succeeds(
+            run_program(kind.DUMP, "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uadmin",
+                        "-pb", "--single-transaction", "app"))
         self.assertIn("CREATE TABLE `t`", dumped.stdout)
 
     def check_administrators(self):
@@ -207,9 +208,8 @@ class SqlMysql(LocalClusterTest):
                  "with mariadb_group.MariadbGroup(int(sys.argv[1]), 0) as x:\n"
                  "    x.sql(0, 'set global read_only = 1, global server_id = 7')\n"
                  "    sys.stdin.read()")
-        with subprocess.Popen([sys.executable, "-B", "-c", start, str(self.other_port)],
-                              stdin=subprocess.PIPE,
-                              env=environment(SQL_MYSQL="")):
+        with Process(sys.executable, "-B", "-c", start, self.other_port, stdin=subprocess.PIPE,
+                     env=environment(SQL_MYSQL=""), stop=None):
             self.wait_for_states("master", "slave", "different")
             self.assertIn("it is MariaDB, and the group is MySQL", str(self.status()[2]))
             self.assertEqual(self.login("plain", SECRET), ["ok", "fast"])

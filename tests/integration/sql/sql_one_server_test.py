@@ -15,13 +15,13 @@ import zlib
 import pymysql
 from pymysql.constants import CLIENT
 
-from integration.lib import LocalClusterTest, environment, free_base_port, main, troupe, wait_until
+from integration.lib import (LocalClusterTest, environment, free_base_port, main, memory_bytes,
+                             run_program, self_signed, troupe, wait_until)
 from integration.sql import mysql_client, server_kind as kind
 from integration.sql.mariadb_group import SLAVE, MariadbGroup, sysbench
 from integration.sql.pymysql_client import fails, run, value
 from integration.sql.server_kind import IS_MYSQL, either
 from integration.sql.sql_switch_test import InBackground
-from integration.sql.sql_test import run as start
 
 READS = int(os.environ.get("SQL_READS", "2000"))
 CONNECTIONS = 4
@@ -112,10 +112,7 @@ class SqlOneServer(LocalClusterTest):
     def setUp(self):
         super().setUp()
         self.certificate, key = self.folder / "certificate.pem", self.folder / "key.pem"
-        self.succeeds(start(
-            "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-            "-nodes", "-days", "2", "-subj", "/CN=db", "-addext", "subjectAltName=IP:127.0.0.1",
-            "-keyout", key, "-out", self.certificate))
+        self_signed(self.certificate, "db", "IP:127.0.0.1", key, days=2)
         self.certificate.write_bytes(self.certificate.read_bytes() + key.read_bytes())
         self.group = self.enterContext(MariadbGroup(free_base_port(), options=[
             f"--ssl-cert={self.certificate}", f"--ssl-key={key}",
@@ -366,7 +363,7 @@ class SqlOneServer(LocalClusterTest):
             self.assertEqual(client.query("select current_user()")[0][2], [b"\x0fadmin@127.0.0.1"])
         rows = self.folder / "rows.csv"
         rows.write_text("".join(f"{i}\n" for i in range(100_000)), encoding="ascii")
-        shown = self.succeeds(start(
+        shown = self.succeeds(run_program(
             kind.CLIENT, *login, "--compress", "--local-infile", "app", "-NBe",
             f"create temporary table c (v int); load data local infile '{rows}' into table c;"
             "select v from c"))
@@ -408,8 +405,7 @@ class SqlOneServer(LocalClusterTest):
                                   + len(commands).to_bytes(3, "little") + frame)
 
         def resident_bytes():
-            with open(f"/proc/{self.pids()[0]}/statm", encoding="ascii") as pages:
-                return int(pages.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+            return memory_bytes(self.pids()[0])
 
         with contextlib.closing(mysql_client.Client(self.sql_ports[0])) as client:
             client.log_in("app", "a", features=mysql_client.COMPRESS)

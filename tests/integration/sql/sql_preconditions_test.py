@@ -9,9 +9,9 @@ import json
 import os
 import re
 import signal
-import subprocess
 
-from integration.lib import TIMEOUT, TROUPE, environment, free_base_port, main, troupe, wait_until
+from integration.lib import (TROUPE, environment, free_base_port, main, run_program, troupe,
+                             wait_until)
 from integration.sql import server_kind as kind
 from integration.sql.supervised_servers import TABLES, SupervisedGroupTest, SupervisedServers
 
@@ -61,9 +61,8 @@ class SqlPreconditions(SupervisedGroupTest):
                                 TROUPE_SQL_CHECK_DEADLINE="10s"))
 
     def start_node(self, program: str) -> None:
-        self.succeeds(subprocess.run(
-            [program, "up", "--dir", self.directory, "--nodes", "1", "--base-port", str(self.base)],
-            env=self.settings(), capture_output=True, text=True, timeout=TIMEOUT, check=False))
+        self.succeeds(run_program(program, "up", "--dir", self.directory, "--nodes", "1",
+                                  "--base-port", self.base, env=self.settings()))
 
     def restart(self, server: int, options: dict[str, str], *arguments: str) -> None:
         """These options replace those of the last call, and are read after those of troupe."""
@@ -193,9 +192,8 @@ class SqlPreconditions(SupervisedGroupTest):
         self.init_group()
         self.settle()
         backup = self.folder / "backup"
-        self.succeeds(subprocess.run(
-            [EARLIER or TROUPE, "backup", "--connect", self.nodes()[0]["link"], "--to", backup],
-            env=environment(), capture_output=True, text=True, timeout=TIMEOUT, check=False))
+        self.succeeds(run_program(EARLIER or TROUPE, "backup", "--connect", self.nodes()[0]["link"],
+                                  "--to", backup))
         self.succeeds(self.shell("sql switchover shop"))
         self.settle()
         if EARLIER:

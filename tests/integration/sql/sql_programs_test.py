@@ -6,11 +6,10 @@ installs it.
 
 import json
 import os
-import subprocess
 import sys
 from pathlib import Path
 
-from integration.lib import TIMEOUT, free_base_port, leave_out, main, node_environment
+from integration.lib import TIMEOUT, free_base_port, leave_out, main, node_environment, run_program
 from integration.sql.supervised_servers import SupervisedGroupTest
 
 HERE = Path(__file__).parent
@@ -20,8 +19,7 @@ LOGINS = 200
 
 
 def run(*command, **options):
-    return subprocess.run([*map(str, command)], capture_output=True, text=True,
-                          timeout=3 * TIMEOUT, check=False, **options)
+    return run_program(*command, timeout=3 * TIMEOUT, **options)
 
 
 class SqlPrograms(SupervisedGroupTest):

@@ -8,14 +8,12 @@ operations but the named ones, and gives `answer`, `refused` or `failed` for eac
 
 import json
 import signal
-import subprocess
 import sys
 import unittest
 from pathlib import Path
 from typing import Any
 
-from integration.lib import TIMEOUT, main, node_environment, wait_until
-from integration.lib.local_cluster import release_ports
+from integration.lib import TIMEOUT, main, node_environment, release_ports, run_program, wait_until
 from integration.sql.sharded_groups import ShardedGroups
 
 HERE = Path(__file__).resolve().parent
@@ -54,8 +52,7 @@ class Shops(unittest.TestCase):
                                             "grant all on *.* to app@'127.0.0.1'")
 
     def test_django(self) -> None:
-        if subprocess.run([PYTHON, "-c", "import django, MySQLdb"], timeout=TIMEOUT,
-                          check=False).returncode != 0:
+        if run_program(PYTHON, "-c", "import django, MySQLdb").returncode != 0:
             self.skipTest("Django needs the packages python3-django and python3-mysqldb")
         self.program, self.environment = [PYTHON, "-B", "-m", "sql_shop_django"], None
         self.check("django", REFUSED | {"delete a user with all rows"})
@@ -88,10 +85,8 @@ class Shops(unittest.TestCase):
 
     def call(self, *calls: list[object], port: int = 0, code: int = 0) -> Any:
         """The result of the last call."""
-        ran = subprocess.run(
-            [*self.program, str(port or self.cluster.port), self.database, json.dumps(calls)],
-            cwd=HERE, env=self.environment, capture_output=True, text=True, timeout=3 * TIMEOUT,
-            check=False)
+        ran = run_program(*self.program, port or self.cluster.port, self.database,
+                          json.dumps(calls), cwd=HERE, env=self.environment, timeout=3 * TIMEOUT)
         self.assertEqual(ran.returncode, code, ran.stderr)
         return json.loads(ran.stdout)[-1] if code == 0 else None
 

@@ -4,16 +4,16 @@ All of them use TLS.
 """
 
 import signal
-import subprocess
 import threading
 from pathlib import Path
 
 import pymysql
 
-from integration.lib import TIMEOUT, LocalClusterTest, environment, free_base_port, main, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, Process, environment, free_base_port, main,
+                             run_program, self_signed, wait_until)
 from integration.sql.mariadb_group import MariadbGroup
 from integration.sql.pymysql_client import fails, run as execute, value
-from integration.sql.sql_test import CONNECTOR, HERE, run
+from integration.sql.sql_test import CONNECTOR, HERE
 
 WEAK_READ = "select /* troupe_reads=any */ count(*) from t where v = 2"
 
@@ -48,14 +48,7 @@ class SqlSwitch(LocalClusterTest):
         super().setUp()
         self.group = self.enterContext(MariadbGroup(free_base_port()))
         self.port = free_base_port()
-        self.certificate = self.folder / "certificate.pem"
-        key = self.folder / "key.pem"
-        self.succeeds(run(
-            "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-            "-nodes", "-days", "2", "-subj", "/CN=localhost", "-keyout", key, "-out",
-            self.certificate))
-        self.certificate.write_text(self.certificate.read_text("utf-8") + key.read_text("utf-8"),
-                                    encoding="utf-8")
+        self.certificate = self_signed(self.folder / "certificate.pem", "localhost", days=2)
         self.first_up(1, env=environment(
             **self.group.settings(self.port), TROUPE_TLS_CERTIFICATES=str(self.certificate),
             TROUPE_SQL_ACCOUNTS_INTERVAL="2 s", TROUPE_SQL_CHECK_INTERVAL="200 ms"))
@@ -81,9 +74,9 @@ class SqlSwitch(LocalClusterTest):
 
     def check_tls(self):
         command = ["mariadb", "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uapp", "-pa"]
-        shown = self.succeeds(run(*command, "--ssl", "-e", "status"))
+        shown = self.succeeds(run_program(*command, "--ssl", "-e", "status"))
         self.assertRegex(shown.stdout, r"SSL:\s+Cipher in use is TLS")
-        self.fails(run(*command, "--skip-ssl", "-e", "status"), 1, "3159", "--ssl")
+        self.fails(run_program(*command, "--skip-ssl", "-e", "status"), 1, "3159", "--ssl")
 
     def check_revoked_rights(self):
         """A connection that is used all the time loses them, too."""
@@ -124,9 +117,8 @@ class SqlSwitch(LocalClusterTest):
 
     def check_killed_master(self):
         """Server 1 hangs during a write and a commit, and is killed. Server 2 takes over."""
-        with subprocess.Popen(
-                ["java", "-cp", CONNECTOR, HERE / "SqlClient.java", str(self.port), "switch"],
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as java:
+        with Process("java", "-cp", CONNECTOR, HERE / "SqlClient.java", self.port, "switch",
+                     piped=True, stop=None) as java:
             self.assertEqual(java.stdout.readline(), "ready\n")
             idle, busy, committing, writing = (self.connect() for _ in range(4))
             for client in (busy, committing):

@@ -4,11 +4,11 @@ and mariadb-dump with split tables, and clients with whole databases."""
 import json
 import random
 import signal
-import subprocess
 import sys
 from pathlib import Path
 
-from integration.lib import TIMEOUT, LocalClusterTest, leave_out, main, node_environment, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, leave_out, main, node_environment,
+                             run_program, wait_until)
 from integration.sql.server_kind import CLIENT, DUMP, either
 from integration.sql.sharded_groups import ShardedGroups
 from integration.sql.tables_answers import REFUSED, Session, in_any_order
@@ -23,9 +23,8 @@ APP = "app@'127.0.0.1'"
 DUMP_OPTIONS = either([], ["--no-tablespaces", "--set-gtid-purged=OFF"])
 
 
-def run(*command, **options):
-    return subprocess.run([*map(str, command)], capture_output=True, timeout=3 * TIMEOUT,
-                          check=False, **options)
+def run(*command, text=False, **options):
+    return run_program(*command, timeout=3 * TIMEOUT, text=text, **options)
 
 
 class GroupsTest(LocalClusterTest):

@@ -2,14 +2,13 @@
 
 import json
 import socket
-import subprocess
 import sys
 import threading
 import time
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
-                             wait_until)
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+                             run_program, troupe, wait_until)
 from integration.sql import server_kind as kind
 from integration.sql.mariadb_group import SLAVE, MariadbGroup, sysbench
 
@@ -17,11 +16,6 @@ HERE = Path(__file__).parent
 CONNECTOR = "/usr/share/java/mariadb-java-client.jar"
 CHECKS = ["logins", "split", "hidden_write", "transactions", "session", "large_packets",
           "several_statements", "kill"]
-
-
-def run(*command):
-    return subprocess.run([*map(str, command)], capture_output=True, text=True, timeout=TIMEOUT,
-                          check=False)
 
 
 class Sql(LocalClusterTest):
@@ -42,7 +36,7 @@ class Sql(LocalClusterTest):
         return [row["state"] for row in self.ask("sql status")]
 
     def pymysql(self, *checks):
-        self.succeeds(run(sys.executable, HERE / "pymysql_client.py", self.port, *checks))
+        self.succeeds(run_program(sys.executable, HERE / "pymysql_client.py", self.port, *checks))
 
     def reads(self):
         return [self.group.count(server, "Com_stmt_execute") for server in range(3)]
@@ -51,7 +45,7 @@ class Sql(LocalClusterTest):
         self.assertIn("sql.check_hosts", " ".join(self.ask("sql status")[0]["warnings"]))
         self.check_own_client()
         self.pymysql(*CHECKS)
-        self.succeeds(run("java", "-cp", CONNECTOR, HERE / "SqlClient.java", self.port))
+        self.succeeds(run_program("java", "-cp", CONNECTOR, HERE / "SqlClient.java", self.port))
         self.check_sysbench()
         self.check_killed_slave()
         self.check_foreign_slave()
@@ -59,7 +53,7 @@ class Sql(LocalClusterTest):
         self.check_alert_without_slaves()
 
     def check_own_client(self):
-        shown = self.succeeds(run(
+        shown = self.succeeds(run_program(
             kind.CLIENT, "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uapp", "-pa", "app",
             "-NBe", "insert into t(v) values (1); select last_insert_id(), max(id) from t"))
         new, last = shown.stdout.split()

@@ -12,8 +12,8 @@ import tempfile
 import time
 from pathlib import Path
 
-from integration.lib import (LocalClusterTest, environment, free_base_port, is_gone, troupe,
-                             wait_until)
+from integration.lib import (LocalClusterTest, Process, environment, free_base_port, is_gone,
+                             run_program, troupe, wait_until)
 from integration.sql import server_kind as kind
 
 HERE = Path(__file__).parent
@@ -72,14 +72,13 @@ class SupervisedServers:
 
     def __exit__(self, *_):
         for relay in self.relay_processes:
-            relay.kill()
-            relay.wait()
+            relay.end()
         for server in range(len(self.ports)):
             for pid in self.processes(server):
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
         if self.disk:
-            subprocess.run(["umount", "-l", self.data(0)], check=False)
+            run_program("umount", "-l", self.data(0))
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def data(self, server):
@@ -99,22 +98,20 @@ class SupervisedServers:
                 user=kind.USER, data=folder / "data", folder=folder, port=port,
                 relay=self.relays[server]) + self.options, encoding="utf-8")
             if self.relays != self.ports:
-                self.relay_processes.append(subprocess.Popen(
-                    [sys.executable, HERE / "tcp_relay.py", str(self.relays[server]), str(port)]))
+                self.relay_processes.append(
+                    Process(sys.executable, HERE / "tcp_relay.py", self.relays[server], port))
         if self.disk:
             copy = shutil.copytree(first, self.folder / "copy")
-            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.disk}", "tmpfs", first],
-                           check=True)
+            run_program("mount", "-t", "tmpfs", "-o", f"size={self.disk}", "tmpfs", first,
+                        check=True)
             shutil.copytree(copy, first, dirs_exist_ok=True)
 
     def start(self, server, *arguments):
         # MySQL does not start while the process in this file is a zombie.
         (self.folder / str(server) / "socket.lock").unlink(missing_ok=True)
-        with subprocess.Popen(
-                ["setsid", "--fork", kind.SERVER,
-                 f"--defaults-file={self.folder}/{server}/my.cnf", *arguments],
-                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
-            pass
+        run_program("setsid", "--fork", kind.SERVER,
+                    f"--defaults-file={self.folder}/{server}/my.cnf", *arguments,
+                    stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
     def wait_for(self, server):
         deadline = time.monotonic() + 60
@@ -159,9 +156,8 @@ class SupervisedServers:
         self.relay_processes[server].send_signal(signal.SIGSTOP if is_cut else signal.SIGCONT)
 
     def client(self, server, statements):
-        return subprocess.run(
-            [kind.CLIENT, "--no-defaults", "-uroot", "-S", f"{self.folder}/{server}/socket", "-NB",
-             "-e", statements], capture_output=True, text=True, timeout=60, check=False)
+        return run_program(kind.CLIENT, "--no-defaults", "-uroot", "-S",
+                           f"{self.folder}/{server}/socket", "-NB", "-e", statements, timeout=60)
 
     def sql(self, server, statements):
         """Executes statements directly on a server, as its administrator."""

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import time
 
-from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, main
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, Process, environment, main
 
 WRITES = 1000
 
@@ -19,16 +19,12 @@ LINE = re.compile(r"(\d+) +([\d.]+) (.*)")
 
 def may_trace():
     """Whether this user may trace a process that is not its child, as nodes are not."""
-    child = subprocess.Popen(["sleep", str(TIMEOUT)])
-    try:
-        tracer = Tracer(child.pid, "/dev/null")
-        tracer.end()
-        return True
-    except PermissionError:
-        return False
-    finally:
-        child.kill()
-        child.wait()
+    with Process("sleep", TIMEOUT) as child:
+        try:
+            Tracer(child.pid, "/dev/null").end()
+        except PermissionError:
+            return False
+    return True
 
 
 class Tracer:
@@ -36,10 +32,9 @@ class Tracer:
 
     def __init__(self, pid, path):
         self.path = path
-        self.process = subprocess.Popen(
-            ["strace", "-f", "-y", "-ttt", "-e", "trace=fdatasync,io_uring_enter,recvfrom",
-             "-o", path, "-p", str(pid)],
-            stderr=subprocess.PIPE, text=True)
+        self.process = Process("strace", "-f", "-y", "-ttt",
+                               "-e", "trace=fdatasync,io_uring_enter,recvfrom", "-o", path,
+                               "-p", pid, stderr=subprocess.PIPE, text=True)
         first = self.process.stderr.readline()
         if "attached" not in first:
             self.process.kill()

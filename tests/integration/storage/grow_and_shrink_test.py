@@ -37,14 +37,11 @@ class GrowAndShrink(LocalClusterTest):
 
     def join(self, name, number, seed):
         """Starts a node that knows nothing but the address of one member."""
-        node = subprocess.Popen(
-            [TROUPE, "node", "--name", name, "--data-dir", self.folder / name, "--join", seed,
-             "--listen", f"127.0.0.1:{self.base + number}",
-             "--resp", f"127.0.0.1:{self.base + 100 + number}",
-             "--http", f"127.0.0.1:{self.base + 200 + number}"],
-            stderr=subprocess.DEVNULL, env=environment(**QUIET))
-        self.addCleanup(node.wait)
-        self.addCleanup(node.kill)
+        self.spawn(TROUPE, "node", "--name", name, "--data-dir", self.folder / name, "--join", seed,
+                   "--listen", f"127.0.0.1:{self.base + number}",
+                   "--resp", f"127.0.0.1:{self.base + 100 + number}",
+                   "--http", f"127.0.0.1:{self.base + 200 + number}", stderr=subprocess.DEVNULL,
+                   env=environment(**QUIET))
 
     def test_founders_are_replaced_while_clients_write(self):
         self.first_up(3, env=environment(**QUIET))

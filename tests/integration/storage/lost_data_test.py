@@ -8,7 +8,6 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 import sys
 from pathlib import Path
 
@@ -80,12 +79,8 @@ class LostDataTest(LocalClusterTest):
     def start(self, name, *flags, log=None):
         """Starts one node; `up` would start all."""
         folder = self.directory / name
-        with open(log or folder / "log", "a", encoding="utf-8") as file:
-            process = subprocess.Popen(
-                [TROUPE, "node", "--config", folder / "troupe.toml", *map(str, flags)],
-                stdout=file, stderr=file, env=self.env)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        process = self.spawn(TROUPE, "node", "--config", folder / "troupe.toml", *flags,
+                             log=log or folder / "log", env=self.env)
         if not log:
             self.pids_by_hand[name] = process.pid
         return process

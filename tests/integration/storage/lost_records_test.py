@@ -1,12 +1,11 @@
 """What a failed master had alone is kept, and can be written again."""
 
 import json
-import subprocess
+import os
 import sys
 
 from integration.backups.backed_up import send_all
-from integration.lib import (TROUPE, Connection, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import TROUPE, Connection, LocalClusterTest, main, troupe, wait_until
 
 ELEMENTS = [f"element{i}" for i in range(1000)]  # More than one row has.
 
@@ -22,11 +21,8 @@ class LostRecordsTest(LocalClusterTest):
         self.await_format(4)
 
     def start(self, node):
-        process = subprocess.Popen(
-            [TROUPE, "node", "--config", self.directory / node["name"] / "troupe.toml"],
-            env=environment(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        self.spawn(TROUPE, "node", "--config", self.directory / node["name"] / "troupe.toml",
+                   log=os.devnull)
 
     def ask(self, node, command):
         run = troupe("shell", "--connect", node["link"], "--json", "-c", command)

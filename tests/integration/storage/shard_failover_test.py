@@ -12,10 +12,9 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, main, troupe,
-                             wait_until)
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, main, memory_bytes,
+                             troupe, wait_until)
 from integration.lib.sharded_load import Load
 
 FULL = os.environ.get("FAILOVER") == "full"
@@ -29,11 +28,6 @@ DEADLINE = 5.0       # door.deadline, the default.
 LATE_MAX = 5.0 if FULL else 20.0  # Seconds by which a busy machine may be late with a refusal.
 
 
-def resident_bytes(pid):
-    status = Path(f"/proc/{pid}/status").read_text(encoding="ascii")
-    return int(re.search(r"VmRSS:\s+(\d+) kB", status)[1]) << 10
-
-
 def have_written(load, shards, since):
     """Whether each of the shards has acknowledged a write since then."""
     now = time.monotonic()
@@ -45,14 +39,14 @@ class Growth(threading.Thread):
 
     def __init__(self, pids):
         super().__init__(daemon=True)
-        self.before = {pid: resident_bytes(pid) for pid in pids}
+        self.before = {pid: memory_bytes(pid) for pid in pids}
         self.most = dict(self.before)
         self.ending = threading.Event()
 
     def run(self):
         while not self.ending.wait(0.1):
             for pid in self.most:
-                self.most[pid] = max(self.most[pid], resident_bytes(pid))
+                self.most[pid] = max(self.most[pid], memory_bytes(pid))
 
     def end(self):
         self.ending.set()

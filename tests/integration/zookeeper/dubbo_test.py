@@ -3,7 +3,6 @@
 import contextlib
 import socket
 import socketserver
-import subprocess
 import sys
 import threading
 from urllib.parse import quote_plus, unquote_plus, urlsplit
@@ -63,13 +62,10 @@ class DubboTest(MirrorTest):
         return self.enterContext(RegistryNodes(self.folder / "nodes", count, *flags, **options))
 
     def process(self, *command, **variables):
-        result = self.enterContext(subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1,
-            env=environment(**variables)))
+        result = self.spawn(*command, piped=True, bufsize=1, env=environment(**variables))
         limit = threading.Timer(3 * TIMEOUT, result.kill)
         limit.start()
         self.addCleanup(limit.cancel)
-        self.addCleanup(result.kill)
         return result
 
     def kazoo(self, nodes):

@@ -1,10 +1,8 @@
 """Nodes with the ZooKeeper port, and Debian's ZooKeeper as the reference."""
 
 import json
-import subprocess
 
-from integration.lib import TIMEOUT, TROUPE, BareNodes, free_base_port, wait_until
-from integration.lib.bare_nodes import run
+from integration.lib import TROUPE, BareNodes, Process, free_base_port, run_program, wait_until
 from integration.zookeeper.client import word
 
 CLASS_PATH = ":".join(f"/usr/share/java/{x}.jar" for x in (
@@ -44,8 +42,8 @@ class RegistryNodes(BareNodes):
             "a leader")
 
     def shell(self, command, *flags):
-        done = run(self.program, "shell", "--connect", self.link(min(self.processes)), "--json",
-                   "-c", command, *flags)
+        done = run_program(self.program, "shell", "--connect", self.link(min(self.processes)),
+                           "--json", "-c", command, *flags)
         assert done.returncode == 0, done.stdout + done.stderr
         return json.loads(done.stdout)
 
@@ -68,19 +66,16 @@ class RealZooKeeper:
                 f"dataDir={home}\nclientPort={port}\nclientPortAddress=127.0.0.1\ntickTime=2000\n"
                 f"initLimit=10\nsyncLimit=5\nmaxClientCnxns=0\nadmin.enableServer=false\n{peers}",
                 encoding="utf-8")
-            with open(home / "log", "wb") as log:
-                self.processes.append(subprocess.Popen(
-                    ["java", *java_flags, "-cp", CLASS_PATH,
-                     "org.apache.zookeeper.server.quorum.QuorumPeerMain", home / "zoo.cfg"],
-                    stdout=log, stderr=log))
+            self.processes.append(Process("java", *java_flags, "-cp", CLASS_PATH,
+                                          "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                                          home / "zoo.cfg", log=home / "log"))
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
         for x in self.processes:
-            x.kill()
-            x.wait(TIMEOUT)
+            x.end()
 
     def serve(self):
         await_service(self.ports)

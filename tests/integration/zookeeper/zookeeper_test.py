@@ -39,10 +39,9 @@ class ZooKeeperTest(LocalClusterTest):
 
     def test_curator_survives_kills_a_drain_and_a_move(self):
         nodes = self.start(3)
-        load = self.enterContext(subprocess.Popen(
-            ["java", *SHORT_RUN, "-cp", CLASS_PATH, Path(__file__).with_name("CuratorLoad.java"),
-             nodes.hosts], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
-        self.addCleanup(load.kill)
+        load = self.spawn("java", *SHORT_RUN, "-cp", CLASS_PATH,
+                          Path(__file__).with_name("CuratorLoad.java"), nodes.hosts,
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
 
         def progresses():
             load.stdin.write(b"\n")
