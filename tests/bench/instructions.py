@@ -17,18 +17,16 @@ import shlex
 import signal
 import sys
 import tempfile
-import threading
 from collections.abc import Callable, Iterator
 from functools import partial
 from http.client import HTTPConnection
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from processes import Cluster, fail, run
 from redis_tables import STOCK_SCRIPT
 
 sys.path.append(str(Path(__file__).resolve().parents[1]))
-from integration.lib import Connection, free_base_port  # noqa: E402
+from integration.lib import Connection, Origin, OriginHandler, free_base_port  # noqa: E402
 from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK  # noqa: E402
 
 CLOCK_RATE = 0.1
@@ -109,7 +107,7 @@ def measure(program: str) -> dict[str, float]:
     return {work: min(rounds) for work, rounds in counts.items()}
 
 
-class Page(BaseHTTPRequestHandler):
+class Page(OriginHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self) -> None:
@@ -124,8 +122,8 @@ def fetch_pages(client: HTTPConnection) -> None:
 
 
 def measure_proxy(program: str) -> dict[str, float]:
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Page)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    server = Origin(Page)
+    server.start()
     address = f"127.0.0.1:{free_base_port()}"
     with tempfile.TemporaryDirectory(prefix="troupe-bench-") as name:
         routes = Path(name, "routes.toml")

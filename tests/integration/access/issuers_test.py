@@ -1,39 +1,32 @@
 """A node follows the keys of an identity provider. PyJWT makes the keys and the tokens."""
 
-import http.server
 import json
 import os
-import ssl
 import threading
 import time
 
 import jwt
 from cryptography.hazmat.primitives.asymmetric import ed25519, rsa
 
-from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, environment, main,
-                             run_program, self_signed, troupe, wait_until)
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, Origin, OriginHandler,
+                             RespError, environment, main, run_program, self_signed, troupe,
+                             wait_until)
 
 
-class Provider(http.server.ThreadingHTTPServer):
+class Provider(Origin):
     """Publishes `keys` at /keys, and its configuration. With a certificate it uses TLS."""
 
     def __init__(self, port, certificate=None):
-        super().__init__(("127.0.0.1", port), Page)
+        super().__init__(Page, port, certificate)
         self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{port}"
         self.keys = {}
         self.is_down = False
         self.fetches = 0
         self.ended = threading.Event()
-        if certificate:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(certificate)
-            self.socket = context.wrap_socket(self.socket, server_side=True)
-        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def __exit__(self, *_):
         self.ended.set()
-        self.shutdown()
-        self.server_close()
+        self.stop()
 
     def published(self):
         def web_key(name, key):
@@ -47,7 +40,7 @@ class Provider(http.server.ThreadingHTTPServer):
         return jwt.encode(claims, key or self.keys[name], algorithm, headers={"kid": name})
 
 
-class Page(http.server.BaseHTTPRequestHandler):
+class Page(OriginHandler):
     def do_GET(self):
         provider = self.server
         if self.path == "/silent":
@@ -59,16 +52,7 @@ class Page(http.server.BaseHTTPRequestHandler):
                  "/.well-known/openid-configuration":
                      {"issuer": provider.url, "jwks_uri": provider.url + "/keys"}}
         body = json.dumps(pages.get(self.path), indent=1).encode()
-        try:
-            self.send_response(503 if provider.is_down else 200 if self.path in pages else 404)
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
-        except OSError:  # The node has refused the rest.
-            pass
-
-    def log_message(self, *_):
-        pass
+        self.reply(body, 503 if provider.is_down else 200 if self.path in pages else 404)
 
 
 class Issuers(LocalClusterTest):

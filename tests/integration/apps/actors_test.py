@@ -3,11 +3,9 @@
 import json
 import sys
 import time
-import urllib.error
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, troupe,
+from integration.lib import (PROGRAMS, LocalClusterTest, environment, http_reply, main, troupe,
                              wait_until)
 
 
@@ -17,13 +15,7 @@ class Actors(LocalClusterTest):
                       env=environment(TROUPE_CALL_DEADLINE=deadline))
 
     def http(self, path, body=None):
-        url = f"http://{self.nodes()[0]['http']}{path}"
-        try:
-            with urllib.request.urlopen(url, body, TIMEOUT) as response:
-                return response.read().decode()
-        except urllib.error.HTTPError as failure:
-            with failure:
-                return failure.read().decode()
+        return http_reply(f"http://{self.nodes()[0]['http']}{path}", body)[1]
 
     def call(self, method, value=0):
         """The number in the reply, or the code of the failure."""

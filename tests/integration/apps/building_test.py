@@ -8,10 +8,9 @@ import json
 import os
 import re
 import shutil
-import urllib.request
 from pathlib import Path
 
-from integration.lib import ROOT, LocalClusterTest, environment, main, run_program
+from integration.lib import ROOT, LocalClusterTest, environment, http_text, main, run_program
 
 FULL = os.environ.get("BUILDING") == "full"
 PACKAGE_BYTES_MAX = 250_000_000
@@ -218,10 +217,8 @@ class Building(LocalClusterTest):
         hashed = self.call(built / "server", 'eu/a.Hash:2 Of {"text": "x"}')
         self.assertRegex(hashed["text"], "^ab.{11}$")
         node = self.nodes()[0]
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{node['http']}/svc/eu/a.Hash:2/Of", b'{"text": "x"}',
-                         timeout=60) as response:
-            self.assertEqual(json.load(response), hashed)
+        reply = http_text(f"http://{node['http']}/svc/eu/a.Hash:2/Of", b'{"text": "x"}', timeout=60)
+        self.assertEqual(json.loads(reply), hashed)
         if FULL:
             self.tool("ninja", "-C", built, "caller")
             self.assertEqual(self.tool(built / "caller", node["link"], "2", 20), hashed["text"])

@@ -8,12 +8,11 @@ import sys
 import tarfile
 import threading
 import time
-import urllib.error
-import urllib.request
 from datetime import datetime
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import MALL, Connection, RespError, environment, main, troupe, wait_until
+from integration.lib import (MALL, Connection, RespError, environment, http_reply, main,
+                             metric_values, troupe, wait_until)
 from integration.releases.data_samples import SAMPLES
 
 KEYS = 600  # k596 is in slot 0, as the rows of the catalog are.
@@ -28,18 +27,11 @@ def reserve(item):
 
 
 def last_backup_of(node):
-    with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=60) as page:
-        return next(float(line.split()[1]) for line in page.read().decode().splitlines()
-                    if line.startswith("troupe_router_last_backup_timestamp_seconds"))
+    return metric_values(node["http"], "troupe_router_last_backup_timestamp_seconds", timeout=60)[0]
 
 
 def data_health_of(node):
-    try:
-        page = urllib.request.urlopen(f"http://{node['http']}/health?data", timeout=60)
-    except urllib.error.HTTPError as refusal:
-        page = refusal
-    with page:
-        return page.status, page.read().decode()
+    return http_reply(f"http://{node['http']}/health?data", timeout=60)
 
 
 class BackupTest(BackedUpTest):

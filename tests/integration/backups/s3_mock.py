@@ -5,7 +5,6 @@ import base64
 import hashlib
 import socket
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import quote, unquote
 from xml.sax.saxutils import escape
 
@@ -13,21 +12,20 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
+from integration.lib import Origin, OriginHandler
+
 
 class Refusal(Exception):
     """Has the status and the code."""
 
 
-class Handler(BaseHTTPRequestHandler):
+class Handler(OriginHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
-    def log_message(self, *_):
-        pass
-
     def serve(self):
         mock = self.server.mock
-        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        body = self.read_body()
         path, _, query = self.path.partition("?")
         parameters = {unquote(name): unquote(value) for name, _, value in
                       (x.partition("=") for x in query.split("&") if x)}
@@ -38,10 +36,7 @@ class Handler(BaseHTTPRequestHandler):
         except Refusal as refusal:
             status, code = refusal.args
             reply = f"<Error><Code>{code}</Code><Message>refused</Message></Error>".encode()
-        self.send_response(status)
-        self.send_header("content-length", str(len(reply)))
-        self.end_headers()
-        self.wfile.write(reply)
+        self.reply(reply, status)
 
     do_GET = do_PUT = do_DELETE = serve
 
@@ -71,12 +66,7 @@ class Handler(BaseHTTPRequestHandler):
             raise Refusal(403, "SignatureDoesNotMatch")
 
 
-class Server(ThreadingHTTPServer):
-    def __init__(self, mock, port):
-        super().__init__(("127.0.0.1", port), Handler)
-        self.mock = mock
-        self.connections = []
-
+class Server(Origin):
     def get_request(self):
         connection, address = super().get_request()
         if self.mock.tls:
@@ -84,9 +74,6 @@ class Server(ThreadingHTTPServer):
                                                    do_handshake_on_connect=False)
         self.connections.append(connection)
         return connection, address
-
-    def handle_error(self, *_):
-        pass  # Clients go away, and some refuse the certificate.
 
 
 class S3Mock:
@@ -112,21 +99,20 @@ class S3Mock:
         self.endpoint = f"{'https' if tls else 'http'}://127.0.0.1:{self.port}"
 
     def start(self):
-        self.server = Server(self, self.port)
-        self.port = self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+        self.server = Server(Handler, self.port, mock=self, connections=[])
+        self.port = self.server.server_port
+        self.server.start()
 
     def stop(self):
         server, self.server = self.server, None
         if server is None:
             return
-        server.shutdown()
+        server.stop()
         for connection in server.connections:
             try:
                 connection.shutdown(socket.SHUT_RDWR)
             except OSError:
                 pass  # It has ended.
-        server.server_close()
 
     def environment(self):
         return {"AWS_ENDPOINT_URL_S3": self.endpoint, "AWS_REGION": self.region,

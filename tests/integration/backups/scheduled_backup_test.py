@@ -6,10 +6,10 @@ import os
 import random
 import signal
 import threading
-import urllib.request
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import TROUPE, Connection, environment, main, run_program, troupe, wait_until
+from integration.lib import (TROUPE, Connection, environment, main, metric_values, run_program,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 
 KEYS = [f"k{i}" for i in range(1500)]
@@ -23,9 +23,7 @@ def digest_of(node):
 
 
 def metric_of(node, name):
-    with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=60) as page:
-        return next(float(line.split()[1]) for line in page.read().decode().splitlines()
-                    if line.startswith(f"troupe_router_{name} "))
+    return metric_values(node["http"], f"troupe_router_{name} ", timeout=60)[0]
 
 
 class ScheduledBackupTest(BackedUpTest):

@@ -1,10 +1,8 @@
 """Attachments and deadlines reach a service through each entrance, and reserved ones do not."""
 
 import json
-import urllib.error
-import urllib.request
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, run_program,
+from integration.lib import (PROGRAMS, LocalClusterTest, environment, http_reply, main, run_program,
                              troupe, wait_until)
 
 APP = PROGRAMS / "attached_app"
@@ -23,13 +21,8 @@ class EntrancesTest(LocalClusterTest):
                       "-c", command)
 
     def post(self, url, fields, body="{}"):
-        request = urllib.request.Request(url, body.encode(), {"Connect-Timeout-Ms": "30000",
-                                                              **fields})
-        try:
-            with urllib.request.urlopen(request, timeout=TIMEOUT) as reply:
-                return reply.status, json.load(reply).get("name", "")
-        except urllib.error.HTTPError as why:
-            return why.code, why.read().decode()
+        status, text = http_reply(url, body.encode(), {"Connect-Timeout-Ms": "30000", **fields})
+        return status, json.loads(text).get("name", "") if status < 300 else text
 
     def output_of(self, *arguments):
         return run_program(*arguments).stdout

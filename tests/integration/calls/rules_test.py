@@ -1,11 +1,9 @@
 """`rules` and `explain`: rules for calls, on real nodes and with the clients that users have."""
 
 import json
-import urllib.error
-import urllib.request
 
-from integration.lib import (PROGRAMS, LocalClusterTest, environment, main, run_program, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, LocalClusterTest, environment, http_reply, main, run_program,
+                             troupe, wait_until)
 
 ADMIT_ITSELF = """
 [[rule]]
@@ -51,14 +49,9 @@ class RulesTest(LocalClusterTest):
         return self.succeeds(self.shell("explain test.Counter Count", node)).stdout
 
     def post(self, method):
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 200 + 2}/svc/test.Counter/{method}",
-            b'{"id":"x"}')
-        try:
-            with urllib.request.urlopen(request) as reply:
-                return reply.status
-        except urllib.error.HTTPError as why:
-            return why.code, json.load(why)["code"]
+        status, text = http_reply(
+            f"http://127.0.0.1:{self.base + 200 + 2}/svc/test.Counter/{method}", b'{"id":"x"}')
+        return status if status < 300 else (status, json.loads(text)["code"])
 
     def test_only_admitted_callers_may_call(self):
         self.set_rules(ADMIT_ITSELF)

@@ -1,10 +1,9 @@
 """What the tests of `ticker_app` (tests/apps/kit/ticker_main.cpp) share."""
 
 import json
-import urllib.error
-import urllib.request
 
-from integration.lib import PROGRAMS, TIMEOUT, LocalClusterTest, troupe, wait_until
+from integration.lib import (PROGRAMS, LocalClusterTest, http_reply, metric_values, troupe,
+                             wait_until)
 
 TICKER = PROGRAMS / "ticker_app"
 
@@ -25,21 +24,11 @@ class TickerTest(LocalClusterTest):
         return json.loads(self.succeeds(self.shell(command, node)).stdout)
 
     def post(self, method, node=0, **request):
-        call = urllib.request.Request(f"http://{self.addresses[node]}/svc/ticker.{method}",
-                                      json.dumps(request).encode())
-        try:
-            with urllib.request.urlopen(call, timeout=TIMEOUT) as reply:
-                return reply.status, json.load(reply)
-        except urllib.error.HTTPError as refused:
-            with refused:
-                return refused.code, json.load(refused)
+        status, text = http_reply(f"http://{self.addresses[node]}/svc/ticker.{method}",
+                                  json.dumps(request).encode())
+        return status, json.loads(text)
 
     def counted(self, name, nodes=None):
         """The sum of a counter over its labels, and over the nodes."""
-        result = 0
-        for node in range(len(self.addresses)) if nodes is None else nodes:
-            with urllib.request.urlopen(f"http://{self.addresses[node]}/metrics",
-                                        timeout=TIMEOUT) as page:
-                result += sum(float(x.rsplit(" ", 1)[1]) for x in page.read().decode().splitlines()
-                              if x.startswith(name + "{"))
-        return result
+        return sum(sum(metric_values(self.addresses[x], name + "{"))
+                   for x in (range(len(self.addresses)) if nodes is None else nodes))

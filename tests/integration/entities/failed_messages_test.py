@@ -2,22 +2,17 @@
 timers; and the order after a restore."""
 
 import json
-import urllib.request
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import MALL, PROGRAMS, TIMEOUT, environment, main, troupe, wait_until
+from integration.lib import MALL, PROGRAMS, environment, main, metric_values, troupe, wait_until
 
 TILL = PROGRAMS / "till_app"
 
 
 class FailedMessagesTest(BackedUpTest):
     def metric(self, name):
-        result = 0
-        for node in self.nodes():
-            with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=TIMEOUT) as page:
-                result += sum(float(line.split()[-1]) for line in page.read().decode().splitlines()
-                              if line.startswith(f"troupe_router_outbox_{name}"))
-        return result
+        return sum(sum(metric_values(x["http"], f"troupe_router_outbox_{name}"))
+                   for x in self.nodes())
 
     def failed(self):
         return self.ask(self.nodes()[0], "outbox failed")

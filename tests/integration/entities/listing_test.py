@@ -8,8 +8,8 @@ import os
 import urllib.error
 import urllib.request
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, main, run_program,
-                             troupe, wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, environment, http_text, main,
+                             run_program, troupe, wait_until)
 from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
 ARCHIVE = PROGRAMS / "archive_app"
@@ -35,10 +35,8 @@ class ListingTest(ConsolePage, LocalClusterTest):
 
     def call(self, method, name, sheets=()):
         body = {"name": name, "changes": [{"key": key, "number": 7} for key in sheets]}
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 201}/svc/archive.{method}", json.dumps(body).encode(),
-            {"Connect-Timeout-Ms": "20000"})
-        urllib.request.urlopen(request, timeout=TIMEOUT).close()
+        http_text(f"http://127.0.0.1:{self.base + 201}/svc/archive.{method}",
+                  json.dumps(body).encode(), {"Connect-Timeout-Ms": "20000"})
 
     def wait_for_services(self):
         for service in ("Folder", "Index"):

@@ -7,15 +7,14 @@ import contextlib
 import itertools
 import json
 import os
-import re
 import signal
 import threading
 import time
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPException
 
-from integration.lib import TIMEOUT, TROUPE, environment, is_gone, main, troupe, wait_until
+from integration.lib import (TROUPE, environment, http_text, is_gone, main, metric_values, troupe,
+                             wait_until)
 from integration.sdk.projects import Python, SdkTest
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
@@ -34,8 +33,7 @@ class SagaTest(SdkTest):
         order = json.dumps({"buyer": buyer, "seat": f"{buyer} {number}"}).encode()
         url = f"{self.urls[number % 3]}/svc/tickets.Wallet/{method}"
         try:
-            with urllib.request.urlopen(url, order, TIMEOUT) as reply:
-                return int(json.load(reply)["spent"])
+            return int(json.loads(http_text(url, order))["spent"])
         except (OSError, HTTPException):
             time.sleep(0.05)
             return None
@@ -71,12 +69,8 @@ class SagaTest(SdkTest):
         self.succeeds(self.up("--program", TROUPE, env=self.settings))
 
     def deleted_receipts(self):
-        count = 0
-        for url in self.urls:
-            with urllib.request.urlopen(f"{url}/metrics", timeout=TIMEOUT) as page:
-                count += float(re.findall(r"^troupe_router_outbox_receipts_deleted_total\S* (.*)",
-                                          page.read().decode(), re.MULTILINE)[0])
-        return count
+        name = "troupe_router_outbox_receipts_deleted_total"
+        return sum(metric_values(x.removeprefix("http://"), name)[0] for x in self.urls)
 
     def check_books(self):
         def spent_if_settled():

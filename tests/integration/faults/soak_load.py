@@ -1,7 +1,6 @@
 """Light load on each part of a cluster. The data stays bounded, except for the orders."""
 
 import http.client
-import http.server
 import itertools
 import json
 import random
@@ -9,7 +8,7 @@ import subprocess
 import threading
 from collections import Counter
 
-from integration.lib import Connection, RespError, run_program
+from integration.lib import Connection, OriginHandler, RespError, run_program
 from integration.lib.seeds import SEED
 
 KEYS = 500
@@ -20,31 +19,16 @@ class Refused(Exception):
     """A node has answered with an error, as it may during a fault."""
 
 
-class Receiver(http.server.BaseHTTPRequestHandler):
+class Receiver(OriginHandler):
     """The server behind the load balancer, and the target of jobs and alerts."""
     protocol_version = "HTTP/1.1"
 
     def answer(self):
-        self.rfile.read(int(self.headers["Content-Length"] or 0))
+        self.read_body()
         self.server.paths[self.path] += 1
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
+        self.reply()
 
     do_GET = do_POST = answer
-
-    def log_message(self, *_):
-        pass
-
-
-class Upstream(http.server.ThreadingHTTPServer):
-    def __init__(self, port):
-        super().__init__(("127.0.0.1", port), Receiver)
-        self.paths = Counter()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def handle_error(self, *_):
-        """Killed nodes leave broken connections."""
 
 
 class Load:

@@ -7,6 +7,7 @@ Without it, the clocks of all nodes leap ahead, as on machines that were suspend
 timer has expired: those of settings, and those that are constants.
 """
 
+import collections
 import json
 import os
 import random
@@ -17,8 +18,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from integration.faults.soak_load import Load, Upstream
-from integration.lib import (MALL, ROOT, Connection, LocalClusterTest, Process, environment,
+from integration.faults.soak_load import Load, Receiver
+from integration.lib import (MALL, ROOT, Connection, LocalClusterTest, Origin, Process, environment,
                              free_base_port, main, skip_script, troupe, wait_until)
 from integration.lib.fake_time import FAKETIME, WITHOUT_DEADLOCK
 from integration.lib.seeds import SEED
@@ -81,9 +82,8 @@ class Soak(LocalClusterTest):
         super().setUp()
         self.servers = self.enterContext(SupervisedServers(free_base_port()))
         self.servers.sql(0, TABLES)
-        self.upstream = Upstream(self.base + 90)
-        self.addCleanup(self.upstream.server_close)
-        self.addCleanup(self.upstream.shutdown)
+        self.upstream = self.enterContext(
+            Origin(Receiver, self.base + 90, paths=collections.Counter()))
         self.members = [Node(number, self.base, self.folder) for number in (1, 2, 3)]
         self.start_nodes()
         self.switch_parts_on()

@@ -5,13 +5,12 @@ import re
 import shutil
 import subprocess
 import tempfile
-import threading
 import tomllib
 from pathlib import Path
 
-from integration.front.nginx_world import TcpServer, write_files
-from integration.lib import (LocalClusterTest, Process, environment, free_base_port, is_listening,
-                             main, skip_script, troupe, wait_until)
+from integration.front.nginx_world import write_files
+from integration.lib import (LocalClusterTest, Origin, Process, environment, free_base_port,
+                             is_listening, main, skip_script, troupe, wait_until)
 
 NGINX = "/usr/sbin/nginx"
 THEIRS, OURS = "127.0.0.1", "127.0.0.2"
@@ -52,10 +51,7 @@ class BesideNginxTest(LocalClusterTest):
         self.addCleanup(self.end_nginx)
 
     def serve(self, handler: type) -> None:
-        server = TcpServer((THEIRS, self.port[8001]), handler)
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
+        self.enterContext(Origin(handler, (THEIRS, self.port[8001])))
 
     def written(self, configuration: str, name: str) -> Path:
         text = re.sub(r"listen (\[::\]:)?(\d+)",

@@ -7,9 +7,10 @@ from integration.lib import LocalClusterTest
 
 # Answers with its name, the path and the fields of the request.
 SERVER = """
-import http.server, sys
+import sys
+from integration.lib import Origin, OriginHandler
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(OriginHandler):
     protocol_version = "HTTP/1.1"
     # Head and body leave together. A response that a kill cuts in two cannot be repeated.
     wbufsize = -1
@@ -24,17 +25,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             while data := self.rfile.read1():
                 self.connection.sendall(data)
             return
-        body = (sys.argv[1] + " " + self.path + "\\n" + str(self.headers)).encode()
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
+        self.reply((sys.argv[1] + " " + self.path + "\\n" + str(self.headers)).encode())
 
-    def log_message(self, *_):
-        pass
-
-http.server.ThreadingHTTPServer.request_queue_size = 100
-server = http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])), Handler)
+server = Origin(Handler, int(sys.argv[2]))
 print("ready", flush=True)
 server.serve_forever()
 """

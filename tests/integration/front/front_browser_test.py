@@ -2,14 +2,13 @@
 event streams open than HTTP/1.1 would allow."""
 
 import contextlib
-import http.server
 import queue
 
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 
 from integration.front.site_front import SiteFrontTest
-from integration.lib import TIMEOUT, main, wait_until
+from integration.lib import TIMEOUT, OriginHandler, main, wait_until
 
 STREAMS = 20
 ROUTES = """
@@ -38,15 +37,7 @@ FILES = {
         }});"""}
 
 
-class EventServer(http.server.ThreadingHTTPServer):
-    request_queue_size = 100
-
-    def __init__(self, port):
-        super().__init__(("127.0.0.1", port), EventHandler)
-        self.streams, self.ended = [], queue.Queue()
-
-
-class EventHandler(http.server.BaseHTTPRequestHandler):
+class EventHandler(OriginHandler):
     def do_GET(self):
         is_stream = self.path.startswith("/api/events/")
         self.send_response(200)
@@ -60,9 +51,6 @@ class EventHandler(http.server.BaseHTTPRequestHandler):
         with contextlib.suppress(ConnectionResetError):
             self.rfile.read()
         self.server.ended.put(self.path)
-
-    def log_message(self, *_):
-        pass
 
 
 class FrontBrowserTest(SiteFrontTest):
@@ -84,7 +72,7 @@ class FrontBrowserTest(SiteFrontTest):
         root.mkdir()
         for name, text in FILES.items():
             (root / name).write_text(text, encoding="ascii")
-        server = self.serve(EventServer(self.server_port))
+        server = self.serve(EventHandler, streams=[], ended=queue.Queue())
         self.start_front(ROUTES.format(root=root))
         page = self.open_browser()
         page.get(f"https://127.0.0.1:{self.tls}/orders/42/items")

@@ -10,7 +10,6 @@ import email.utils
 import gzip
 import hashlib
 import http.client
-import http.server
 import json
 import random
 import signal
@@ -22,8 +21,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from integration.front.site_front import SiteFrontTest, start_founder
-from integration.lib import (TIMEOUT, free_base_port, is_listening, main, memory_bytes, run_program,
-                             troupe, wait_until)
+from integration.lib import (TIMEOUT, OriginHandler, free_base_port, is_listening, main,
+                             memory_bytes, run_program, troupe, wait_until)
 from integration.lib.seeds import SEED
 
 
@@ -40,29 +39,13 @@ class Page:
     seconds: float = 0  # And then takes so long.
 
 
-class Origin(http.server.ThreadingHTTPServer):
-    request_queue_size = 1_024
-
-    def __init__(self, port):
-        super().__init__(("127.0.0.1", port), Handler)
-        self.pages = collections.defaultdict(Page)
-        self.asked = collections.defaultdict(list)
-        self.lock = threading.Lock()
-
-    def handle_error(self, *_):
-        """The front closes connections whose responses nobody wants."""
-
-
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(OriginHandler):
     protocol_version = "HTTP/1.1"
     wbufsize = -1
     disable_nagle_algorithm = True
 
-    def log_message(self, *_):
-        pass
-
     def do_GET(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.read_body()
         with self.server.lock:
             page = self.server.pages[self.path]
             self.server.asked[self.path].append(self.headers)
@@ -138,8 +121,8 @@ def route(prefix, keys):
 class CacheTest(SiteFrontTest):
     def setUp(self):
         super().setUp()
-        self.origin = self.serve(Origin(self.server_port))
-        self.pages, self.asked = self.origin.pages, self.origin.asked
+        self.pages, self.asked = collections.defaultdict(Page), collections.defaultdict(list)
+        self.origin = self.serve(Handler, pages=self.pages, asked=self.asked, lock=threading.Lock())
         self.pool = ThreadPoolExecutor(16)
         self.addCleanup(self.pool.shutdown)
 
@@ -505,8 +488,7 @@ class OneNode(CacheTest):
         gate.set()
         self.assertEqual(receive(hanging).body, b"1")
 
-        self.origin.shutdown()
-        self.origin.server_close()
+        self.origin.stop()
         self.pages["/error/tag"] = Page(status=0)  # For connections that are still open.
         self.assertEqual(self.get("/error/tag").body, b"1")
 

@@ -92,17 +92,8 @@ def read_body(source, head):
     return result
 
 
-class ScriptedServer(socketserver.ThreadingTCPServer):
-    """Notes each request, and answers with `response`."""
-    allow_reuse_address = True
-
-    def __init__(self, port):
-        super().__init__(("127.0.0.1", port), ScriptedHandler)
-        self.seen, self.response, self.closes = [], b"", False
-        self.ended = threading.Semaphore(0)
-
-
 class ScriptedHandler(socketserver.StreamRequestHandler):
+    """Notes each request in the server's `seen`, and answers with its `response`."""
     disable_nagle_algorithm = True
 
     def handle(self):
@@ -270,7 +261,8 @@ def unpacked(x):
 
 class FrontHttp2Test(SiteFrontTest):
     def test_both_versions_through_the_front(self):
-        self.server = self.serve(ScriptedServer(self.server_port))
+        self.server = self.serve(ScriptedHandler, seen=[], response=b"", closes=False,
+                                 ended=threading.Semaphore(0))
         self.start_front(ROUTES)
         for part in (self.check_a_client_that_leaves, self.check_generated_requests,
                      self.check_refused_requests):

@@ -16,8 +16,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.parse import unquote
 
-from integration.front.nginx_world import (Message, Request, any_request, send, shakes_hands,
-                                           start_server, write_files)
+from integration.front.nginx_world import (Message, Request, any_request, application, send,
+                                           shakes_hands, write_files)
 from integration.lib import (ROOT, LocalClusterTest, environment, free_base_port, is_listening,
                              main, run_program, skip_script, troupe, wait_until)
 
@@ -279,9 +279,7 @@ class Import(LocalClusterTest):
                 ("app", (THEIRS, base + 1), None), ("app", (THEIRS, base + 2), None),
                 ("other", (THEIRS, base + 3), None), ("failing", (THEIRS, base + 4), None),
                 ("secure", (THEIRS, base + 5), self.srv), ("socket", f"{self.srv}/app.sock", None)):
-            server = start_server(role, address, self.seen, tls)
-            self.addCleanup(server.server_close)
-            self.addCleanup(server.shutdown)
+            self.enterContext(application(role, address, self.seen, tls))
         (self.srv / "app.sock").chmod(0o777)
         self.first_up(1, env=environment(
             TROUPE_FRONT_LISTEN=f"{OURS}:{base}", TROUPE_FRONT_TLS_LISTEN=f"{OURS}:{base + 10}",

@@ -6,7 +6,6 @@ must not. RESTARTS=10 restarts each node ten times instead of once."""
 import collections
 import ctypes
 import http.client
-import http.server
 import itertools
 import os
 import socket
@@ -16,7 +15,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from integration.front.bridged_nodes import ADDRESS, BridgedNodesTest, main_with_namespaces
-from integration.lib import TIMEOUT, wait_until
+from integration.lib import TIMEOUT, Origin, OriginHandler, wait_until
 
 RESTARTS = int(os.environ.get("RESTARTS", 1))
 HUB = "10.77.0.200"
@@ -26,17 +25,13 @@ BODY = b"an order"
 Client = Callable[[socket.socket], Iterator[bytes]]  # Yields the body of each response.
 
 
-class Echo(http.server.BaseHTTPRequestHandler):
+class Echo(OriginHandler):
     protocol_version = "HTTP/1.1"
 
     def do_POST(self) -> None:  # noqa: N802
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.read_body()
         time.sleep(0.7 if self.path == "/slow" else 0)
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-
-
-class EchoServer(http.server.ThreadingHTTPServer):
-    request_queue_size = 100
 
 
 def kept(peer: socket.socket, path: bytes = b"/") -> Iterator[bytes]:
@@ -100,10 +95,7 @@ group = "app"
         self.inside(self.hub, "ip", "address", "add", f"{HUB}/24", "dev", "bridge")
         with open(f"/run/netns/{self.hub}", "rb") as space:
             self.assertEqual(ctypes.CDLL(None).setns(space.fileno(), 0), 0)
-        server = EchoServer((HUB, 8000), Echo)
-        threading.Thread(target=server.serve_forever).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
+        self.enterContext(Origin(Echo, (HUB, 8000)))
         self.answered: collections.Counter = collections.Counter()
         self.failures: list[str] = []
         self.connect_seconds_max = 0.0

@@ -15,11 +15,11 @@ import resource
 import selectors
 import socket
 import time
-import urllib.request
 from dataclasses import dataclass
 
 from integration.front.site_front import start_founder
-from integration.lib import TIMEOUT, LocalClusterTest, free_base_port, main, troupe, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, free_base_port, main, metric_values, troupe,
+                             wait_until)
 from integration.lib.seeds import SEED
 
 IS_FULL = os.environ.get("ROOM") == "full"
@@ -228,10 +228,8 @@ class Room(LocalClusterTest):
 
     def check_metrics(self, nodes, issued):
         def metric(node, name):
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.base + 20 + node}/metrics",
-                                        timeout=TIMEOUT) as response:
-                return float(re.search(rf"^troupe_router_front_room_{name}.* (\S+)$",
-                                       response.read().decode(), re.M)[1])
+            return metric_values(f"127.0.0.1:{self.base + 20 + node}",
+                                 f"troupe_router_front_room_{name}")[0]
 
         wait_until(lambda: metric(nodes[0], "active_visitors") >= issued, "all passes")
         wait_until(lambda: metric(nodes[0], "waiting_visitors") == 0, "an empty line")

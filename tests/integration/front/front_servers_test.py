@@ -2,49 +2,37 @@
 unknown names, doubtful rules, and a lack of descriptors."""
 
 import http.client
-import http.server
 import json
 import socket
-import socketserver
 import ssl
-import threading
 import time
 from contextlib import suppress
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, environment, free_base_port, main,
-                             self_signed, troupe, wait_until)
+from integration.lib import (TIMEOUT, TROUPE, LocalClusterTest, Origin, OriginHandler, environment,
+                             free_base_port, main, self_signed, troupe, wait_until)
 
 UNKNOWN = "a..b"  # The resolver refuses it without asking a name server.
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
 STREAMS_MAX = bytes([0, 3, 0, 0, 0, 128])  # In a frame SETTINGS.
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(OriginHandler):
     """Says what it knows of TLS, and closes the connection."""
 
     def do_GET(self):
         self.server.paths.append(self.path)
         body = json.dumps({"name": getattr(self.connection, "asked_name", None),
                            "resumed": getattr(self.connection, "session_reused", None)})
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body.encode())
-
-    def log_message(self, *_):
-        pass
+        self.reply(body.encode())
 
 
-class TlsServer(socketserver.ThreadingTCPServer):
-    context = None
+class TlsServer(Origin):
+    """Does each handshake in the thread of its connection, with the test's own `context`."""
 
     def finish_request(self, request, client_address):
-        try:
-            with self.context.wrap_socket(request, server_side=True) as encrypted:
-                super().finish_request(encrypted, client_address)
-        except OSError:  # The front has refused the certificate.
-            pass
+        with self.context.wrap_socket(request, server_side=True) as encrypted:
+            super().finish_request(encrypted, client_address)
 
 
 def group(name, server, more=""):
@@ -72,27 +60,18 @@ def sleeping_threads(pid):
 
 
 class Servers(LocalClusterTest):
-    def serve(self, server):
-        server.daemon_threads = True
-        server.paths = []
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return server
-
     def plain_server(self):
-        server = self.serve(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler))
+        server = self.enterContext(Origin(Handler, paths=[]))
         return f"127.0.0.1:{server.server_address[1]}"
 
     def tls_server(self):
         """Its certificate is its own authority."""
         certificate, key = self.folder / "app.pem", self.folder / "key.pem"
         self_signed(certificate, "app", "DNS:app.test,IP:127.0.0.1", key, days=2)
-        server = TlsServer(("127.0.0.1", 0), Handler)
-        server.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        server = TlsServer(Handler, paths=[], context=ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER))
         server.context.load_cert_chain(certificate, key)
         server.context.sni_callback = lambda client, name, _: setattr(client, "asked_name", name)
-        return self.serve(server), certificate
+        return self.enterContext(server), certificate
 
     def write(self, text):
         path = self.folder / "routes.toml"
@@ -144,7 +123,7 @@ class Servers(LocalClusterTest):
         server, authority = self.tls_server()
         address = f"127.0.0.1:{server.server_address[1]}"
         path = self.folder / "s"
-        self.serve(socketserver.ThreadingUnixStreamServer(str(path), Handler))
+        self.enterContext(Origin(Handler, str(path), paths=[]))
         trusting = f"tls = true\ntls_ca = '{authority}'\n"
         late = self.folder / "late.pem"
         self.start_front(

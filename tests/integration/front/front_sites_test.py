@@ -4,16 +4,14 @@ compression, and what happens when a server or a client leaves early."""
 import base64
 import gzip
 import http.client
-import http.server
 import json
 import os
 import random
 import socket
-import threading
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main, troupe,
-                             wait_until)
+from integration.lib import (TIMEOUT, LocalClusterTest, Origin, OriginHandler, environment,
+                             free_base_port, main, troupe, wait_until)
 
 MIB = 1 << 20
 NOISE = random.Random(1).randbytes(MIB)
@@ -57,15 +55,8 @@ routes = [
                      '410 = {go_to = "@app", own_status = true}}')
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(OriginHandler):
     protocol_version = "HTTP/1.1"
-
-    def answer(self, body, status=200, **fields):
-        self.send_response(status)
-        for name, value in {"Content_Length": len(body), **fields}.items():
-            self.send_header(name.replace("_", "-"), value)
-        self.end_headers()
-        self.wfile.write(body)
 
     def begin_stream(self, kind, first):
         self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Type: {kind}\r\n\r\n".encode() + first)
@@ -76,42 +67,34 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         path = self.path.partition("?")[0]
         if self.server.is_sick:
-            self.answer(b"sick", 503)
+            self.reply(b"sick", 503)
         elif path == "/text":
-            self.answer(TEXT, Content_Type="text/plain", ETag='"a"')
+            self.reply(TEXT, Content_Type="text/plain", ETag='"a"')
         elif path == "/large":
-            self.answer(NOISE * 24)
+            self.reply(NOISE * 24)
             self.server.events.append("sent " + self.path)
         elif path == "/events":
             self.begin_stream("text/event-stream", b"data: 1\n\n")
         elif path == "/pause":
             self.begin_stream("text/html", b"first part")
         elif path == "/download":
-            self.answer(b"", X_Accel_Redirect="/hidden/a.txt", Content_Disposition="attachment")
+            self.reply(b"", X_Accel_Redirect="/hidden/a.txt", Content_Disposition="attachment")
         elif path == "/hints":
             self.wfile.write(b"HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\n")
-            self.answer(b"", 426, Upgrade="h2c")
+            self.reply(b"", 426, Upgrade="h2c")
         elif path[1:].isdigit():
-            self.answer(b"from the server", int(path[1:]))
+            self.reply(b"from the server", int(path[1:]))
         else:
-            self.answer(self.path.encode())
+            self.reply(self.path.encode())
 
     def do_POST(self):
         self.server.events.append("began " + self.path)
-        self.answer(self.rfile.read(int(self.headers.get("Content-Length", 0))))
-
-    def log_message(self, *_):
-        pass
+        self.reply(self.read_body())
 
 
 class SitesTest(LocalClusterTest):
     def serve(self, port, is_sick=False):
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
-        server.events, server.is_sick = self.events, is_sick
-        server.handle_error = lambda *_: None  # Clients leave early on purpose.
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
+        self.enterContext(Origin(Handler, port, events=self.events, is_sick=is_sick))
 
     def setUp(self):
         super().setUp()

@@ -8,7 +8,7 @@ import socket
 import ssl
 import urllib.request
 
-from integration.lib import (TIMEOUT, TROUPE, BareNodes, LocalClusterTest, environment,
+from integration.lib import (TIMEOUT, TROUPE, BareNodes, LocalClusterTest, environment, http_text,
                              is_listening, main, self_signed, troupe, wait_until)
 
 LONG_LIFE = 90 * 86400
@@ -289,10 +289,8 @@ class Acme(FrontTls):
 
     def trusting_pebble(self):
         context = ssl.create_default_context(cafile=self.folder / "pebble.crt")
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                             urllib.request.HTTPSHandler(context=context))
-        with opener.open(f"https://127.0.0.1:{self.base + 23}/roots/0", timeout=TIMEOUT) as root:
-            return ssl.create_default_context(cadata=root.read().decode())
+        root = http_text(f"https://127.0.0.1:{self.base + 23}/roots/0", tls=context)
+        return ssl.create_default_context(cadata=root)
 
     def await_other(self, node, former):
         return wait_until(lambda: (x := self.shown(node, "shop.test")) != former and x,

@@ -5,18 +5,15 @@ import base64
 import gzip
 import hashlib
 import http.client
-import http.server
 import random
 import socket
-import socketserver
 import ssl
-import threading
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from integration.lib import TIMEOUT, self_signed
+from integration.lib import TIMEOUT, Origin, OriginHandler, self_signed
 
 Fields = list[tuple[str, str]]
 
@@ -55,7 +52,7 @@ def by_name(fields: Fields) -> dict[str, list[str]]:
     return result
 
 
-class Application(http.server.BaseHTTPRequestHandler):
+class Application(OriginHandler):
     """Answers as the field X-Want says."""
     protocol_version = "HTTP/1.1"
     wbufsize = -1
@@ -64,7 +61,7 @@ class Application(http.server.BaseHTTPRequestHandler):
 
     def read_body(self) -> bytes:
         if self.headers.get("Transfer-Encoding") != "chunked":
-            return self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            return super().read_body()
         body = b""
         while size := int(self.rfile.readline(), 16):
             body += self.rfile.read(size + 2)[:-2]
@@ -116,28 +113,9 @@ class Application(http.server.BaseHTTPRequestHandler):
     do_GET = do_HEAD = do_POST = do_PUT = do_DELETE = do_OPTIONS = do_PATCH = answer
 
 
-class TcpServer(socketserver.ThreadingTCPServer):
-    allow_reuse_address = True
-    daemon_threads = True
-
-    def handle_error(self, request: Any, client_address: Any) -> None:
-        """A proxy may close a connection without reading the response."""
-
-
-class UnixServer(TcpServer):
-    address_family = socket.AF_UNIX
-
-
-def start_server(role: str, address: Any, seen: list[Message],
-                 tls_folder: Path | None = None) -> TcpServer:
-    handler = type("Handler", (Application,), {"role": role, "seen": seen})
-    server = (TcpServer if isinstance(address, tuple) else UnixServer)(address, handler)
-    if tls_folder:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(tls_folder / "site.crt", tls_folder / "site.key")
-        server.socket = context.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-    return server
+def application(role: str, address: Any, seen: list[Message], tls_folder: Path | None) -> Origin:
+    files = (tls_folder / "site.crt", tls_folder / "site.key") if tls_folder else ()
+    return Origin(type("Handler", (Application,), {"role": role, "seen": seen}), address, *files)
 
 
 @dataclass

@@ -11,7 +11,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.lib import (TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, RespError,
-                             main, run_program, troupe, wait_until)
+                             main, self_signed, troupe, wait_until)
 
 RESTARTS = int(os.environ.get("RESTARTS", "6"))
 SITE = '[[sites]]\nhosts = ["127.0.0.1"]\n'
@@ -171,9 +171,8 @@ class PortRules(LocalClusterTest):
         time.sleep(3)  # The replicas flush the former rules, and then no later ones.
         self.cluster.kill(3)
         self.start(3)
-        make = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=a -keyout a.key -out a.crt"
-        run_program(*make.split(), "-addext", "subjectAltName=DNS:a.test", cwd=self.folder,
-                    check=True)
+        self_signed(self.folder / "a.crt", "a", "DNS:a.test", self.folder / "a.key",
+                    kind=["ed25519"])
         self.shell("certificate add a.crt a.key")
         self.shell("rights set bob read=public:*")
         self.close_site()

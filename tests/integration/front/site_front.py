@@ -1,8 +1,7 @@
 """Nodes with a load balancer."""
 
-import threading
-
-from integration.lib import TROUPE, LocalClusterTest, environment, free_base_port, self_signed
+from integration.lib import (TROUPE, LocalClusterTest, Origin, environment, free_base_port,
+                             self_signed)
 
 
 def start_founder(case, i, front, **settings):
@@ -28,13 +27,8 @@ class SiteFrontTest(LocalClusterTest):
         self.certificate = self.folder / "site.crt"
         self.access_log = self.folder / "access.log"
 
-    def serve(self, server):
-        """Runs a server of socketserver until the test ends."""
-        server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return server
+    def serve(self, handler, **state):
+        return self.enterContext(Origin(handler, self.server_port, **state))
 
     def start_front(self, routes):
         """The group `app` has the server at `server_port`."""

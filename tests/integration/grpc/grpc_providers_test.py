@@ -6,15 +6,13 @@ import os
 import random
 import signal
 import sys
-import urllib.error
-import urllib.request
 from collections import Counter
 from pathlib import Path
 
 from integration.grpc.grpc_port_test import CALLS, draw_call
 from integration.grpc.mirror_nodes import DESCRIPTORS, Code, MirrorTest, Wish, grpc
-from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, is_gone, main, node_environment,
-                             troupe, wait_until)
+from integration.lib import (ROOT, TIMEOUT, TROUPE, environment, http_reply, is_gone, main,
+                             node_environment, troupe, wait_until)
 from integration.lib.seeds import SEED
 
 SERVER = (sys.executable, ROOT / "tests/integration/grpc/mirror_server.py")
@@ -78,16 +76,9 @@ class GrpcProvidersTest(MirrorTest):
         return wait_until(rows, f"{count} providers")[0]
 
     def lease(self, number, method="PUT", key="", **fields):
-        request = urllib.request.Request(
-            f"http://{self.addresses[0]}/providers",
-            json.dumps({"address": f"127.0.0.1:{self.base + number}", **fields}).encode(),
-            {"Authorization": f"Bearer {key}"}, method=method)
-        try:
-            answer = urllib.request.urlopen(request, timeout=TIMEOUT)
-        except urllib.error.HTTPError as refusal:
-            answer = refusal
-        with answer:
-            return answer.read().decode()
+        body = json.dumps({"address": f"127.0.0.1:{self.base + number}", **fields}).encode()
+        return http_reply(f"http://{self.addresses[0]}/providers", body,
+                          {"Authorization": f"Bearer {key}"}, method=method)[1]
 
     def test_three_servers_are_routed_killed_and_drained(self):
         client = self.begin(3)

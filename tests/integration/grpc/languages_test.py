@@ -10,15 +10,13 @@ import sys
 import tempfile
 import time
 import unittest
-import urllib.error
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
 
-from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, Process, environment, main,
-                             run_program, troupe, wait_until)
+from integration.lib import (ROOT, TIMEOUT, TROUPE, LocalClusterTest, Process, environment,
+                             http_reply, main, run_program, troupe, wait_until)
 from integration.lib.node_packages import find, lack
 
 HERE = Path(__file__).resolve().parent
@@ -122,15 +120,9 @@ class LanguagesTest(LocalClusterTest):
         return runner
 
     def post(self, method, **fields):
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 201}/svc/{method}", json.dumps(fields).encode(),
-            {"Connect-Timeout-Ms": "20000"})
-        try:
-            answer = urllib.request.urlopen(request, timeout=TIMEOUT)
-        except urllib.error.HTTPError as refusal:
-            answer = refusal
-        with answer:
-            return json.load(answer)
+        return json.loads(
+            http_reply(f"http://127.0.0.1:{self.base + 201}/svc/{method}",
+                       json.dumps(fields).encode(), {"Connect-Timeout-Ms": "20000"})[1])
 
     def stream(self, path, request, reply):
         return self.channels[0].unary_stream(path, None, reply.FromString)(
@@ -200,10 +192,10 @@ class LanguagesTest(LocalClusterTest):
         run_program("protoc", "--include_imports", "-ochanged.pb", "changed.proto",
                     cwd=self.examples, check=True)
         log = self.folder / "run.log"
-        self.addCleanup(kill_all, Process(TROUPE, "run", "--connect", self.nodes()[0]["link"],
-                                          "--port", self.base + 99, "--descriptors", "changed.pb",
-                                          "--", *SERVERS["Python"]["ledger"], cwd=self.examples,
-                                          stderr=self.enterContext(log.open("w"))))
+        self.addCleanup(kill_all,
+                        Process(TROUPE, "run", "--connect", self.nodes()[0]["link"],
+                                "--port", self.base + 99, "--descriptors", "changed.pb",
+                                "--", *SERVERS["Python"]["ledger"], cwd=self.examples, log=log))
         wait_until(lambda: "would misread" in log.read_text(), "the reason")
         self.assertNotIn("provides", log.read_text())
 

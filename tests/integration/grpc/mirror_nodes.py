@@ -1,15 +1,14 @@
 """What the tests of gRPC clients share. Import it before Debian's modules."""
 
 import threading
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
 from google.protobuf import descriptor_pb2, message_factory
 
-from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, run_program,
-                             troupe, wait_until)
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, metric_values,
+                             run_program, troupe, wait_until)
 
 PROTO_FOLDERS = (Path(__file__).parent, ROOT / "examples/visits", ROOT / "apps/kit/include",
                  Path("/usr/share/grpc-proto"))
@@ -79,9 +78,7 @@ class MirrorTest(LocalClusterTest):
                       "-c", command).stdout
 
     def counted(self, name):
-        with urllib.request.urlopen(f"http://{self.addresses[0]}/metrics", timeout=TIMEOUT) as page:
-            return sum(float(x.rsplit(" ", 1)[1]) for x in page.read().decode().splitlines()
-                       if x.startswith(name))
+        return sum(metric_values(self.addresses[0], name))
 
     def under_load(self, method, action):
         """No call may fail."""

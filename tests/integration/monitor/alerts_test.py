@@ -4,42 +4,27 @@ import collections
 import json
 import sys
 import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from integration.lib import LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (LocalClusterTest, Origin, OriginHandler, environment, main, troupe,
+                             wait_until)
 
 
-class Webhook(HTTPServer):
+class Webhook(OriginHandler):
     """Refuses the first post, as if it had a fault, and accepts all others."""
+    lock = threading.Lock()
 
-    def __init__(self):
-        self.accepted = []
-        self.refused = []
-        owner = self
-
-        class Handler(BaseHTTPRequestHandler):
-            def do_POST(self):
-                post = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                (owner.accepted if owner.refused else owner.refused).append(post)
-                self.send_response(200 if owner.accepted else 503)
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-
-        super().__init__(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def close(self):
-        self.shutdown()
-        self.server_close()
+    def do_POST(self):
+        post, server = json.loads(self.read_body()), self.server
+        with self.lock:
+            (server.accepted if server.refused else server.refused).append(post)
+            self.send_response(200 if server.accepted else 503)
+        self.end_headers()
 
 
 class AlertsTest(LocalClusterTest):
     def setUp(self):
         super().setUp()
-        self.webhook = Webhook()
-        self.addCleanup(self.webhook.close)
+        self.webhook = self.enterContext(Origin(Webhook, accepted=[], refused=[]))
         self.environment = environment(
             TROUPE_ALERTS_INTERVAL="200ms", TROUPE_ALERTS_NODE_AFTER="200ms",
             TROUPE_ALERTS_END_AFTER="500ms",

@@ -3,10 +3,9 @@ The screenshots are in console_test/ of the build."""
 
 import collections
 import http.client
-import http.server
-import threading
 
-from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, Origin, OriginHandler, environment, main,
+                             troupe, wait_until)
 from integration.monitor.console_test import PICTURES, By, ConsolePage, Keys, browser
 
 TAG = "<img/src=x>&'7"
@@ -58,30 +57,19 @@ return Object.fromEntries(
 """
 
 
-class Items(http.server.BaseHTTPRequestHandler):
+class Items(OriginHandler):
     """Answers with the number of requests that it has had for the path."""
 
     def do_GET(self):
         self.server.requests[self.path] += 1
-        body = str(self.server.requests[self.path]).encode()
-        self.send_response(200)
-        self.send_header("Surrogate-Key", TAG if self.path == "/items/tagged" else "other")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def log_message(self, *_):
-        pass
+        self.reply(b"%d" % self.server.requests[self.path],
+                   Surrogate_Key=TAG if self.path == "/items/tagged" else "other")
 
 
 class ConsoleFront(ConsolePage, LocalClusterTest):
     def setUp(self):
         super().setUp()
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", self.base + 50), Items)
-        server.requests = collections.Counter()
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
+        self.enterContext(Origin(Items, self.base + 50, requests=collections.Counter()))
         self.key_file = self.folder / "key"
         self.succeeds(troupe("key", "init", "--out", self.key_file))
         self.first_up(1, "--key-file", self.key_file, env=self.with_front(1))

@@ -7,8 +7,6 @@ import os
 import re
 import time
 import unittest
-import urllib.error
-import urllib.request
 from pathlib import Path
 
 from selenium import webdriver
@@ -17,8 +15,8 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, Process, environment, main,
-                             troupe, wait_until)
+from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, Process, environment, http_reply,
+                             http_text, main, troupe, wait_until)
 from integration.lib.local_cluster import CHECKS_TIMES
 from integration.sql.sharded_groups import ShardedGroups
 
@@ -104,22 +102,15 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
     # -- the API, to compare the page with
 
     def ask(self, what, node=1, body=None):
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 200 + node}/{what}",
-            None if body is None else json.dumps(body).encode(),
-            {"Content-Type": "application/json", "X-Troupe": "test"})
-        with urllib.request.urlopen(request, timeout=10) as reply:
-            return json.load(reply)
+        return json.loads(
+            http_text(f"http://127.0.0.1:{self.base + 200 + node}/{what}",
+                      None if body is None else json.dumps(body).encode(),
+                      {"Content-Type": "application/json", "X-Troupe": "test"}, timeout=10))
 
     def session(self, path, method="GET", body=b""):
         """Returns the status. docs/redis/sessions.md has the paths."""
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.base + 201}/sessions/{path}", body or None, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=10) as reply:
-                return reply.status
-        except urllib.error.HTTPError as refused:
-            return refused.code
+        return http_reply(f"http://127.0.0.1:{self.base + 201}/sessions/{path}", body or None,
+                          method=method, timeout=10)[0]
 
     def state_of(self, node):
         return next(x["state"] for x in self.ask("api/members") if x["name"] == node)

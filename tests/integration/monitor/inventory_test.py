@@ -5,45 +5,20 @@ import base64
 import json
 import os
 import signal
-import ssl
 import sys
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from integration.lib import (TROUPE, LocalClusterTest, environment, main, self_signed, troupe,
-                             wait_until)
+from integration.lib import (TROUPE, LocalClusterTest, Origin, OriginHandler, environment, main,
+                             self_signed, troupe, wait_until)
 
 SECRETS = ("pass-of-url", "path-of-url", "value-of-header", "value-of-app", "value-of-user")
 
 
-class Chat(HTTPServer):
-    """Accepts posts over TLS."""
-
-    def __init__(self, certificate, key):
-        self.posts = []
-        self.status = 200
-        owner = self
-
-        class Handler(BaseHTTPRequestHandler):
-            def do_POST(self):
-                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                owner.posts.append((self.path, self.headers, body))
-                self.send_response(owner.status)
-                self.end_headers()
-
-            def log_message(self, *_):
-                pass
-
-        super().__init__(("127.0.0.1", 0), Handler)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate, key)
-        self.socket = context.wrap_socket(self.socket, server_side=True)
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def close(self):
-        self.shutdown()
-        self.server_close()
+class Chat(OriginHandler):
+    def do_POST(self):
+        self.server.posts.append((self.path, self.headers, json.loads(self.read_body())))
+        self.send_response(self.server.status)
+        self.end_headers()
 
 
 class InventoryTest(LocalClusterTest):
@@ -67,8 +42,7 @@ class InventoryTest(LocalClusterTest):
         self.key, self.viewer = self.folder / "key", self.folder / "viewer"
         certificate, key = self.folder / "chat.pem", self.folder / "chat.key"
         self_signed(certificate, "chat", "IP:127.0.0.1", key)
-        self.chat = Chat(certificate, key)
-        self.addCleanup(self.chat.close)
+        self.chat = self.enterContext(Origin(Chat, 0, certificate, key, posts=[], status=200))
         self.headers = self.folder / "headers"
         self.headers.write_bytes(b"\xef\xbb\xbfX-Token: value-of-header \r\n\r\n")
         url = f"https://ann:pass-of-url%2F@127.0.0.1:{self.chat.server_port}/path-of-url"

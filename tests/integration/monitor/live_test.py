@@ -4,16 +4,14 @@ import json
 import os
 import signal
 import time
-import urllib.request
 
-from integration.lib import Connection, LocalClusterTest, main, troupe, wait_until
+from integration.lib import Connection, LocalClusterTest, http_text, main, troupe, wait_until
 
 
 class Live(LocalClusterTest):
     def live(self, node):
         url = f"http://{self.nodes()[node]['http']}/api/live?seconds=300"
-        with urllib.request.urlopen(url, timeout=30) as reply:
-            return json.load(reply)
+        return json.loads(http_text(url, timeout=30))
 
     def commands(self, node=0):
         return sum(x["redis"]["requests"] for x in self.live(node)["seconds"])

@@ -6,11 +6,9 @@ import json
 import shutil
 import signal
 import sys
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from integration.lib import Connection, main, wait_until
+from integration.lib import Connection, Origin, OriginHandler, main, wait_until
 from integration.monitor.watched_nodes import EARLIER, WatchedNodesTest
 
 OUTAGE = 'troupe_alerts{condition="shard_without_master",severity="critical"}'
@@ -22,20 +20,14 @@ class Outages(WatchedNodesTest):
         super().setUp()
         self.posts = posts = []
 
-        class Handler(BaseHTTPRequestHandler):
+        class Handler(OriginHandler):
             def do_POST(self):
-                post = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                post = json.loads(self.read_body())
                 posts.append({**post, "key": self.headers["Idempotency-Key"]})
                 self.send_response(200)
                 self.end_headers()
 
-            def log_message(self, *_):
-                pass
-
-        webhook = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=webhook.serve_forever, daemon=True).start()
-        self.addCleanup(webhook.server_close)
-        self.addCleanup(webhook.shutdown)
+        webhook = self.enterContext(Origin(Handler))
         self.flags = ("--alerts.webhook", f"http://127.0.0.1:{webhook.server_port}/",
                       "--alerts.interval", "200ms", "--alerts.master_after", "3s",
                       "--alerts.end_after", "1s", "--alerts.replicas_after", "2s",

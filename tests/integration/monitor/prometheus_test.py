@@ -10,9 +10,8 @@ import sys
 import time
 import urllib.error
 import urllib.parse
-import urllib.request
 
-from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, main,
+from integration.lib import (PROGRAMS, ROOT, LocalClusterTest, environment, http_text, main,
                              run_program, skip_script, troupe, wait_until)
 from integration.lib.local_cluster import CHECKS_TIMES
 
@@ -26,10 +25,7 @@ ROUTES = ('[groups.shop]\nservers = [{{address = "{}"}}]\n'
 
 
 def get(url, headers=None, context=None):
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                         urllib.request.HTTPSHandler(context=context))
-    with opener.open(urllib.request.Request(url, headers=headers or {}), timeout=TIMEOUT) as answer:
-        return answer.read().decode()
+    return http_text(url, fields=headers, tls=context)
 
 
 class PrometheusTest(LocalClusterTest):

@@ -2,10 +2,8 @@
 
 import json
 import os
-import urllib.error
-import urllib.request
 
-from integration.lib import TROUPE, BareNodes, LocalClusterTest, troupe, wait_until
+from integration.lib import TROUPE, BareNodes, LocalClusterTest, http_reply, troupe, wait_until
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
 
@@ -43,12 +41,7 @@ class WatchedNodesTest(LocalClusterTest):
             f"the alert {condition} on n{number}")
 
     def get(self, number, path):
-        url = f"http://{self.cluster.http(number)}{path}"
-        try:
-            with urllib.request.urlopen(url, timeout=30) as reply:
-                return reply.status, reply.read().decode()
-        except urllib.error.HTTPError as refused:
-            return refused.code, refused.read().decode()
+        return http_reply(f"http://{self.cluster.http(number)}{path}", timeout=30)
 
     def metrics(self, number):
         lines = self.get(number, "/metrics")[1].splitlines()

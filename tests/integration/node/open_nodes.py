@@ -1,25 +1,16 @@
 """Nodes with the load balancer and the ZooKeeper port, and requests to their HTTP ports."""
 
 import json
-import urllib.error
-import urllib.request
 from pathlib import Path
 
-from integration.lib import TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, wait_until
+from integration.lib import (TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, http_reply,
+                             wait_until)
 
 
 def fetch(address, path, body=None, fields=()):
     """The status and the text of the response."""
-    request = urllib.request.Request(
-        f"http://{address}{path}", body and body.encode(),
-        {"Content-Type": "application/json", "X-Troupe": "1", **dict(fields)})
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        with opener.open(request, timeout=TIMEOUT) as response:
-            return response.status, response.read().decode()
-    except urllib.error.HTTPError as failure:
-        with failure:
-            return failure.code, failure.read().decode()
+    return http_reply(f"http://{address}{path}", body and body.encode(),
+                      {"Content-Type": "application/json", "X-Troupe": "1", **dict(fields)})
 
 
 class OpenNodesTest(LocalClusterTest):

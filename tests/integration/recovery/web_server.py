@@ -1,19 +1,14 @@
 """A server outside the cluster, for routes and jobs."""
 
-import contextlib
-import threading
 from collections.abc import Callable
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from integration.lib import Origin, OriginHandler
 
 from .world import World
 
 
-def serve(world: World, answer: Callable[[BaseHTTPRequestHandler], object], port: int) -> None:
-    class Handler(BaseHTTPRequestHandler):
-        def handle(self) -> None:
-            with contextlib.suppress(ConnectionError):  # Nodes are killed.
-                super().handle()
-
+def serve(world: World, answer: Callable[[OriginHandler], object], port: int) -> None:
+    class Handler(OriginHandler):
         def do_GET(self) -> None:
             body = str(answer(self)).encode()
             self.send_response_only(200)
@@ -21,6 +16,4 @@ def serve(world: World, answer: Callable[[BaseHTTPRequestHandler], object], port
             self.end_headers()
             self.wfile.write(body)
 
-    server = world.enter_context(ThreadingHTTPServer(("", port), Handler))
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    world.callback(server.shutdown)
+    world.enter_context(Origin(Handler, ("", port)))

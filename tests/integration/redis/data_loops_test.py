@@ -1,11 +1,10 @@
 """Nodes with several data loops: clients get right answers, and the loops share the work."""
 
-import urllib.request
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, main
+from integration.lib import TIMEOUT, Connection, LocalClusterTest, environment, http_text, main
 
 CLIENTS = 12  # With three nodes, two on each data loop of each node.
 PAIRS = 8  # Of keys; one for each client.
@@ -99,8 +98,8 @@ class DataLoopsTest(LocalClusterTest):
         self.assertEqual(log.count("loops=2 data_loops=1 memory_mib=4096 row_table_mib=928 "
                                    "block_cache_mib=20 write_buffer_mib=128"), 1, log)
         self.assertRegex(log, "too few loops for engine.data_loops.* wanted=5 data_loops=1")
-        with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=TIMEOUT) as page:
-            shown = dict(line.rsplit(" ", 1) for line in page.read().decode().splitlines())
+        page = http_text(f"http://{node['http']}/metrics")
+        shown = dict(line.rsplit(" ", 1) for line in page.splitlines())
         for name, value in (("loops", 2), ("data_loops", 1), ("memory_max_bytes", 4 << 30),
                             ('cache_max_bytes{cache="row_table"}', 928 << 20),
                             ('cache_max_bytes{cache="block_cache"}', 20 << 20),

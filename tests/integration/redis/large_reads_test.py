@@ -5,9 +5,9 @@ import json
 import re
 import sys
 import time
-import urllib.request
 
-from integration.lib import TIMEOUT, Connection, LocalClusterTest, main, memory_bytes, troupe
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, http_text, main, memory_bytes,
+                             troupe)
 
 VALUE_BYTES = 6 << 20
 READS = 200
@@ -25,8 +25,7 @@ def peak_bytes(pid):
 
 def metric(node, name):
     """The sum over all labels."""
-    with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=TIMEOUT) as page:
-        text = page.read().decode()
+    text = http_text(f"http://{node['http']}/metrics")
     return sum(float(x) for x in re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.MULTILINE))
 
 

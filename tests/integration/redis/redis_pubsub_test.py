@@ -7,11 +7,11 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from urllib.request import urlopen
 
 import redis
 
-from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, environment, main, metric_values, troupe,
+                             wait_until)
 from integration.lib.local_cluster import PORTS_OF_A_BASE
 from integration.redis.real_redis import start_redis
 
@@ -90,9 +90,7 @@ class PubsubTest(LocalClusterTest):
         return json.loads(self.succeeds(run).stdout)
 
     def metric(self, node, name):
-        with urlopen(f"http://{self.nodes()[node]['http']}/metrics", timeout=TIMEOUT) as page:
-            lines = page.read().decode().splitlines()
-        return sum(float(x.split()[-1]) for x in lines if x.startswith(name))
+        return sum(metric_values(self.nodes()[node]["http"], name))
 
     def waiting_count(self, node):
         return self.metric(node, "troupe_pubsub_subscriptions")

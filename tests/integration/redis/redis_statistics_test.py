@@ -4,9 +4,9 @@ import json
 import re
 import shutil
 import subprocess
-import urllib.request
 
-from integration.lib import Connection, LocalClusterTest, RespError, main, troupe, wait_until
+from integration.lib import (Connection, LocalClusterTest, RespError, http_text, main, troupe,
+                             wait_until)
 from integration.monitor.console_test import PICTURES, By, ConsolePage, browser
 
 EXPORTER = "prometheus-redis-exporter"
@@ -14,8 +14,7 @@ EXPORTER = "prometheus-redis-exporter"
 
 def fetch(url):
     try:
-        with urllib.request.urlopen(url, timeout=10) as reply:
-            return reply.read().decode()
+        return http_text(url, timeout=10)
     except OSError:
         return ""
 

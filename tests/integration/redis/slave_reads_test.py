@@ -4,10 +4,9 @@ import json
 import re
 import sys
 import time
-import urllib.request
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, environment, main,
+from integration.lib import (Connection, LocalClusterTest, RespError, environment, http_text, main,
                              node_environment, run_program, slot_of, troupe, wait_until)
 
 HERE = Path(__file__).parent
@@ -44,8 +43,7 @@ class SlaveReadsTest(LocalClusterTest):
     @staticmethod
     def slave_reads(node, masters):
         """How many reads the node has answered for shards of which it is not the master."""
-        with urllib.request.urlopen(f"http://{node['http']}/metrics", timeout=TIMEOUT) as page:
-            text = page.read().decode()
+        text = http_text(f"http://{node['http']}/metrics")
         roles = dict(re.findall(r'^troupe_storage_role\{shard="(\d+)"\} (\d)', text, re.M))
         reads = re.findall(r'^troupe_storage_reads_total\{shard="(\d+)"\} (\d+)', text, re.M)
         return sum(int(count) for shard, count in reads if roles[shard] != "3")

@@ -5,11 +5,10 @@
 import json
 import os
 import sys
-import urllib.error
-import urllib.request
 from pathlib import Path
 
-from integration.lib import TIMEOUT, TROUPE, LocalClusterTest, main, run_program, troupe, wait_until
+from integration.lib import (TROUPE, LocalClusterTest, http_reply, main, run_program, troupe,
+                             wait_until)
 
 EARLIER = os.environ.get("EARLIER_MALL", "")
 CURRENT = Path(TROUPE).with_name("mall")
@@ -36,11 +35,7 @@ class RulesUpgradeTest(LocalClusterTest):
 
     def is_closed(self, node):
         url = f"http://{self.nodes()[node - 1]['http']}/svc/mall.Inventory/Stock"
-        try:
-            urllib.request.urlopen(url, b'{"item": "7"}', timeout=TIMEOUT).close()
-        except urllib.error.HTTPError as why:
-            return why.code == 403
-        return False
+        return http_reply(url, b'{"item": "7"}')[0] == 403
 
     def is_reported(self):
         return any("plain text" in x["text"] for x in json.loads(self.shell(1, "alerts", "--json")))

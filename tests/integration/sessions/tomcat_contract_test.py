@@ -6,15 +6,13 @@ import os
 import re
 import select
 import socket
-import socketserver
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from urllib.parse import quote
 
-from integration.lib import (ROOT, TIMEOUT, Connection, environment, free_base_port, leave_out,
-                             main, run_program, troupe, wait_until)
+from integration.lib import (ROOT, TIMEOUT, Connection, Origin, environment, free_base_port,
+                             leave_out, main, run_program, troupe, wait_until)
 from integration.sessions.tomcat_server import (HERE, HOME, JAR, JAR9, LIBRARIES9, Browser,
                                                 TomcatTest, manager)
 
@@ -70,13 +68,11 @@ class WebSocket:
         return int.from_bytes(data[:2], "big") if kind == 0x88 else data.decode()
 
 
-class LossyLink(socketserver.ThreadingTCPServer):
+class LossyLink(Origin):
     """Passes commands to a node. It breaks before the reply to a command with the text LOST."""
 
-    daemon_threads = True
-
     def __init__(self, node):
-        super().__init__(("127.0.0.1", 0), None)
+        super().__init__(None)
         host, port = node.rsplit(":", 1)
         self.node = (host, int(port))
         self.is_armed = self.is_broken = False
@@ -393,8 +389,6 @@ class TomcatContract(TomcatTest):
         self.redis = self.enterContext(Connection(self.nodes()[0]["resp"], TIMEOUT))
         self.redis.command("AUTH", key)
         self.link = self.enterContext(LossyLink(self.nodes()[0]["resp"]))
-        threading.Thread(target=self.link.serve_forever, daemon=True).start()
-        self.addCleanup(self.link.shutdown)
 
     def contexts(self, *paths):
         nodes = {"nodes": self.nodes()[0]["resp"], "password": "${troupe.key}",

@@ -2,7 +2,6 @@
 
 import contextlib
 import socket
-import socketserver
 import sys
 import threading
 from urllib.parse import quote_plus, unquote_plus, urlsplit
@@ -10,7 +9,8 @@ from urllib.parse import quote_plus, unquote_plus, urlsplit
 from kazoo.client import KazooClient
 
 from integration.grpc.mirror_nodes import MirrorTest, Wish, grpc
-from integration.lib import PROGRAMS, ROOT, TIMEOUT, TROUPE, environment, main, troupe, wait_until
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, TROUPE, Origin, environment, main, troupe,
+                             wait_until)
 from integration.zookeeper.servers import CLASS_PATH, SHORT_RUN, RegistryNodes
 
 REQUESTS = {"create2": 15, "createContainer": 19, "delete": 2, "exists": 3, "getData": 4,
@@ -19,15 +19,12 @@ REQUESTS = {"create2": 15, "createContainer": 19, "delete": 2, "exists": 3, "get
 PROVIDERS = "/dubbo/mirror.Mirror/providers"
 
 
-class Recorder(socketserver.ThreadingTCPServer):
+class Recorder(Origin):
     """Passes connections on to a ZooKeeper port, and notes the codes of their requests."""
 
-    daemon_threads = True
-
     def __init__(self, port):
-        super().__init__(("127.0.0.1", 0), None)
+        super().__init__(None)
         self.port, self.codes, self.clients = port, set(), []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def finish_request(self, request, _):
         def answer():
@@ -82,7 +79,6 @@ class DubboTest(MirrorTest):
         port = nodes.ports[0] = nodes.ports[1]
         nodes.serve()
         recorder = self.enterContext(Recorder(port))
-        self.addCleanup(recorder.shutdown)
         java = self.process("java", *SHORT_RUN, "-cp", CLASS_PATH,
                             ROOT / "tests/integration/zookeeper/DubboRequests.java",
                             f"127.0.0.1:{recorder.server_address[1]}")
