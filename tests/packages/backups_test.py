@@ -21,8 +21,8 @@ sys.path.append(str(Path(__file__).resolve().parents[1]))
 import seaweed  # noqa: E402
 
 from integration.backups.backed_up import BackedUpTest, send_all  # noqa: E402
-from integration.lib import (TIMEOUT, TROUPE, Connection, RespError, environment,  # noqa: E402
-                             main, troupe, wait_until)
+from integration.lib import (TIMEOUT, TROUPE, Connection, RespError, Workers,  # noqa: E402
+                             environment, main, troupe, wait_until)
 
 VALUE_BYTES = 1_000
 KEYS = int(os.environ.get("BACKUP_MEGABYTES", "1000")) * 1_000_000 // VALUE_BYTES
@@ -71,16 +71,16 @@ def digest_of(node):
     return result.hexdigest()
 
 
-class Counter(threading.Thread):
+class Counter(Workers):
     """Writes 0, 1, 2, ... to keys of all shards in turn. So one cut has consecutive numbers."""
 
     def __init__(self, address: str) -> None:
-        super().__init__()
-        self.address, self.count, self.stopping = address, 0, threading.Event()
+        super().__init__(self.run)
+        self.address, self.count = address, 0
 
-    def run(self) -> None:
+    def run(self, stopping: threading.Event) -> None:
         with Connection(self.address, TIMEOUT) as client:
-            while not self.stopping.wait(0.002):
+            while not stopping.wait(0.002):
                 with contextlib.suppress(RespError):  # During an election.
                     client.command("SET", f"count:{self.count % COUNTERS}", self.count)
                     self.count += 1
@@ -162,10 +162,7 @@ class BackupsTest(BackedUpTest):
         self.relay.alarm = keys * VALUE_BYTES * 3 // 4, self.store.kill
         self.succeeds(self.up(env=self.settings(schedule="@every 15 s", keep="3")))
         nodes = self.nodes()
-        counter = Counter(nodes[0]["resp"])
-        counter.start()
-        self.addCleanup(counter.join)
-        self.addCleanup(counter.stopping.set)
+        counter = self.enterContext(Counter(nodes[0]["resp"]))
         wait_until(lambda: self.relay.alarm is None, "the end of the store")
         masters = [x["master"] for x in self.ask(nodes[0], "shards")]
         self.end(next(x["pid"] for name in masters for x in nodes[1:] if x["name"] == name))

@@ -14,7 +14,6 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 import unittest
 from pathlib import Path
@@ -26,7 +25,8 @@ sys.path.append(str(ROOT / "tests"))
 
 from pods import NETWORK, StatefulSet, enter_own_network, link_variables  # noqa: E402
 
-from integration.lib import TIMEOUT, Connection, RespError, main, troupe, wait_until  # noqa: E402
+from integration.lib import (TIMEOUT, Connection, RespError, Workers, main, troupe,  # noqa: E402
+                             wait_until)
 from integration.lib.own_mounts import continue_with_own_mounts  # noqa: E402
 
 MANIFESTS = ROOT / "deploy" / "kubernetes"
@@ -51,20 +51,20 @@ class TlsConnection(Connection):
         self.reader = self.socket.makefile("rb")
 
 
-class Writer(threading.Thread):
+class Writer(Workers):
     """Writes new keys through the Service, and notes those that were acknowledged."""
 
     def __init__(self, connect):
-        super().__init__(daemon=True)
-        self.connect, self.ending = connect, threading.Event()
+        super().__init__(self.run)
+        self.connect = connect
         self.acked, self.errors, self.longest_pause = [], [], 0.0
 
-    def run(self):
+    def run(self, stopping):
         numbers, last = itertools.count(), time.monotonic()
-        while not self.ending.wait(0.05):
+        while not stopping.wait(0.05):
             try:
                 with self.connect() as client:
-                    while not self.ending.wait(0.005):
+                    while not stopping.wait(0.005):
                         number = next(numbers)
                         client.command("SET", f"key{number}", number)
                         self.acked.append(number)
@@ -154,9 +154,7 @@ class Kubernetes(unittest.TestCase):
     def test_the_pods_are_a_cluster_that_loses_no_write(self):
         self.begin_cluster()
         self.check_ports_for_clients()
-        writer = Writer(self.connect)
-        writer.start()
-        self.addCleanup(writer.ending.set)
+        writer = self.enterContext(Writer(self.connect))
         for number in 2, 1, 0:
             self.restart(number, writer)
         self.assertEqual(writer.errors, [])
@@ -167,8 +165,7 @@ class Kubernetes(unittest.TestCase):
         self.nodes.kill_all()
         self.nodes.start(0, 1, 2, variables=link_variables(self.nodes.services["troupe"]))
         self.goes_on(writer)
-        writer.ending.set()
-        writer.join(TIMEOUT)
+        writer.stop(TIMEOUT)
         with self.connect() as client:
             lost = [x for x in writer.acked if client.command("GET", f"key{x}") != str(x)]
         self.assertEqual(lost, [])

@@ -1,15 +1,13 @@
 """Keys protect the links of a cluster: who has none, or a wrong one, is refused."""
 
-import concurrent.futures
 import random
 import shutil
 import socket
 import ssl
 import sys
-import threading
 from pathlib import Path
 
-from integration.lib import (Connection, LocalClusterTest, RespError, environment, main,
+from integration.lib import (Connection, LocalClusterTest, RespError, Workers, environment, main,
                              memory_bytes, run_program, self_signed, troupe, wait_until)
 from integration.lib.seeds import SEED
 
@@ -37,11 +35,10 @@ class Writer:
         self.key = None
         self.next_key = key
         self.count = 0
-        self.ending = threading.Event()
 
-    def run(self):
+    def run(self, stopping):
         with Connection(self.address) as client:
-            while not self.ending.is_set():
+            while not stopping.is_set():
                 if self.key != self.next_key:
                     next_key = self.next_key
                     client.command("AUTH", next_key)
@@ -193,28 +190,22 @@ class Keys(LocalClusterTest):
 
         where = "--connect", f"127.0.0.1:{self.base + 1}"
         writers = [Writer(f"127.0.0.1:{self.base + 101 + i}", new_key()) for i in range(5)]
-        with concurrent.futures.ThreadPoolExecutor() as threads:
-            runs = [threads.submit(writer.run) for writer in writers]
-            try:
-                wait_until(lambda: "shop" in about_keys("list", *where).stdout, "a user")
-                self.fails(about_keys("rotate", *where), 1, "shop")
-                self.succeeds(self.shell("members", "--key-file", old))
-                key_of_writers = new_key()
-                for writer in writers:
-                    writer.next_key = key_of_writers
-                wait_until(lambda: all(x.key == key_of_writers for x in writers), "new keys")
-                # An old copy of the file must not undo what the first run has done.
-                self.fails(troupe("key", "rotate", "--key-file", old, *where), 1, "out of date")
-                wait_until(lambda: about_keys("rotate", *where).returncode == 0, "the last step")
-                self.fails(self.shell("members", "--key-file", old), 3, "refuses this key")
-                counts = [writer.count for writer in writers]
-                wait_until(lambda: all(x.count > y + 100 for x, y in zip(writers, counts)),
-                           "writes with the new key")
-            finally:
-                for writer in writers:
-                    writer.ending.set()
-            for run in runs:
-                run.result()
+        with Workers(*(x.run for x in writers)) as workers:
+            wait_until(lambda: "shop" in about_keys("list", *where).stdout, "a user")
+            self.fails(about_keys("rotate", *where), 1, "shop")
+            self.succeeds(self.shell("members", "--key-file", old))
+            key_of_writers = new_key()
+            for writer in writers:
+                writer.next_key = key_of_writers
+            wait_until(lambda: all(x.key == key_of_writers for x in writers), "new keys")
+            # An old copy of the file must not undo what the first run has done.
+            self.fails(troupe("key", "rotate", "--key-file", old, *where), 1, "out of date")
+            wait_until(lambda: about_keys("rotate", *where).returncode == 0, "the last step")
+            self.fails(self.shell("members", "--key-file", old), 3, "refuses this key")
+            counts = [writer.count for writer in writers]
+            wait_until(lambda: all(x.count > y + 100 for x, y in zip(writers, counts)),
+                       "writes with the new key")
+        workers.results()
         self.assertEqual(self.pids(), pids)
         self.succeeds(self.shell("members", "--key-file", key))
 

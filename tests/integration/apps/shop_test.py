@@ -13,8 +13,8 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 
 from integration.apps.shop_browser import DESKTOP, PHONE, Shopper
-from integration.lib import (MALL, ROOT, TIMEOUT, LocalClusterTest, environment, main, troupe,
-                             wait_until)
+from integration.lib import (MALL, ROOT, TIMEOUT, LocalClusterTest, Workers, environment, main,
+                             troupe, wait_until)
 
 SHOP = ROOT / "examples/shop"
 PICTURES = Path.cwd() / "shop_test"
@@ -91,22 +91,17 @@ class Shop(LocalClusterTest):
     @contextmanager
     def line_of(self, length, rate):
         """Others keep the line so long, however slow the browser is."""
-        is_long, is_over = threading.Event(), threading.Event()
+        is_long = threading.Event()
 
-        def come():
+        def come(is_over):
             while not is_over.is_set():
                 position = json.loads(self.request("GET", "/api/door")[2]).get("position") or 0
                 if position >= length:
                     is_long.set()
                     is_over.wait((position - length + 1) / rate)
-        others = threading.Thread(target=come)
-        others.start()
-        try:
+        with Workers(come):
             self.assertTrue(is_long.wait(TIMEOUT), "no line forms")
             yield
-        finally:
-            is_over.set()
-            others.join()
 
     def arrive(self, screen, name):
         """From the first page to the login, behind others in the waiting room."""

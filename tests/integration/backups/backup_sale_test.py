@@ -9,12 +9,12 @@ import os
 import random
 import shutil
 import sys
-import threading
 import time
+from functools import partial
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import (PROGRAMS, Connection, environment, free_base_port, main, troupe,
-                             wait_until)
+from integration.lib import (PROGRAMS, Connection, Workers, environment, free_base_port, main,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 
 IS_FULL = os.environ.get("BACKUPS") == "full"
@@ -27,47 +27,26 @@ JOB_ORDER = json.dumps({"item": "ITEM-OF-JOB", "buyer": BUYERS[0]})
 draw = random.Random(SEED)
 
 
-class Buyers(threading.Thread):
-    """Buy through a shell, one order after the other."""
-
-    def __init__(self, link):
-        super().__init__(daemon=True)
-        self.link = link
-        self.draw = random.Random(draw.random())  # Threads would take turns with a shared one.
-        self.stopping = threading.Event()
-
-    def run(self):
-        while not self.stopping.is_set():  # A shell ends with its first error.
-            orders = ({"item": self.draw.choice(ITEMS), "buyer": self.draw.choice(BUYERS)}
-                      for _ in range(200))
-            troupe("shell", "--connect", self.link, timeout=None,
+def buyers_at(node, count):
+    """Each buys through a shell, one order after the other."""
+    def buy(own, stopping):
+        while not stopping.is_set():  # A shell ends with its first error.
+            orders = ({"item": own.choice(ITEMS), "buyer": own.choice(BUYERS)} for _ in range(200))
+            troupe("shell", "--connect", node["link"], timeout=None,
                    input="".join(f"call till.Item Buy {json.dumps(x)}\n" for x in orders))
 
+    # Threads would take turns with a shared generator.
+    return Workers(*(partial(buy, random.Random(draw.random())) for _ in range(count)))
 
-class Writer(threading.Thread):
-    """Writes to each shard in turn, and notes how long the slowest write took."""
 
-    def __init__(self, address):
-        super().__init__(daemon=True)
-        self.client = Connection(address, 60)
-        self.slowest = 0
-        self.stopping = threading.Event()
-
-    def run(self):
-        with self.client:
-            while not self.stopping.wait(0.001):
-                for key in "abcd":
-                    began = time.monotonic()
-                    self.client.command("INCR", key)
-                    self.slowest = max(self.slowest, time.monotonic() - began)
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, *_):
-        self.stopping.set()
-        self.join()
+def time_writes(client, seconds, stopping):
+    """Writes to each shard in turn, and notes how long each write took."""
+    with client:
+        while not stopping.wait(0.001):
+            for key in "abcd":
+                began = time.monotonic()
+                client.command("INCR", key)
+                seconds.append(time.monotonic() - began)
 
 
 class BackupSaleTest(BackedUpTest):
@@ -125,19 +104,12 @@ class BackupSaleTest(BackedUpTest):
             self.call(node, "till.Item", "Buy", item=item, buyer=buyer)
         wait_until(lambda: self.total(node, "confirmed") == len(BUYERS), "the first charges")
         backup = self.back_up(node)
-        buyers = [Buyers(node["link"]) for _ in range(4)]
-        for x in buyers:
-            x.start()
-            self.addCleanup(x.join)
-            self.addCleanup(x.stopping.set)
+        buyers = self.enterContext(buyers_at(node, 4))
         wait_until(lambda: self.total(node, "confirmed") > 50, "the sale")
         began = time.monotonic()
         self.succeeds(self.restore(node, backup, "--force"))
         self.assertGreater(time.monotonic() - began, 3)
-        for x in buyers:
-            x.stopping.set()
-        for x in buyers:
-            x.join()
+        buyers.stop()
         sold = self.total(node, "sold")
         wait_until(lambda: self.total(node, "confirmed") >= sold and not self.ask(node, "outbox"),
                    "all messages are delivered")
@@ -149,11 +121,7 @@ class BackupSaleTest(BackedUpTest):
         node = self.nodes()[0]
         # So that a transfer lasts long enough for a master to die during it.
         send_all(node["resp"], [("SET", f"k{i}", draw.randbytes(2000).hex()) for i in range(1000)])
-        buyers = [Buyers(node["link"]) for _ in range(2)]
-        for x in buyers:
-            x.start()
-            self.addCleanup(x.join)
-            self.addCleanup(x.stopping.set)
+        buyers = self.enterContext(buyers_at(node, 2))
         wait_until(lambda: self.total(node, "confirmed") > 20, "the sale")
 
         made, pauses = [], []
@@ -170,13 +138,11 @@ class BackupSaleTest(BackedUpTest):
                 self.back_up(node, backup.name)
                 wait_until(lambda: not self.ask(node, "slots moves")["moves"], "the move")
             else:
-                with Writer(node["resp"]) as writer:
+                seconds = [0]
+                with Workers(partial(time_writes, Connection(node["resp"], 60), seconds)):
                     self.back_up(node, backup.name)
-                pauses.append(round(writer.slowest * 1000))
-        for x in buyers:
-            x.stopping.set()
-        for x in buyers:
-            x.join()
+                pauses.append(round(max(seconds) * 1000))
+        buyers.stop()
         self.succeeds(self.down())
 
         base = free_base_port()
@@ -195,10 +161,7 @@ class BackupSaleTest(BackedUpTest):
         self.first_up(3, "--shards", 4, "--program", TILL, env=settings)
         node = self.nodes()[0]
         send_all(node["resp"], [("SET", f"k{i}", draw.randbytes(2000).hex()) for i in range(1000)])
-        buyers = Buyers(node["link"])
-        buyers.start()
-        self.addCleanup(buyers.join)
-        self.addCleanup(buyers.stopping.set)
+        buyers = self.enterContext(buyers_at(node, 1))
         wait_until(lambda: self.total(node, "confirmed") > 20, "the sale")
 
         def next_backup():
@@ -219,8 +182,7 @@ class BackupSaleTest(BackedUpTest):
             made.append((next_backup(), sold))
             self.succeeds(self.up(env=settings))
             self.wait_for_masters(node)
-        buyers.stopping.set()
-        buyers.join()
+        buyers.stop()
         print(troupe("shell", "--connect", node["link"], "-c", "journal --kind backup").stdout)
         self.succeeds(self.down())
         self.succeeds(troupe("backup", "verify", store, "--backup-key-file", key, "--all"))

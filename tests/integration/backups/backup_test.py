@@ -6,12 +6,11 @@ import shutil
 import stat
 import sys
 import tarfile
-import threading
 import time
 from datetime import datetime
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import (MALL, Connection, RespError, environment, http_reply, main,
+from integration.lib import (MALL, Connection, RespError, Workers, environment, http_reply, main,
                              metric_values, troupe, wait_until)
 from integration.releases.data_samples import SAMPLES
 
@@ -51,18 +50,13 @@ class BackupTest(BackedUpTest):
             client.command("SET", "short", "x", "EX", "1000")
 
         # Clients continue meanwhile.
-        ended = threading.Event()
-
-        def write():
+        def write(ended):
             with Connection(self.nodes()[1]["resp"]) as client:
                 while not ended.is_set():
                     client.command("INCR", "counter")
 
-        writer = threading.Thread(target=write)
-        writer.start()
-        run = troupe("backup", "--connect", node["link"], "--to", backup)
-        ended.set()
-        writer.join()
+        with Workers(write):
+            run = troupe("backup", "--connect", node["link"], "--to", backup)
         print(run.stdout, flush=True)
         self.succeeds(run)
         self.fails(troupe("backup", "--connect", node["link"], "--to", backup), 2, "exists")

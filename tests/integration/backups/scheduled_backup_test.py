@@ -5,11 +5,10 @@ import json
 import os
 import random
 import signal
-import threading
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import (TROUPE, Connection, environment, main, metric_values, run_program,
-                             troupe, wait_until)
+from integration.lib import (TROUPE, Connection, Workers, environment, main, metric_values,
+                             run_program, troupe, wait_until)
 from integration.lib.seeds import SEED
 
 KEYS = [f"k{i}" for i in range(1500)]
@@ -129,16 +128,12 @@ class ScheduledBackupTest(BackedUpTest):
         fresh.touch(0o600)
         fresh.write_bytes(text)
         fresh.replace(self.key)
-        ended = threading.Event()
 
-        def wake_readers():
+        def wake_readers(ended):
             while not ended.wait(0.1):
                 os.close(os.open(pipe, os.O_RDWR))
 
-        waker = threading.Thread(target=wake_readers)
-        waker.start()
-        self.addCleanup(waker.join)
-        self.addCleanup(ended.set)
+        self.enterContext(Workers(wake_readers))
 
     def test_nodes_that_differ_make_no_backup(self):
         own = "/proc/self/cwd/store"  # Each node has another working directory.

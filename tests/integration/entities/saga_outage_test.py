@@ -8,13 +8,12 @@ import itertools
 import json
 import os
 import signal
-import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from http.client import HTTPException
 
-from integration.lib import (TROUPE, environment, http_text, is_gone, main, metric_values, troupe,
-                             wait_until)
+from integration.lib import (TROUPE, Workers, environment, http_text, is_gone, main, metric_values,
+                             troupe, wait_until)
 from integration.sdk.projects import Python, SdkTest
 
 EARLIER = os.environ.get("EARLIER_TROUPE")
@@ -40,21 +39,15 @@ class SagaTest(SdkTest):
 
     @contextlib.contextmanager
     def sale(self):
-        over = threading.Event()
-
-        def pay(buyer):
+        def pay(buyer, over):
             for number in itertools.takewhile(lambda _: not over.is_set(), itertools.count()):
                 if self.wallet("Pay", buyer, number) is not None:
                     self.payments.append(buyer)
 
-        with ThreadPoolExecutor(len(BUYERS)) as pool:
-            loads = pool.map(pay, BUYERS)
-            try:
-                self.await_payments()
-                yield
-            finally:
-                over.set()
-            list(loads)
+        with Workers(*(partial(pay, x) for x in BUYERS)) as workers:
+            self.await_payments()
+            yield
+        workers.results()
 
     def await_payments(self):
         goal = len(self.payments) + 300

@@ -5,10 +5,10 @@ import itertools
 import json
 import random
 import subprocess
-import threading
 from collections import Counter
+from functools import partial
 
-from integration.lib import Connection, OriginHandler, RespError, run_program
+from integration.lib import Connection, OriginHandler, RespError, Workers, run_program
 from integration.lib.seeds import SEED
 
 KEYS = 500
@@ -31,7 +31,7 @@ class Receiver(OriginHandler):
     do_GET = do_POST = answer
 
 
-class Load:
+class Load(Workers):
     """One thread for each kind of step. Each step connects anew, to any node."""
 
     def __init__(self, nodes, key):
@@ -40,24 +40,16 @@ class Load:
         self.last_errors = {}
         self.orders = []  # Acknowledged.
         self.numbers = itertools.count()
-        self.ended = threading.Event()
         self.steps = (self.redis, self.entity, self.session, self.front, self.sql, self.monitor)
-        self.threads = [threading.Thread(target=self.repeat, args=(x,)) for x in self.steps]
-        for thread in self.threads:
-            thread.start()
-
-    def stop(self):
-        self.ended.set()
-        for thread in self.threads:
-            thread.join()
+        super().__init__(*(partial(self.repeat, x) for x in self.steps))
 
     def counts(self):
         return {step.__name__: self.done[step.__name__] for step in self.steps}
 
-    def repeat(self, step):
+    def repeat(self, step, stopping):
         pause = 1 if step in (self.sql, self.monitor) else PAUSE
         draw = random.Random(f"{SEED} {step.__name__}")
-        while not self.ended.wait(pause):
+        while not stopping.wait(pause):
             try:
                 step(draw.choice(self.nodes), draw.randrange(KEYS))
                 self.done[step.__name__] += 1

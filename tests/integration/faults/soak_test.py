@@ -87,8 +87,7 @@ class Soak(LocalClusterTest):
         self.members = [Node(number, self.base, self.folder) for number in (1, 2, 3)]
         self.start_nodes()
         self.switch_parts_on()
-        self.load = Load(self.members, self.key)
-        self.addCleanup(self.load.stop)
+        self.load = self.enterContext(Load(self.members, self.key))
         self.wait_until_all_works()
 
     def start_nodes(self):

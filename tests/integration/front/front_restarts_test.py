@@ -13,9 +13,10 @@ import struct
 import threading
 import time
 from collections.abc import Callable, Iterator
+from functools import partial
 
 from integration.front.bridged_nodes import ADDRESS, BridgedNodesTest, main_with_namespaces
-from integration.lib import TIMEOUT, Origin, OriginHandler, wait_until
+from integration.lib import TIMEOUT, Origin, OriginHandler, Workers, wait_until
 
 RESTARTS = int(os.environ.get("RESTARTS", 1))
 HUB = "10.77.0.200"
@@ -99,9 +100,8 @@ group = "app"
         self.answered: collections.Counter = collections.Counter()
         self.failures: list[str] = []
         self.connect_seconds_max = 0.0
-        self.is_over = threading.Event()
 
-    def use_connection(self, address: str, client: Client) -> None:
+    def use_connection(self, address: str, client: Client, is_over: threading.Event) -> None:
         begin = time.monotonic()
         with socket.create_connection((address, 80), TIMEOUT) as peer:
             self.connect_seconds_max = max(self.connect_seconds_max, time.monotonic() - begin)
@@ -109,13 +109,13 @@ group = "app"
                 if body != BODY:
                     raise ValueError(body)
                 self.answered[address, client] += 1
-                if self.is_over.wait(0.01):
+                if is_over.wait(0.01):
                     return
 
-    def load(self, address: str, client: Client) -> None:
-        while not self.is_over.wait(0.005):
+    def load(self, address: str, client: Client, is_over: threading.Event) -> None:
+        while not is_over.wait(0.005):
             try:
-                self.use_connection(address, client)
+                self.use_connection(address, client, is_over)
             except (OSError, ValueError, struct.error, http.client.HTTPException) as why:
                 if address == ADDRESS or not isinstance(why, ConnectionRefusedError):
                     self.failures.append(f"{client.__name__} at {address}: {why!r}")
@@ -137,11 +137,7 @@ group = "app"
         self.holder()
         clients = list(itertools.product([ADDRESS, "10.77.0.1", "10.77.0.2", "10.77.0.3"],
                                          [kept, single, slow, http2]))
-        for x in clients:
-            thread = threading.Thread(target=self.load, args=x)
-            thread.start()
-            self.addCleanup(thread.join)
-        self.addCleanup(self.is_over.set)
+        self.enterContext(Workers(*(partial(self.load, *x) for x in clients)))
         self.wait_for_answers(clients)
         moves = 0
         for i in [0, 1, 2] * RESTARTS:

@@ -3,10 +3,10 @@ is killed and started again under load, no request fails."""
 
 import http.client
 import signal
-import threading
 
 from integration.front.echo_server import HttpServerTest
-from integration.lib import TIMEOUT, LocalClusterTest, environment, free_base_port, main, wait_until
+from integration.lib import (TIMEOUT, LocalClusterTest, Workers, environment, free_base_port, main,
+                             wait_until)
 
 CLIENTS = 8
 
@@ -25,29 +25,18 @@ group = "app"
 """
 
 
-class Load:
+class Load(Workers):
     """Clients that send requests without a pause, until the end of `with`."""
 
     def __init__(self, port):
         self.port = port
-        self.ending = False
         self.answers = {"one": 0, "two": 0}
         self.failures = []
-        self.threads = [threading.Thread(target=self.run) for _ in range(CLIENTS)]
+        super().__init__(*[self.run] * CLIENTS)
 
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.ending = True
-        for thread in self.threads:
-            thread.join()
-
-    def run(self):
+    def run(self, stopping):
         client = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)
-        while not self.ending:
+        while not stopping.is_set():
             try:
                 client.request("GET", "/")
                 response = client.getresponse()

@@ -9,9 +9,10 @@ import ssl
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from integration.lib import (TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, RespError,
-                             main, self_signed, troupe, wait_until)
+                             Workers, main, self_signed, troupe, wait_until)
 
 RESTARTS = int(os.environ.get("RESTARTS", "6"))
 SITE = '[[sites]]\nhosts = ["127.0.0.1"]\n'
@@ -84,9 +85,8 @@ class PortRules(LocalClusterTest):
     def test_restarts_under_load(self) -> None:
         self.close_site()
         seen = {x: collections.Counter[tuple[str, int]]() for x in self.cluster.numbers}
-        done = threading.Event()
 
-        def load(node: int) -> None:
+        def load(node: int, done: threading.Event) -> None:
             while not done.wait(0.005):
                 for path in "/", "/admin/":
                     if status := self.status(self.base + node, path):
@@ -98,12 +98,7 @@ class PortRules(LocalClusterTest):
             before = seen[node]["/", 200]
             wait_until(lambda: seen[node]["/", 200] > before + 10, f"answers of n{node}")
 
-        with contextlib.ExitStack() as ends:
-            for node in seen:
-                thread = threading.Thread(target=load, args=(node,))
-                thread.start()
-                ends.callback(thread.join)
-            ends.callback(done.set)
+        with Workers(*(partial(load, x) for x in seen)):
             for i in range(RESTARTS):
                 restart(i % 3 + 1, i % 2 == 0)
         answers = seen[1] + seen[2] + seen[3]

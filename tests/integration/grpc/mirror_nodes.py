@@ -1,14 +1,12 @@
 """What the tests of gRPC clients share. Import it before Debian's modules."""
 
-import threading
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
 from google.protobuf import descriptor_pb2, message_factory
 
-from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, environment, metric_values,
-                             run_program, troupe, wait_until)
+from integration.lib import (PROGRAMS, ROOT, TIMEOUT, LocalClusterTest, Workers, environment,
+                             metric_values, run_program, troupe, wait_until)
 
 PROTO_FOLDERS = (Path(__file__).parent, ROOT / "examples/visits", ROOT / "apps/kit/include",
                  Path("/usr/share/grpc-proto"))
@@ -82,20 +80,15 @@ class MirrorTest(LocalClusterTest):
 
     def under_load(self, method, action):
         """No call may fail."""
-        over, done = threading.Event(), []
+        done = []
 
-        def load():
+        def load(over):
             while not over.is_set():
                 done.append(method(Wish(sleep_ms=20), 50))
-        with ThreadPoolExecutor(16) as pool:
-            loads = [pool.submit(load) for _ in range(16)]
-            try:
-                wait_until(lambda: len(done) > 100, "the load")
-                action()
-            finally:
-                over.set()
-            for x in loads:
-                x.result()
+        with Workers(*[load] * 16) as workers:
+            wait_until(lambda: len(done) > 100, "the load")
+            action()
+        workers.results()
 
     def refused(self, code, text, call, *arguments, **options):
         with self.assertRaises(grpc.RpcError) as caught:

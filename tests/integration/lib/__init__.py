@@ -11,10 +11,11 @@ from .origin import Origin, OriginHandler
 from .processes import TIMEOUT, Process, environment, memory_bytes, run_program
 from .resp_client import Connection, RespError, request_of, slot_of
 from .skipping import leave_out, run_cases, skip_script
+from .workers import Workers
 
 __all__ = [
     "MALL", "ONE_LOOP", "PROGRAMS", "ROOT", "SANITIZED", "TIMEOUT", "TROUPE", "BareNodes",
-    "Connection", "LocalClusterTest", "Origin", "OriginHandler", "Process", "RespError",
+    "Connection", "LocalClusterTest", "Origin", "OriginHandler", "Process", "RespError", "Workers",
     "environment", "free_base_port", "http_reply", "http_text", "is_gone", "is_listening",
     "is_locked", "leave_out", "main", "memory_bytes", "metric_values", "node_environment",
     "port_is_free", "release_ports", "request_of", "run_cases", "run_program", "self_signed",

@@ -1,11 +1,11 @@
 """Writers that remember what was acknowledged, one set of keys for each shard."""
 
 import itertools
-import threading
 import time
 
 from .local_cluster import wait_until
 from .resp_client import Connection, RespError, slot_of
+from .workers import Workers
 
 WRITERS_PER_SHARD = 3  # One begins at each node of three.
 READS_AT_ONCE = 200
@@ -20,11 +20,10 @@ def tag_in(slots, salt):
             return tag
 
 
-class Writer(threading.Thread):
+class Writer:
     """SETs one new key after another in one shard, through any node that answers."""
 
     def __init__(self, shard, tag, addresses):
-        super().__init__(daemon=True)
         self.shard = shard
         self.tag = tag
         self.addresses = addresses
@@ -32,21 +31,20 @@ class Writer(threading.Thread):
         self.times = []         # Of the acknowledgements.
         self.refusals = {}      # First word of the error -> how often.
         self.unknown = 0
-        self.stopping = threading.Event()
 
-    def run(self):
+    def run(self, stopping):
         nodes = itertools.cycle(self.addresses)
         numbers = itertools.count()
-        while not self.stopping.is_set():
+        while not stopping.is_set():
             try:
                 with Connection(next(nodes)) as connection:
-                    self.write_on(connection, numbers)
+                    self.write_on(connection, numbers, stopping)
             except OSError:
                 self.unknown += 1
                 time.sleep(0.005)
 
-    def write_on(self, connection, numbers):
-        while not self.stopping.is_set():
+    def write_on(self, connection, numbers, stopping):
+        while not stopping.is_set():
             number = next(numbers)
             key, value = f"{{{self.tag}}}:{number}", f"{self.tag}={number}"
             try:
@@ -59,27 +57,18 @@ class Writer(threading.Thread):
             self.acknowledged[key] = value
 
 
-class Load:
+class Load(Workers):
     """Writers on all shards of a cluster, from `with` to its end."""
 
-    def __init__(self, shards, addresses):
+    def __init__(self, shards, addresses, more_writers=()):
         self.writers = []
         for shard in shards:
             for i in range(WRITERS_PER_SHARD):
                 tag = tag_in(shard["slots"], f"s{shard['shard']}w{i}")
                 turned = addresses[i % len(addresses):] + addresses[:i % len(addresses)]
                 self.writers.append(Writer(shard["shard"], tag, turned))
-
-    def __enter__(self):
-        for writer in self.writers:
-            writer.start()
-        return self
-
-    def __exit__(self, *_):
-        for writer in self.writers:
-            writer.stopping.set()
-        for writer in self.writers:
-            writer.join()
+        self.writers += more_writers
+        super().__init__(*(x.run for x in self.writers))
 
     def count(self):
         return sum(len(writer.acknowledged) for writer in self.writers)

@@ -7,10 +7,9 @@ import signal
 import socket
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from integration.lib import PROGRAMS, TIMEOUT, main, wait_until
+from integration.lib import PROGRAMS, TIMEOUT, Workers, main, wait_until
 from integration.node.open_nodes import OpenNodesTest, fetch
 from integration.zookeeper import client as zk
 
@@ -81,16 +80,15 @@ class Supervision(OpenNodesTest):
 
     def test_each_actor_outside_the_core_starts_again(self):
         self.start(int(os.environ.get("NODES", 1)), "--allow-inject")
-        writer, is_over = self.redis(), threading.Event()
+        writer = self.redis()
 
-        def write():
+        def write(is_over):
             for count in itertools.count(1):
                 self.assertEqual(writer.command("INCR", "count"), count)
                 if is_over.wait(0.005):
                     return count
 
-        with ThreadPoolExecutor(1) as pool:
-            load = pool.submit(write)
+        with Workers(write) as load:
             try:
                 self.use_all_parts(0)
                 seconds = {}
@@ -101,9 +99,8 @@ class Supervision(OpenNodesTest):
                     self.use_all_parts(number)
                     seconds[name] = time.monotonic() - begin
             finally:
-                is_over.set()
                 self.check_all_live()
-            self.assertEqual(str(load.result()), writer.command("GET", "count"))
+            self.assertEqual(str(load.results()[0]), writer.command("GET", "count"))
         slowest = max(seconds, key=seconds.get)
         print(f"\n{len(seconds)} actors; {slowest} took longest: {seconds[slowest]:.1f} s")
         self.assertGreater(len(seconds), 40)

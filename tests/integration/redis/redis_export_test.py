@@ -8,11 +8,11 @@ import resource
 import shutil
 import signal
 import threading
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import TIMEOUT, TROUPE, environment, main, run_program, troupe, wait_until
+from integration.lib import (TIMEOUT, TROUPE, Workers, environment, main, run_program, troupe,
+                             wait_until)
 from integration.redis.redis_import_test import FILL, SAMPLES, RedisMoveTest
 
 STRICT = "--enable-debug-command", "yes", "--sanitize-dump-payload", "yes"
@@ -153,10 +153,8 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
             self.assertGreaterEqual(counts[-1], int(acknowledged))
 
         self.start_cluster(3)
-        stop, reader = threading.Event(), self.ours(1)
-        pool = self.enterContext(ThreadPoolExecutor())
-        self.addCleanup(stop.set)
-        writer = pool.submit(self.count_until, stop)
+        reader = self.ours(1)
+        writer = self.enterContext(Workers(self.count_until))
         for _ in range(3):
             acknowledged = wait_until(lambda: reader("GET", COUNTERS[-1]), "the first round")
             self.succeeds(self.export("--replace"))
@@ -167,8 +165,7 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
         self.end(max(self.nodes()[1:], key=lambda x: masters[1:].count(x["name"]))["pid"])
         self.assertIn("exported 16 keys", self.finish(process))
         check()
-        stop.set()
-        writer.result()
+        writer.results()
 
     def test_a_large_value_needs_little_memory_and_a_failure_leaves_nothing(self) -> None:
         def limit_files() -> None:

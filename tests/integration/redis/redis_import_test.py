@@ -7,11 +7,11 @@ import gzip
 import os
 import shutil
 import signal
-import threading
 import time
+from functools import partial
 
 from integration.lib import (ROOT, TIMEOUT, TROUPE, Connection, LocalClusterTest, RespError,
-                             environment, free_base_port, main, troupe, wait_until)
+                             Workers, environment, free_base_port, main, troupe, wait_until)
 from integration.redis.real_redis import start_redis
 
 SAMPLES = ROOT / "tests/data/rdb"
@@ -212,7 +212,7 @@ class RedisImportTest(RedisMoveTest):
         self.assertEqual(ours("DBSIZE"), 45)
         self.assertIn("imported already", self.succeeds(self.run_redis(*words)).stdout)
 
-    def write_until(self, stop, counts):
+    def write_until(self, counts, stop):
         spread, plain = self.theirs(0), self.theirs(1)
         while not stop.wait(0.002):
             i = counts[0] = counts[0] + 1
@@ -230,11 +230,8 @@ class RedisImportTest(RedisMoveTest):
         self.start_source("--repl-backlog-size", "64mb", "--repl-diskless-sync", "yes")
         source = self.theirs(1)
         source("EVAL", FILL, 0, 3_000)
-        stop, counts = threading.Event(), [0]
-        writer = threading.Thread(target=self.write_until, args=(stop, counts))
-        writer.start()
-        self.addCleanup(writer.join)
-        self.addCleanup(stop.set)
+        counts = [0]
+        writer = self.enterContext(Workers(partial(self.write_until, counts)))
 
         def goes_on():
             wanted = counts[0] + 40
@@ -250,8 +247,7 @@ class RedisImportTest(RedisMoveTest):
         self.end(self.pids()[1], signal.SIGKILL)
         goes_on()
         self.fails(self.run_redis("finish"), 1, "still gets writes")
-        stop.set()
-        writer.join()
+        writer.stop()
         self.assertIn(b"sync_full:1\r\n", source("INFO", "stats"))
         self.succeeds(self.run_redis("finish"))
         self.ends(follower, 0, "no difference")

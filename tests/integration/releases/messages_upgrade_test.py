@@ -8,12 +8,11 @@ import itertools
 import json
 import os
 import sys
-import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import PROGRAMS, TIMEOUT, main, run_program, wait_until
+from integration.lib import PROGRAMS, TIMEOUT, Workers, main, run_program, wait_until
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_TILL", ""))
 CURRENT = os.path.realpath(PROGRAMS / "till_app")
@@ -40,9 +39,9 @@ def post(addresses, method, request, key):
 
 
 class MessagesUpgradeTest(BackedUpTest):
-    def buy(self, item, addresses):
+    def buy(self, item, addresses, stopping):
         for number in itertools.count():
-            if self.stopping.is_set():
+            if stopping.is_set():
                 return
             post(addresses, "Item/Buy", {"item": item, "buyer": BUYERS[number % len(BUYERS)]},
                  f"{item}-{number}")
@@ -79,16 +78,10 @@ class MessagesUpgradeTest(BackedUpTest):
         self.succeeds(run_program(EARLIER, "up", "--dir", self.directory, "--nodes", 3,
                                   "--shards", 2, "--base-port", self.base))
         self.bought = dict.fromkeys(ITEMS, 0)
-        self.stopping = threading.Event()
         addresses = [x["http"] for x in self.nodes()]
-        with ThreadPoolExecutor(len(ITEMS)) as pool:
-            sales = [pool.submit(self.buy, x, itertools.cycle(addresses)) for x in ITEMS]
-            try:
-                self.upgrade()
-            finally:
-                self.stopping.set()
-            for x in sales:
-                x.result()
+        with Workers(*(partial(self.buy, x, itertools.cycle(addresses)) for x in ITEMS)) as workers:
+            self.upgrade()
+        workers.results()
 
         node = self.nodes()[0]
 

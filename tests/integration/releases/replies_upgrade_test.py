@@ -10,10 +10,10 @@ import tempfile
 import threading
 import time
 import unittest
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
-from integration.lib import PROGRAMS, TIMEOUT, BareNodes, main, wait_until
+from integration.lib import PROGRAMS, TIMEOUT, BareNodes, Workers, main, wait_until
 
 EARLIER = os.path.realpath(os.environ.get("EARLIER_BENCH", ""))
 CURRENT = os.path.realpath(PROGRAMS / "service_bench")
@@ -34,10 +34,10 @@ def add(address, name):
 
 
 class RepliesUpgradeTest(unittest.TestCase):
-    def count_up(self, name):
+    def count_up(self, name, stopping):
         """One call at a time. So after an answer, the next one must be greater by exactly 1."""
         last, unknown = 0, 0
-        while not self.stopping.is_set():
+        while not stopping.is_set():
             with self.calling[name]:
                 count = add(self.address, name)
             if count is None:
@@ -58,11 +58,9 @@ class RepliesUpgradeTest(unittest.TestCase):
 
     def load_goes_on(self, loads):
         before = dict(self.counts)
-        wait_until(lambda: any(x.done() for x in loads)
+        wait_until(lambda: loads.check()
                    or all(self.counts[x] > before[x] + 50 for x in COUNTERS), "more calls")
-        for load in loads:
-            if load.done():
-                load.result()
+        loads.check()
 
     def test_each_call_counts_once(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -75,21 +73,16 @@ class RepliesUpgradeTest(unittest.TestCase):
         self.counts = dict.fromkeys(COUNTERS, 0)
         self.calling = {x: threading.Lock() for x in COUNTERS}
         self.failures = 0
-        self.stopping = threading.Event()
-        with ThreadPoolExecutor(len(COUNTERS)) as pool:
-            loads = [pool.submit(self.count_up, x) for x in COUNTERS]
-            try:
-                for program in (CURRENT, CURRENT, EARLIER):
-                    for number in nodes.numbers:
-                        self.call_through(nodes.http((number + 1) % 3 + 1))
-                        self.load_goes_on(loads)
-                        nodes.kill(number)
-                        self.load_goes_on(loads)
-                        nodes.start(program, number, *flags)
-                        nodes.wait_until_served(number)
-                self.load_goes_on(loads)
-            finally:
-                self.stopping.set()
+        with Workers(*(partial(self.count_up, x) for x in COUNTERS)) as loads:
+            for program in (CURRENT, CURRENT, EARLIER):
+                for number in nodes.numbers:
+                    self.call_through(nodes.http((number + 1) % 3 + 1))
+                    self.load_goes_on(loads)
+                    nodes.kill(number)
+                    self.load_goes_on(loads)
+                    nodes.start(program, number, *flags)
+                    nodes.wait_until_served(number)
+            self.load_goes_on(loads)
         print(f"{sum(self.counts.values())} calls counted, {self.failures} failed", flush=True)
 
 

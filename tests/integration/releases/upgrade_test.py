@@ -34,9 +34,9 @@ class HashWriter(Writer):
         self.expiries = {}
         self.number = 0
 
-    def write_on(self, connection, _):
+    def write_on(self, connection, _, stopping):
         """Repeats both commands after a broken connection, which changes nothing."""
-        while not self.stopping.is_set():
+        while not stopping.is_set():
             key, field = (str(x) for x in divmod(self.number, self.FIELDS))
             key, value = f"{{{self.tag}}}:hash:{key}", f"value {self.number}"
             connection.command("HSET", key, field, value)
@@ -98,11 +98,9 @@ class UpgradeTest(LocalClusterTest):
         self.assertEqual(self.programs(), [EARLIER] * 3)
         shards = [x for x in self.ask("shards") if x["slots"]]
         addresses = [node["resp"] for node in self.nodes()]
-        load = Load(shards, addresses)
         # Through each node, so that ports and masters of both versions meet.
         hash_writers = [HashWriter(x, addresses, first) for x in shards for first in range(3)]
-        load.writers += hash_writers
-        with load:
+        with Load(shards, addresses, hash_writers) as load:
             self.each_writer_continues(load)
             for count in (1, 2):
                 self.roll("--only", f"n{count}")

@@ -3,12 +3,11 @@
 Workers and clients of both SDKs run side by side, so each reads what the other has stored."""
 
 import itertools
-import threading
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
-from integration.lib import main, wait_until
+from integration.lib import Workers, main, wait_until
 from integration.sdk.projects import Python, SdkTest, TypeScript
 
 PRICE = 40
@@ -25,9 +24,9 @@ def server_of(pid):
 
 
 class TicketsTest(SdkTest):
-    def buy(self, player, name):
+    def buy(self, player, name, over):
         """In each round, one buyer pays without a hold, and one holds without paying."""
-        for number in itertools.takewhile(lambda _: not self.over.is_set(), itertools.count()):
+        for number in itertools.takewhile(lambda _: not over.is_set(), itertools.count()):
             orders = [{"seat": f"{name} {number} {x}", "buyer": x} for x in BUYERS]
             # A doubled Hold would fail with `taken`.
             replies = player.calls("Seat.Hold", orders[1:])
@@ -35,10 +34,10 @@ class TicketsTest(SdkTest):
             self.assertEqual([x for x in replies if "failure" in x], [])
             self.rounds[name] += 1
 
-    def await_rounds(self, loads):
-        goal = {name: self.rounds[name] + 5 for name in loads}
-        wait_until(lambda: all(load.result() if load.done() else self.rounds[name] >= goal[name]
-                               for name, load in loads.items()), "more sales")
+    def await_rounds(self, workers, names):
+        goal = {name: self.rounds[name] + 5 for name in names}
+        wait_until(lambda: workers.check() or all(self.rounds[x] >= goal[x] for x in names),
+                   "more sales")
 
     def bookings(self, player):
         cursor = {}
@@ -58,19 +57,14 @@ class TicketsTest(SdkTest):
             self.worker(project, "tickets", node=2)
         self.worker(projects[0], "tickets", node=0)
         players = {x.language: self.player(x, "tickets", self.addresses()) for x in projects}
-        self.over, self.rounds = threading.Event(), Counter()
-        with ThreadPoolExecutor() as pool:
-            loads = {name: pool.submit(self.buy, x, name) for name, x in players.items()}
-            try:
-                # The clients begin with the first node.
-                for pid in self.pids()[0], *(server_of(x.pid) for x in victims):
-                    self.await_rounds(loads)
-                    self.end(pid)
-                self.await_rounds(loads)
-            finally:
-                self.over.set()
-            for load in loads.values():
-                load.result()
+        self.rounds = Counter()
+        with Workers(*(partial(self.buy, x, name) for name, x in players.items())) as workers:
+            # The clients begin with the first node.
+            for pid in self.pids()[0], *(server_of(x.pid) for x in victims):
+                self.await_rounds(workers, players)
+                self.end(pid)
+            self.await_rounds(workers, players)
+        workers.results()
 
         def sold_seats_if_exact(player):
             bookings = list(self.bookings(player))

@@ -12,8 +12,9 @@ import os
 import signal
 import threading
 import time
+from functools import partial
 
-from integration.lib import free_base_port, main, wait_until
+from integration.lib import Workers, free_base_port, main, wait_until
 from integration.sql import mysql_client as mysql
 from integration.sql.server_kind import IS_MYSQL, either, version
 from integration.sql.supervised_servers import TABLES, SupervisedGroupTest
@@ -36,34 +37,22 @@ def executes(client, *statements):
     return all(client.query(each)[0][0] == "ok" for each in statements)
 
 
-class Writers:
+class Writers(Workers):
     """Every second one is an administrator, and uses transactions."""
 
     def __init__(self, port, count, interval=0.02):
         self.port, self.interval = port, interval
         self.acknowledged, self.times = [], []
-        self.ended = threading.Event()
-        self.threads = [threading.Thread(target=self.write, args=(i % 2 == 1,), daemon=True)
-                        for i in range(count)]
+        super().__init__(*(partial(self.write, i % 2 == 1) for i in range(count)))
 
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, failure, *_):
-        self.ended.set()
-        for thread in () if failure else self.threads:
-            thread.join()
-
-    def write(self, is_administrator):
-        while not self.ended.wait(0.05):
+    def write(self, is_administrator, stopping):
+        while not stopping.wait(0.05):
             try:
                 client = connect(self.port, "adm" if is_administrator else "app")
             except OSError:
                 continue
             try:
-                while not self.ended.wait(self.interval) and self.insert(client, is_administrator):
+                while not stopping.wait(self.interval) and self.insert(client, is_administrator):
                     pass
             except TimeoutError:
                 pass
@@ -79,7 +68,7 @@ class Writers:
         return True
 
     def wait_for_writes(self):
-        count = len(self.acknowledged) + len(self.threads)
+        count = len(self.acknowledged) + len(self.works)
         wait_until(lambda: len(self.acknowledged) > count, "further writes")
 
     def longest_pause_since(self, began):

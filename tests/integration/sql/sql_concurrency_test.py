@@ -17,9 +17,9 @@ import unittest
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
+from functools import partial
 
-from integration.lib import TIMEOUT, free_base_port, main, wait_until
-from integration.lib.local_cluster import release_ports
+from integration.lib import TIMEOUT, Workers, free_base_port, main, release_ports, wait_until
 from integration.lib.seeds import SEED
 from integration.sql.sharded_groups import ShardedGroups
 from integration.sql.supervised_servers import SupervisedServers
@@ -92,23 +92,17 @@ class Round:
 
     def run_beside(self, disturb: Callable[[], None]) -> None:
         """Each client mixes all workloads, and must get through with each of them afterwards."""
-        has_ended = threading.Event()
-
-        def work(number: int) -> None:
+        def work(number: int, has_ended: threading.Event) -> None:
             with self.client(number) as client:
                 while not has_ended.wait(0.05):
                     self.attempt(client.random.choice(self.workloads), client)
                 for workload in self.workloads:
                     self.finish_one(workload, client)
 
-        with ThreadPoolExecutor(CLIENTS) as pool:
-            results = pool.map(work, range(CLIENTS))
-            try:
-                wait_until(lambda: len(self.outcomes) > CLIENTS, "the clients")
-                disturb()
-            finally:
-                has_ended.set()
-            list(results)
+        with Workers(*(partial(work, x) for x in range(CLIENTS))) as workers:
+            wait_until(lambda: len(self.outcomes) > CLIENTS, "the clients")
+            disturb()
+        workers.results()
 
 
 class Rounds(unittest.TestCase):

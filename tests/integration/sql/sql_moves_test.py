@@ -9,11 +9,11 @@ import collections
 import itertools
 import os
 import random
-import threading
 import time
 import unittest
+from functools import partial
 
-from integration.lib import main, wait_until
+from integration.lib import Workers, main, wait_until
 from integration.sql import mysql_client as mysql
 from integration.sql.sharded_groups import ShardedGroups
 
@@ -30,7 +30,7 @@ create table totals (user_id int primary key, n bigint not null);
 """
 
 
-class Writers:
+class Writers(Workers):
     """Each write adds a row, or adds a row and counts it in one transaction."""
 
     def __init__(self, ports):
@@ -38,19 +38,7 @@ class Writers:
         self.waits = []  # The begin and the end of slow statements.
         self.errors = []  # Their begin, end and text.
         self.statements = 0
-        self.has_ended = threading.Event()
-        self.threads = [threading.Thread(target=self.write, args=(i, ports[i % len(ports)]))
-                        for i in range(WRITERS)]
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.has_ended.set()
-        for thread in self.threads:
-            thread.join()
+        super().__init__(*(partial(self.write, i, ports[i % len(ports)]) for i in range(WRITERS)))
 
     def execute(self, client, statement):
         begin = time.monotonic()
@@ -65,11 +53,11 @@ class Writers:
             self.errors.append((begin, end, str(answer[0][1:3])))
             raise ConnectionAbortedError
 
-    def write(self, writer, port):
+    def write(self, writer, port, stopping):
         keys = random.Random(writer)
         client = None
         for number in itertools.count(writer * 10**9):
-            if self.has_ended.wait(0.02):
+            if stopping.wait(0.02):
                 break
             key = keys.randrange(KEYS)
             steps = [f"insert into written values ({key}, {number})"]
@@ -89,7 +77,7 @@ class Writers:
                 if client:
                     client.close()
                 client = None
-                self.has_ended.wait(0.1)
+                stopping.wait(0.1)
         if client:
             client.close()
 

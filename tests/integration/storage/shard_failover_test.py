@@ -13,8 +13,8 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, main, memory_bytes,
-                             troupe, wait_until)
+from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, Workers, main,
+                             memory_bytes, troupe, wait_until)
 from integration.lib.sharded_load import Load
 
 FULL = os.environ.get("FAILOVER") == "full"
@@ -34,23 +34,21 @@ def have_written(load, shards, since):
     return all(load.pause(x, since, now) < now - since for x in shards)
 
 
-class Growth(threading.Thread):
+class Growth(Workers):
     """Watches how much processes grow while it runs."""
 
     def __init__(self, pids):
-        super().__init__(daemon=True)
+        super().__init__(self.run)
         self.before = {pid: memory_bytes(pid) for pid in pids}
         self.most = dict(self.before)
-        self.ending = threading.Event()
 
-    def run(self):
-        while not self.ending.wait(0.1):
+    def run(self, stopping):
+        while not stopping.wait(0.1):
             for pid in self.most:
                 self.most[pid] = max(self.most[pid], memory_bytes(pid))
 
     def end(self):
-        self.ending.set()
-        self.join()
+        self.stop()
         return max(self.most[pid] - self.before[pid] for pid in self.most)
 
 
@@ -181,8 +179,7 @@ class ShardFailoverTest(LocalClusterTest):
         client_shards = self.client_shards()
         with Load(client_shards, self.addresses()) as load:
             load.wait_for(WRITES_MIN)
-            growth = Growth([node["pid"] for node in self.nodes()])
-            growth.start()
+            growth = self.enterContext(Growth([node["pid"] for node in self.nodes()]))
             stopped = time.monotonic()
             os.kill(victim["pid"], signal.SIGSTOP)
             try:

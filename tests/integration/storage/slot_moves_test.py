@@ -3,11 +3,11 @@
 import json
 import random
 import sys
-import threading
 import time
+from functools import partial
 
-from integration.lib import (Connection, LocalClusterTest, environment, main, slot_of, troupe,
-                             wait_until)
+from integration.lib import (Connection, LocalClusterTest, Workers, environment, main, slot_of,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 from integration.lib.sharded_load import Load
 
@@ -23,27 +23,16 @@ def send_all(client, commands):
     return [client.read() for _ in commands]
 
 
-class Counter(threading.Thread):
+def count_up(node, stopping):
     """Pipelines of INCR: their replies show a command that is lost, doubled or out of order."""
-
-    def __init__(self, address, keys):
-        super().__init__(daemon=True)
-        self.address = address
-        self.keys = keys
-        self.trouble = None
-        self.stopping = threading.Event()
-
-    def run(self):
-        try:
-            with Connection(self.address) as client:
-                count = 0
-                while not self.stopping.is_set():
-                    replies = send_all(client, [("INCR", key) for _ in range(4) for key in self.keys])
-                    if replies != [count + i for i in (1, 2, 3, 4) for _ in self.keys]:
-                        raise ValueError(f"after {count}: {replies}")
-                    count += 4
-        except Exception as why:  # The test reports it.
-            self.trouble = why
+    keys = [f"{{{key}}}{node['name']}" for key in KEYS[:12]]
+    with Connection(node["resp"]) as client:
+        count = 0
+        while not stopping.is_set():
+            replies = send_all(client, [("INCR", key) for _ in range(4) for key in keys])
+            if replies != [count + i for i in (1, 2, 3, 4) for _ in keys]:
+                raise ValueError(f"after {count}: {replies}")
+            count += 4
 
 
 class SlotMoves(LocalClusterTest):
@@ -77,18 +66,7 @@ class SlotMoves(LocalClusterTest):
             self.assertGreater(client.command("TTL", f"{{{HASH}}}expires"), 0)
 
     def count_with(self, nodes):
-        counters = [Counter(node["resp"], [f"{{{key}}}{node['name']}" for key in KEYS[:12]])
-                    for node in nodes]
-        for counter in counters:
-            counter.start()
-            self.addCleanup(counter.stopping.set)
-        return counters
-
-    def check_counters(self, counters):
-        for counter in counters:
-            counter.stopping.set()
-            counter.join()
-        self.assertEqual([x.trouble for x in counters if x.trouble], [])
+        return self.enterContext(Workers(*(partial(count_up, x) for x in nodes)))
 
     def test_slots_move_and_a_shard_is_added_under_load(self):
         self.first_up(3)
@@ -112,7 +90,7 @@ class SlotMoves(LocalClusterTest):
                 self.ask("slots move", slot_of(KEYS[0]), 1)
                 self.await_moves()
                 self.assertEqual(client.command("SET", KEYS[0], KEYS[0] * 10, "NX"), "OK")
-        self.check_counters(counters)
+        counters.results()
         self.assertEqual([x.refusals for x in load.writers if x.refusals or x.unknown], [])
         self.assertEqual(load.lost(self.nodes()[2]["resp"]), [])
         self.check_filled()
