@@ -22,8 +22,7 @@ def base64url(data):
 class Access(LocalClusterTest):
     def setUp(self):
         super().setUp()
-        self.cluster_key = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", self.cluster_key))
+        self.cluster_key = self.new_cluster_key("key")
         self.first_up(2, "--key-file", self.cluster_key, "--program", PROGRAMS / "counter_app",
                       env=environment(COUNTER_DIR=str(self.folder), COUNTER_AUTHORIZES="1"))
         self.keys = {name: self.make_key(name, role) for name, role in
@@ -91,9 +90,9 @@ class Access(LocalClusterTest):
         wait_until(lambda: self.redis("shop", "get", "order:1") == "x", "the rights of the role")
 
     def set_callers(self, callers):
-        file = self.folder / "rules.toml"
-        file.write_text(f'[[rule]]\nname = "some"\nservice = "test.Counter"\ncallers = {callers}\n',
-                        encoding="utf-8")
+        file = self.write_file(
+            "rules.toml",
+            f'[[rule]]\nname = "some"\nservice = "test.Counter"\ncallers = {callers}\n')
         self.succeeds(self.shell(f'rules set "{file}"'))
 
     def token(self, key, header=None, **claims):

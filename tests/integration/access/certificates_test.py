@@ -16,8 +16,7 @@ AUTOMATIC = {"TROUPE_TLS_AUTOMATIC": "true", "TROUPE_TLS_NAMES": "Shop.test,*.no
 class Certificates(LocalClusterTest):
     def setUp(self):
         super().setUp()
-        self.key = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.key = self.new_cluster_key("key")
         self.root = self.folder / "ca.pem"
         self.root.write_text(self.ca(self.key), encoding="ascii")
 

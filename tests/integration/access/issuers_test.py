@@ -57,8 +57,7 @@ class Page(OriginHandler):
 
 class Issuers(LocalClusterTest):
     def start(self, certificate=None, **settings):
-        self.key = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.key = self.new_cluster_key("key")
         self.provider = self.enterContext(Provider(self.base + 50, certificate))
         self.provider.keys["one"] = ed25519.Ed25519PrivateKey.generate()
         self.settings = environment(

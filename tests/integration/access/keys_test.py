@@ -147,8 +147,7 @@ class Keys(LocalClusterTest):
         self.assertEqual(self.http("/health", "--cacert", f"{pem}.crt", scheme="https"), "200")
 
     def test_strangers_that_never_finish_their_handshake(self):
-        key = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", key))
+        key = self.new_cluster_key("key")
         self.first_up(1, "--key-file", key)
         self.succeeds(self.shell("set a b", "--key-file", key))
         [pid] = self.pids()

@@ -51,7 +51,7 @@ class Shop(LocalClusterTest):
     def start(self, nodes, admit="200/s"):
         routes = (SHOP / "routes.toml").read_text(encoding="utf-8")
         routes = routes.replace('"/srv/shop/page"', json.dumps(str(SHOP / "page")))
-        (self.folder / "routes.toml").write_text(routes.replace("200/s", admit), encoding="utf-8")
+        self.write_file("routes.toml", routes.replace("200/s", admit))
         program = self.folder / "node.sh"
         program.write_text(
             "#!/usr/bin/env bash\n"

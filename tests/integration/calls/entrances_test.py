@@ -32,8 +32,7 @@ class EntrancesTest(LocalClusterTest):
                               *arguments)
 
     def test_each_entrance(self):
-        routes = self.folder / "routes.toml"
-        routes.write_text(ROUTES, encoding="utf-8")
+        routes = self.write_file("routes.toml", ROUTES)
         front = f"127.0.0.1:{self.base + 50}"
         self.first_up(1, "--program", APP, env=environment(
             TROUPE_CALL_DEADLINE="100ms", TROUPE_CALL_DEADLINE_MAX="5s",

@@ -27,8 +27,7 @@ class RollingTest(LoadUnderChange):
 
     def test_a_program_that_does_not_become_ready_is_taken_back(self):
         self.first_up(3, "--program", self.program, env=self.environment)
-        broken = self.folder / "broken"
-        broken.write_text("#!/bin/sh\necho no luck today >&2\nexit 3\n", encoding="utf-8")
+        broken = self.write_file("broken", "#!/bin/sh\necho no luck today >&2\nexit 3\n")
         broken.chmod(0o755)
         run = self.up("--rolling", "--program", broken, env=self.environment)
         self.fails(run, 1, "n1 exited with code 3", "All nodes run their former program again")

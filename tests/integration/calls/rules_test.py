@@ -41,9 +41,7 @@ class RulesTest(LocalClusterTest):
         self.succeeds(self.shell(f'rules set "{self.write(text)}"'))
 
     def write(self, text):
-        file = self.folder / "rules.toml"
-        file.write_text(text, encoding="utf-8")
-        return file
+        return self.write_file("rules.toml", text)
 
     def explain(self, node=2):
         return self.succeeds(self.shell("explain test.Counter Count", node)).stdout

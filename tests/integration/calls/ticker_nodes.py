@@ -2,8 +2,7 @@
 
 import json
 
-from integration.lib import (PROGRAMS, LocalClusterTest, http_reply, metric_values, troupe,
-                             wait_until)
+from integration.lib import PROGRAMS, LocalClusterTest, http_reply, metric_values, wait_until
 
 TICKER = PROGRAMS / "ticker_app"
 
@@ -16,12 +15,6 @@ class TickerTest(LocalClusterTest):
             wait_until(lambda node=node: all(
                 len(self.ask(f"providers ticker.{x}", node)) == count
                 for x in ("Source", "Mill", "Score")), "all providers")
-
-    def shell(self, command, node=0):
-        return troupe("shell", "--connect", self.nodes()[node]["link"], "--json", "-c", command)
-
-    def ask(self, command, node=0):
-        return json.loads(self.succeeds(self.shell(command, node)).stdout)
 
     def post(self, method, node=0, **request):
         status, text = http_reply(f"http://{self.addresses[node]}/svc/ticker.{method}",

@@ -71,8 +71,7 @@ class ReplacedNode(WatchedNodesTest):
         self.gets_only_what_it_had(before)
 
     def test_the_key_is_replaced_on_all_nodes_or_on_none(self):
-        key = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", key))
+        key = self.new_cluster_key("key")
         self.first_up(4, "--shards", 1, "--key-file", key)
         where = "--key-file", key, "--connect", self.nodes()[0]["link"]
 

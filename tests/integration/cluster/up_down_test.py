@@ -115,8 +115,7 @@ class UpTroubleTest(LocalClusterTest):
         self.first_up(1)
 
     def test_a_node_that_ends_early_is_named_with_the_end_of_its_log(self):
-        program = self.folder / "program"
-        program.write_text("#!/bin/sh\necho no luck today >&2\nexit 3\n", encoding="utf-8")
+        program = self.write_file("program", "#!/bin/sh\necho no luck today >&2\nexit 3\n")
         program.chmod(0o755)
         run = self.up("--nodes", 1, "--base-port", self.base, "--program", program)
         self.fails(run, 1, "n1 exited with code 3", "no luck today")
@@ -298,8 +297,7 @@ class NodeTroubleTest(LocalClusterTest):
         self.assertIn("0 started now", self.succeeds(self.up()).stdout)
 
     def test_a_bad_config_file_is_refused_with_its_line(self):
-        file = self.folder / "bad.toml"
-        file.write_text("[link]\nhartbeat_interval = \"1 s\"\n", encoding="utf-8")
+        file = self.write_file("bad.toml", "[link]\nhartbeat_interval = \"1 s\"\n")
         run = troupe("node", "--config", file)
         self.fails(run, 2, "bad.toml:2", "did you mean link.heartbeat_interval?")
 
@@ -310,7 +308,7 @@ class NodeTroubleTest(LocalClusterTest):
                    "did you mean --link.idle_after?")
 
     def test_a_foreign_data_directory_is_refused(self):
-        (self.folder / "thesis.txt").write_text("dear", encoding="utf-8")
+        self.write_file("thesis.txt", "dear")
         run = troupe("node", "--data-dir", self.folder, "--listen", f"127.0.0.1:{self.base}")
         self.fails(run, 2, "thesis.txt", "--data-dir")
 

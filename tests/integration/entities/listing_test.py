@@ -138,8 +138,7 @@ class ListingTest(ConsolePage, LocalClusterTest):
         self.sees("0a03626f621007", "pre")
 
     def test_only_operators_with_the_right_read_data(self):
-        file = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", file))
+        file = self.new_cluster_key("key")
         self.who = {"TROUPE_CLUSTER_KEY_FILE": str(file)}
         self.first_up(1, "--key-file", file, "--program", ARCHIVE)
         self.wait_for_services()

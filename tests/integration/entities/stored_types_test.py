@@ -3,7 +3,7 @@
 import json
 import shlex
 
-from integration.lib import PROGRAMS, LocalClusterTest, environment, main, troupe
+from integration.lib import PROGRAMS, LocalClusterTest, environment, main
 
 TILL = PROGRAMS / "till_app"
 PROBLEM = ("till.Account: field 1 of till.Order is stored as 'uint32 sold', but the program "
@@ -13,14 +13,10 @@ PROBLEM = ("till.Account: field 1 of till.Order is stored as 'uint32 sold', but 
 class StoredTypesTest(LocalClusterTest):
     def setUp(self):
         super().setUp()
-        self.retyped = self.folder / "retyped"
-        self.retyped.write_text(f'#!/bin/sh\nTILL_RETYPED=1 exec {shlex.quote(str(TILL))} "$@"\n',
-                                encoding="utf-8")
+        self.retyped = self.write_file(
+            "retyped", f'#!/bin/sh\nTILL_RETYPED=1 exec {shlex.quote(str(TILL))} "$@"\n')
         self.retyped.chmod(0o755)
         self.patient = environment(TROUPE_CALL_DEADLINE="20 s")
-
-    def shell(self, command):
-        return troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)
 
     def types(self):
         return {(row["name"], row["part"]): row

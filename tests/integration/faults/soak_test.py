@@ -96,8 +96,7 @@ class Soak(LocalClusterTest):
         self.succeeds(troupe("key", "make", "--key-file", self.key_file, "--name", "load",
                              "--role", "operator", "--out", self.folder / "load.key"))
         self.key = (self.folder / "load.key").read_text("utf-8").strip()
-        routes = self.folder / "routes.toml"
-        routes.write_text(ROUTES.format(port=self.upstream.server_port), "utf-8")
+        routes = self.write_file("routes.toml", ROUTES.format(port=self.upstream.server_port))
         self.url = f"http://127.0.0.1:{self.upstream.server_port}"
         self.flags = ["--allow-inject", "--key-file", self.key_file]
         self.variables = {
@@ -116,8 +115,7 @@ class Soak(LocalClusterTest):
             node.start(self.flags, self.variables)
 
     def switch_parts_on(self):
-        rules = self.folder / "rules.toml"
-        rules.write_text(RULES, "utf-8")
+        rules = self.write_file("rules.toml", RULES)
         self.wait_for(lambda: self.shell("set first 1").returncode == 0, "a cluster")
         servers = " ".join(f"n{i}:{port}" for i, port in enumerate(self.servers.ports, 1))
         for command in (f"sql init shop {servers}", f"rules set '{rules}'",

@@ -35,7 +35,7 @@ class BridgedNodesTest(LocalClusterTest):
             self.inside(space, "ip", "address", "add", f"10.77.0.{i + 1}/24", "dev", "eth0")
             self.inside(space, "ip", "link", "set", "eth0", "up")
             self.inside(space, "ip", "link", "set", "lo", "up")
-        (self.folder / "routes.toml").write_text(self.routes, encoding="utf-8")
+        self.write_file("routes.toml", self.routes)
         self.nodes_running = [self.start_node(i) for i in range(3)]
 
     def add_space(self, name: str) -> None:

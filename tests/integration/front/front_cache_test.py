@@ -163,8 +163,7 @@ class ThreeNodes(CacheTest):
         super().setUp()
         port = free_base_port()
         self.fronts = [port + i for i in range(3)]
-        self.key = self.folder / "cluster.key"
-        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.key = self.new_cluster_key("cluster.key")
         (self.folder / "routes.toml").write_text(
             f"[groups.app]\nservers = ['127.0.0.1:{self.server_port}']\n"
             + route("/", "cache = {for = '1 h', wait_max = '1 min', tags = ['n-{argument.n}']}")
@@ -395,7 +394,7 @@ class OneNode(CacheTest):
 
     def test_no_user_gets_the_page_of_another(self):
         digest = base64.b64encode(hashlib.sha1(b"secret").digest()).decode()
-        (self.folder / "users").write_text(f"ann:{{SHA}}{digest}\n", encoding="utf-8")
+        self.write_file("users", f"ann:{{SHA}}{digest}\n")
         shared = "cache = {for = '1 h', with_cookies = true}\n"
         self.start(
             f"[groups.sticky]\nservers = ['127.0.0.1:{self.server_port}']\nsticky_cookie = 'at'\n"
@@ -524,7 +523,7 @@ class OneNode(CacheTest):
         return troupe("shell", "--connect", self.nodes()[0]["link"], "-c", command)
 
     def set_rules(self, text):
-        (self.folder / "new.toml").write_text(text, encoding="utf-8")
+        self.write_file("new.toml", text)
         self.succeeds(self.shell(f"front set '{self.folder}/new.toml'"))
 
     def test_ranges_fetch_a_whole_page_only_if_it_can_be_kept(self) -> None:

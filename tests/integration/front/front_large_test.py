@@ -43,8 +43,7 @@ class LargeRoutes(SiteFrontTest):
         return json.loads(self.succeeds(self.shell(command)).stdout)
 
     def set_routes(self, version: int) -> subprocess.CompletedProcess[str]:
-        file = self.folder / f"{version}.toml"
-        file.write_text(large_routes(version), encoding="utf-8")
+        file = self.write_file(f"{version}.toml", large_routes(version))
         return self.shell(f'front set "{file}"')
 
     def await_routes(self, version: int) -> None:

@@ -86,9 +86,8 @@ class Limits(LocalClusterTest):
 
     def use(self, rules):
         """Returns when each node knows of both others: it then owns only a third of the keys."""
-        file = self.folder / "routes.toml"
-        file.write_text(rules + limit("probe", 'key = "argument k"\nrate = "1/h"'),
-                        encoding="utf-8")
+        file = self.write_file("routes.toml",
+                               rules + limit("probe", 'key = "argument k"\nrate = "1/h"'))
         self.succeeds(self.shell(f"front set '{file}'"))
         numbers = itertools.count()
         fronts = self.fronts()

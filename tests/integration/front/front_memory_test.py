@@ -32,8 +32,7 @@ class FrontMemory(LocalClusterTest):
             self.skipTest("the limit of open files is too low")
         resource.setrlimit(resource.RLIMIT_NOFILE, (limits[1], limits[1]))
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
-        routes = self.folder / "routes.toml"
-        routes.write_text(ROUTES, encoding="utf-8")
+        routes = self.write_file("routes.toml", ROUTES)
         both = self_signed(self.folder / "both.pem", "a", days=2)
         self.port = free_base_port()
         self.first_up(1, env=environment(

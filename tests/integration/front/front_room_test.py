@@ -18,7 +18,7 @@ import time
 from dataclasses import dataclass
 
 from integration.front.site_front import start_founder
-from integration.lib import (TIMEOUT, LocalClusterTest, free_base_port, main, metric_values, troupe,
+from integration.lib import (TIMEOUT, LocalClusterTest, free_base_port, http_text, main, troupe,
                              wait_until)
 from integration.lib.seeds import SEED
 
@@ -165,8 +165,7 @@ class Room(LocalClusterTest):
         return {x["room"]: x for x in json.loads(run.stdout)} if run.returncode == 0 else {}
 
     def set_rules(self, text):
-        file = self.folder / "routes.toml"
-        file.write_text(text, encoding="utf-8")
+        file = self.write_file("routes.toml", text)
         wait_until(lambda: self.shell(f"front set '{file}'").returncode == 0, "the rules")
         for node in range(3):
             self.await_rooms(node, text.count("[rooms."))
@@ -228,8 +227,8 @@ class Room(LocalClusterTest):
 
     def check_metrics(self, nodes, issued):
         def metric(node, name):
-            return metric_values(f"127.0.0.1:{self.base + 20 + node}",
-                                 f"troupe_router_front_room_{name}")[0]
+            page = http_text(f"http://127.0.0.1:{self.base + 20 + node}/metrics")
+            return float(re.search(rf"^troupe_router_front_room_{name}.* (\S+)$", page, re.M)[1])
 
         wait_until(lambda: metric(nodes[0], "active_visitors") >= issued, "all passes")
         wait_until(lambda: metric(nodes[0], "waiting_visitors") == 0, "an empty line")
@@ -238,8 +237,7 @@ class Room(LocalClusterTest):
 
     def test_passes_sessions_and_places_survive_the_loss_of_nodes(self):
         self.settings = {"TROUPE_STORAGE_FLUSH_AFTER": "1 s"}
-        self.key = self.folder / "cluster.key"
-        self.succeeds(troupe("key", "init", "--out", self.key))
+        self.key = self.new_cluster_key("cluster.key")
         self.start_all()
         self.set_rules(
             room("shop", "admit = '1/h'\nsession_cookie = 'sid'\nsessions_max = 2")
@@ -278,8 +276,7 @@ class Room(LocalClusterTest):
         self.assertEqual(json.loads(self.ask(1, "/shop", waiting).text)["number"], 2)
 
     def test_the_waiting_page_can_be_replaced(self) -> None:
-        file = self.folder / "wait.html"
-        file.write_text("<p>file", encoding="utf-8")
+        file = self.write_file("wait.html", "<p>file")
         # The room's page, the route's error page, and what a browser gets.
         cases = {"own": ("page = '<p>Platz {position}'", "'<p>error'", "<p>Platz 1"),
                  "error": ("", "'<p>error {position}'", "<p>error 1"),

@@ -74,9 +74,7 @@ class Servers(LocalClusterTest):
         return self.enterContext(server), certificate
 
     def write(self, text):
-        path = self.folder / "routes.toml"
-        path.write_text(text, encoding="utf-8")
-        return path
+        return self.write_file("routes.toml", text)
 
     def start(self, *before, **settings):
         node = self.spawn(

@@ -11,7 +11,7 @@ import socket
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, LocalClusterTest, Origin, OriginHandler, environment,
-                             free_base_port, main, troupe, wait_until)
+                             free_base_port, main, wait_until)
 
 MIB = 1 << 20
 NOISE = random.Random(1).randbytes(MIB)
@@ -112,7 +112,7 @@ class SitesTest(LocalClusterTest):
         for name, value in {"PORT": self.port + 1, "SICK": self.port + 2, "GONE": self.port + 3,
                             "FOLDER": self.folder}.items():
             text = text.replace(name, str(value))
-        (self.folder / "routes.toml").write_text(text, encoding="utf-8")
+        self.write_file("routes.toml", text)
         self.succeeds(self.up("--nodes", 1, "--base-port", self.base, env=environment(
             TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.port}", TROUPE_FRONT_BUFFER_MAX="256 MiB",
             TROUPE_FRONT_ROUTES=str(self.folder / "routes.toml"))))
@@ -134,9 +134,6 @@ class SitesTest(LocalClusterTest):
         self.addCleanup(client.close)
         client.sendall(text)
         return client
-
-    def shell(self, command):
-        return troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)
 
     def buffer_files(self):
         node, result = self.nodes()[0], []
@@ -195,12 +192,10 @@ class SitesTest(LocalClusterTest):
                            ("docs/", "docs/index.html is sent"), ("docs", "301 to /docs/")):
             steps = json.loads(self.succeeds(self.shell("front explain http://a/" + path)).stdout)
             self.assertIn(last, steps[-1]["text"])
-        (self.folder / "new.toml").write_text(
-            f"[[sites]]\ntls.certificate = '{self.folder}/www/a.txt'\n", encoding="utf-8")
+        self.write_file("new.toml", f"[[sites]]\ntls.certificate = '{self.folder}/www/a.txt'\n")
         self.assertRegex(self.shell(f'front set "{self.folder}/new.toml"').stderr,
                          "new.toml:1: .*a.txt")
-        (self.folder / "new.toml").write_text("[[routes]]\nprefix = '/'\nroot = '/no/ne'\n",
-                                              encoding="utf-8")
+        self.write_file("new.toml", "[[routes]]\nprefix = '/'\nroot = '/no/ne'\n")
         self.assertIn("new.toml:1: warning: this node has no /no/ne",
                       self.succeeds(self.shell(f'front set "{self.folder}/new.toml"')).stdout)
         steps = json.loads(self.succeeds(self.shell("front explain http://a.test/app/x")).stdout)

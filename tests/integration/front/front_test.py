@@ -22,12 +22,6 @@ group = "{name}"
 
 
 class FrontTest(HttpServerTest):
-    def write(self, name, text):
-        path = self.folder / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text, encoding="utf-8")
-        return path
-
     def ask(self, port, path="/", **fields):
         """Status, fields and body."""
         client = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
@@ -41,7 +35,8 @@ class OneNode(FrontTest):
     def start_front(self, rules, *arguments, variables=None, **settings):
         self.port = free_base_port()
         self.start_server("app", self.port + 1)
-        routes = self.write("routes.toml", rules.format(port=self.port + 1, folder=self.folder))
+        routes = self.write_file("routes.toml",
+                                 rules.format(port=self.port + 1, folder=self.folder))
         self.succeeds(self.up("--nodes", 1, "--base-port", self.base, *arguments, env=environment(
             TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.port}", TROUPE_FRONT_ROUTES=str(routes),
             **{f"TROUPE_FRONT_{name.upper()}": str(value) for name, value in settings.items()},
@@ -102,9 +97,9 @@ group = "app"
             self.assertIn("X-Forwarded-For: 10.1.2.3\n", client.makefile(newline="").read())
 
     def test_files_redirects_limits_and_error_pages(self):
-        self.write("www/index.html", "welcome")
-        self.write("www/sub/index.html", "deeper")
-        self.write("www/large", "0123456789" * 100_000)
+        self.write_file("www/index.html", "welcome")
+        self.write_file("www/sub/index.html", "deeper")
+        self.write_file("www/large", "0123456789" * 100_000)
         self.start_front("""
 error_pages.404 = "<p>lost</p>"
 [groups.app]
@@ -202,7 +197,7 @@ class ThreeNodes(FrontTest):
                       "--timeout", "60 s", "-c", command)
 
     def set_rules(self, text):
-        file = self.write("routes.toml", text)
+        file = self.write_file("routes.toml", text)
         return json.loads(self.succeeds(self.shell(f"front set '{file}'")).stdout)["version"]
 
     def wait_for(self, path, text):
@@ -254,7 +249,7 @@ class ThreeNodes(FrontTest):
         self.assertEqual([(x["group"], x["state"]) for x in servers], [("b", "ready")])
         self.succeeds(self.shell("front rollback", 2))
         self.wait_for("/", "one /")
-        wrong = self.write("wrong.toml", "[[routes]]\nprefix = \"/\"\ngroup = \"c\"\n")
+        wrong = self.write_file("wrong.toml", "[[routes]]\nprefix = \"/\"\ngroup = \"c\"\n")
         self.fails(self.shell(f"front set '{wrong}'"), 1, "there is no group 'c'")
         self.assertIn("one /", self.ask(self.fronts[0])[2])
 

@@ -71,8 +71,8 @@ class FrontTls(LocalClusterTest):
         wait_until(is_so, f"the alert {text}: {stands}")
 
     def set_sites(self, sites):
-        (self.folder / "sites.toml").write_text(
-            "".join(SITE.format(host=host, more=more) for host, more in sites.items()), "utf-8")
+        self.write_file("sites.toml",
+                        "".join(SITE.format(host=host, more=more) for host, more in sites.items()))
         self.shell("front set sites.toml")
 
     def make(self, name, host, days=90, key=("ec", "-pkeyopt", "ec_paramgen_curve:P-256")):

@@ -82,14 +82,12 @@ class Upstreams(LocalClusterTest):
         ports = {"one": one, "two": one + 1, "three": one + 2}
         front = one + 3
         tomcats = {port: self.start_tomcat(port) for port in (one, one + 1)}
-        config = self.folder / "nginx.conf"
-        config.write_text(NGINX.format(folder=self.folder, port=one + 2), encoding="utf-8")
+        config = self.write_file("nginx.conf", NGINX.format(folder=self.folder, port=one + 2))
         self.spawn("/usr/sbin/nginx", "-p", self.folder, "-c", config, log=os.devnull)
         for port in tomcats:
             wait_until(lambda port=port: self.answers(port, SESSION), "Tomcat")
         wait_until(lambda: self.answers(one + 2, "/"), "nginx")
-        routes = self.folder / "routes.toml"
-        routes.write_text(ROUTES.format(more="", **ports), encoding="utf-8")
+        routes = self.write_file("routes.toml", ROUTES.format(more="", **ports))
         self.first_up(1, env=environment(
             TROUPE_FRONT_LISTEN=f"127.0.0.1:{front}", TROUPE_FRONT_ROUTES=str(routes)))
         self.assertEqual(self.ask(front, "/"), (200, "nginx\n"))

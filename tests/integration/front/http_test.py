@@ -76,8 +76,7 @@ class NodePort(LocalClusterTest):
 class Front(HttpServerTest):
     def test_a_killed_server_costs_no_request(self):
         front, one, two = (free_base_port() + i for i in range(3))
-        routes = self.folder / "routes.toml"
-        routes.write_text(ROUTES.format(one, two), encoding="utf-8")
+        routes = self.write_file("routes.toml", ROUTES.format(one, two))
         log = self.folder / "access.log"
         self.start_server("one", one)
         victim = self.start_server("two", two)

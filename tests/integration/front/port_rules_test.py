@@ -26,8 +26,8 @@ class PortRules(LocalClusterTest):
         super().setUp()
         self.keys = ["--key-file", self.folder / "key"]
         self.succeeds(troupe("key", "init", "--out", self.folder / "key"))
-        (self.folder / "open").write_text(OPEN, "utf-8")
-        (self.folder / "closed").write_text(CLOSED, "utf-8")
+        self.write_file("open", OPEN)
+        self.write_file("closed", CLOSED)
         made = troupe("key", "make", *self.keys, "--name", "bob", "--role", "app")
         self.bob = made.stdout.strip()
         self.cluster = self.enterContext(BareNodes(self.folder, 3))

@@ -95,7 +95,7 @@ class GrpcProvidersTest(MirrorTest):
         def used(**wish):
             return sorted({port_of(once, **wish) for _ in range(60)})
         wait_until(lambda: used() == ports, "calls at all servers")
-        (self.folder / "rules.toml").write_text(RULE, encoding="utf-8")
+        self.write_file("rules.toml", RULE)
         self.succeeds(self.ask(f"rules set '{self.folder}/rules.toml'"))
         wait_until(lambda: used(tenant="acme") == ports[2:], "the rule")
         self.assertRegex(self.shell('explain mirror.Mirror Show {"tenant":"acme"}'),
@@ -221,7 +221,7 @@ class GrpcProvidersTest(MirrorTest):
             return
         self.begin(1)
         for name, text in FILES.items():
-            (self.folder / name).write_text(f'syntax = "proto3"; {text}', encoding="utf-8")
+            self.write_file(name, f'syntax = "proto3"; {text}')
         run = (TROUPE, "run", "--connect", self.nodes()[0]["link"], "--port")
         node = ("--", "node", ROOT / "tests/integration/grpc/grpc_clients/servers.js")
         self.process(*run, self.base + 50, *node, "grpc", self.folder,

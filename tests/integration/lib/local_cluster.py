@@ -130,6 +130,26 @@ class LocalClusterTest(unittest.TestCase):
         """Starts a Process that ends with the test."""
         return self.enterContext(Process(*command, **options))
 
+    def write_file(self, name, text):
+        """Returns the path of the file, which is in the test's folder."""
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+        return path
+
+    def new_cluster_key(self, name):
+        """Returns the path of its file."""
+        self.succeeds(troupe("key", "init", "--out", self.folder / name))
+        return self.folder / name
+
+    def shell(self, command, node=0):
+        """Runs a command with --json. Tests with other nodes or with keys override this."""
+        return troupe("shell", "--connect", self.nodes()[node]["link"], "--json", "-c", command)
+
+    def ask(self, *arguments, **options):
+        """The JSON of shell(), which must succeed."""
+        return json.loads(self.succeeds(self.shell(*arguments, **options)).stdout)
+
     def up(self, *arguments, **options):
         return troupe("up", "--dir", self.directory, *arguments, **options)
 

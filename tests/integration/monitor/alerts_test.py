@@ -34,9 +34,6 @@ class AlertsTest(LocalClusterTest):
     def shell(self, node, command):
         return troupe("shell", "--connect", node["link"], "--json", "-c", command)
 
-    def ask(self, node, command):
-        return json.loads(self.succeeds(self.shell(node, command)).stdout)
-
     def kinds(self, node, about):
         """The kinds of the events about one node, in their order."""
         return [x["kind"] for x in self.ask(node, f"journal --node {about}")
@@ -68,8 +65,7 @@ class AlertsTest(LocalClusterTest):
                          [("raised", alert["id"]), ("ended", alert["id"])])
         self.assertEqual(self.webhook.refused[0]["id"], alert["id"])
 
-        rules = self.folder / "rules.toml"
-        rules.write_text("# none yet\n", encoding="utf-8")
+        rules = self.write_file("rules.toml", "# none yet\n")
         self.succeeds(self.shell(one, f"rules set '{rules}'"))
         wait_until(lambda: self.ask(other, "journal --kind rules"), "the change")
         change, = self.ask(other, "journal --kind rules")

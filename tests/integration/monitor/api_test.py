@@ -150,8 +150,7 @@ class Api(LocalClusterTest):
         self.assertEqual(self.get("/api/members")[2]["state"], "dead")
 
     def test_keys(self):
-        cluster = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", cluster))
+        cluster = self.new_cluster_key("key")
         self.first_up(1, "--key-file", cluster,
                       env=environment(TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.base + 50}"))
 

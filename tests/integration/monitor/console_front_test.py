@@ -70,8 +70,7 @@ class ConsoleFront(ConsolePage, LocalClusterTest):
     def setUp(self):
         super().setUp()
         self.enterContext(Origin(Items, self.base + 50, requests=collections.Counter()))
-        self.key_file = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", self.key_file))
+        self.key_file = self.new_cluster_key("key")
         self.first_up(1, "--key-file", self.key_file, env=self.with_front(1))
         self.succeeds(self.up("--nodes", 2, env=self.with_front(2)))
         self.page = browser(self.base)
@@ -79,8 +78,7 @@ class ConsoleFront(ConsolePage, LocalClusterTest):
         PICTURES.mkdir(exist_ok=True)
 
     def with_front(self, node):
-        file = self.folder / "own.toml"
-        file.write_text(OWN_RULES, encoding="utf-8")
+        file = self.write_file("own.toml", OWN_RULES)
         return environment(TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.base + 50 + node}",
                            TROUPE_FRONT_ROUTES=str(file))
 
@@ -137,8 +135,7 @@ class ConsoleFront(ConsolePage, LocalClusterTest):
         self.picture("front_empty")
 
     def set_the_rules(self):
-        file = self.folder / "routes.toml"
-        file.write_text(RULES % (self.base + 50), encoding="utf-8")
+        file = self.write_file("routes.toml", RULES % (self.base + 50))
         self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"], "--key-file",
                              self.key_file, "-c", f"front set '{file}'"))
         self.shows("Limits", "buy", {"Nodes": "2"})

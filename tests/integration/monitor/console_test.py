@@ -314,8 +314,7 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
 class KeysAndPhones(ConsolePage, LocalClusterTest):
     def setUp(self):
         super().setUp()
-        self.key_file = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", self.key_file))
+        self.key_file = self.new_cluster_key("key")
         backup_key = self.folder / "backup.key"
         self.succeeds(troupe("backup", "key", backup_key))
         (self.folder / "backups").mkdir()

@@ -43,7 +43,7 @@ class PrometheusTest(LocalClusterTest):
         wait_until(is_ready, program)
 
     def write(self, name, text):
-        (self.folder / name).write_text(text, encoding="utf-8")
+        self.write_file(name, text)
         return self.folder / name
 
     def start_cluster(self):

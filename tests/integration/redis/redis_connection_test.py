@@ -9,7 +9,7 @@ import sys
 import redis
 
 from integration.lib import (ROOT, TIMEOUT, Connection, LocalClusterTest, environment, main,
-                             node_environment, run_program, slot_of, troupe, wait_until)
+                             node_environment, run_program, slot_of, wait_until)
 
 RESP3_CLIENT = ROOT / "tests/integration/sessions/session_clients/resp3_client.js"
 logging.getLogger("redis.cluster").disabled = True  # It prints each redirection.
@@ -28,9 +28,6 @@ class RedisConnection(LocalClusterTest):
 
     def connection(self, node=0):
         return self.enterContext(Connection(self.nodes()[node]["resp"], TIMEOUT))
-
-    def shell(self, line):
-        return troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", line)
 
     def shard_of(self, key):
         shards = json.loads(self.succeeds(self.shell("shards")).stdout)

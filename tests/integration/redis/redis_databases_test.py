@@ -99,8 +99,7 @@ class Databases(BackedUpTest):
             in_database(other, 0, [("CONFIG", "SET", "maxmemory", 5000)])
 
     def test_a_key_and_a_port_have_a_set_of_their_own(self):
-        cluster_key = self.folder / "key"
-        self.succeeds(troupe("key", "init", "--out", cluster_key))
+        cluster_key = self.new_cluster_key("key")
         bound_port = f"127.0.0.1:{self.base + 190}"
         settings = environment(TROUPE_RESP_DATABASE_PORTS=f"mall={bound_port}")
         self.first_up(1, "--key-file", cluster_key, env=settings)

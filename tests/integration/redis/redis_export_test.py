@@ -205,8 +205,7 @@ class RedisExportTest(RedisMoveTest, BackedUpTest):
             run = troupe("key", "make", "--key-file", file, "--name", role, "--role", role)
             return environment(TROUPE_KEY=self.succeeds(run).stdout.strip())
 
-        file = self.folder / "cluster.key"
-        self.succeeds(troupe("key", "init", "--out", file))
+        file = self.new_cluster_key("cluster.key")
         self.first_up(1, "--key-file", file)
         self.node = self.nodes()[0]
         for role in "viewer", "app":

@@ -78,8 +78,7 @@ class RedisSentinel(LocalClusterTest):
         return connection
 
     def start_redis(self, port: int, config: str, *arguments: str) -> str:
-        path = self.folder / f"{port}.conf"
-        path.write_text(f"bind 127.0.0.1\nport {port}\n{config}\n", encoding="utf-8")
+        path = self.write_file(f"{port}.conf", f"bind 127.0.0.1\nport {port}\n{config}\n")
         # Debian's redis-tools have the server under another name.
         output = self.start(f"{port}.log", "redis-server", path, *arguments,
                             executable="redis-check-rdb")

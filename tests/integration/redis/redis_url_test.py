@@ -100,8 +100,7 @@ class RedisUrl(LocalClusterTest):
         self.assertRegex(line, r"peer=127\.0\.0\.1:\d+ .*command=set")
 
     def test_it_needs_a_key_and_serves_the_set_of_a_bound_one(self) -> None:
-        cluster_key = self.folder / "cluster.key"
-        self.succeeds(troupe("key", "init", "--out", cluster_key))
+        cluster_key = self.new_cluster_key("cluster.key")
         with_key = ("--key-file", cluster_key)
         [url] = urls_in(self.first_up(1, *with_key))
         self.assertIn("NOAUTH", redis(url, "get", "a"))

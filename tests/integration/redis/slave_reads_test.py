@@ -1,13 +1,12 @@
 """Clients that read from slaves: what they see, and that they still do without a master."""
 
-import json
 import re
 import sys
 import time
 from pathlib import Path
 
 from integration.lib import (Connection, LocalClusterTest, RespError, environment, http_text, main,
-                             node_environment, run_program, slot_of, troupe, wait_until)
+                             node_environment, run_program, slot_of, wait_until)
 
 HERE = Path(__file__).parent
 KEYS = [f"key{i}" for i in range(40)]
@@ -24,10 +23,6 @@ class SlaveReadsTest(LocalClusterTest):
         # One node may have won all first elections, and would have no slave to read from.
         for shard, node in enumerate(self.nodes(), start=1):
             self.ask(f"shard transfer {shard} {node['name']}")
-
-    def ask(self, command):
-        return json.loads(self.succeeds(troupe("shell", "--connect", self.nodes()[0]["link"],
-                                               "--json", "-c", command)).stdout)
 
     def masters(self):
         """Key -> the name of the node that is master of its shard."""

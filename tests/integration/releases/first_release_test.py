@@ -1,6 +1,5 @@
 """What users wrote for the release 7d9aa6a still works: its settings, scripts and apps."""
 
-import json
 import os
 import shutil
 import subprocess
@@ -18,9 +17,6 @@ class FirstRelease(LocalClusterTest):
     def shell(self, command, link=None):
         return troupe("shell", "--connect", link or self.nodes()[0]["link"], "--json",
                       "--timeout", "60s", "-c", command)
-
-    def ask(self, command, link=None):
-        return json.loads(self.succeeds(self.shell(command, link)).stdout)
 
     def run_tool(self, *command):
         return self.succeeds(run_program(*command, timeout=600, env=os.environ))

@@ -44,8 +44,7 @@ class RulesUpgradeTest(LocalClusterTest):
         self.succeeds(run_program(EARLIER, "up", "--dir", self.directory, *arguments))
 
     def test_both_versions_apply_what_they_understand(self):
-        file = self.folder / "rules.toml"
-        file.write_text(RULES, encoding="utf-8")
+        file = self.write_file("rules.toml", RULES)
         self.up_earlier("--nodes", "3", "--base-port", str(self.base))
         self.shell(1, f'rules set "{file}"')
         self.succeeds(self.up("--rolling", "--program", CURRENT, "--watch", "1s", "--only", "n1"))

@@ -359,7 +359,7 @@ class TomcatContract(TomcatTest):
         self.app = self.folder / "app"
         (self.app / "WEB-INF" / "classes").mkdir(parents=True)
         (self.app / "WEB-INF" / "web.xml").write_text(WEB_XML, encoding="utf-8")
-        (self.folder / "users.xml").write_text(USERS, encoding="utf-8")
+        self.write_file("users.xml", USERS)
         (self.folder / "keys").write_bytes(base64.b64encode(os.urandom(32)))
         source = self.folder / "ContractApp.java"
         text = (HERE / "contract_app" / source.name).read_text(encoding="utf-8")
@@ -376,8 +376,7 @@ class TomcatContract(TomcatTest):
 
     def start_node(self):
         """The key of the Tomcats has rights only for the sessions of their applications."""
-        cluster = self.folder / "cluster.key"
-        self.succeeds(troupe("key", "init", "--out", cluster))
+        cluster = self.new_cluster_key("cluster.key")
         self.first_up(1, "--key-file", cluster)
         key = self.succeeds(troupe("key", "make", "--key-file", cluster, "--name", "shop",
                                    "--role", "app")).stdout.strip()

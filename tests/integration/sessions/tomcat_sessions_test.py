@@ -38,8 +38,7 @@ class TomcatSessions(TomcatTest):
 
     def start_nodes(self):
         """Returns the address of a node that does not exist, and that of one that does."""
-        routes = self.folder / "routes.toml"
-        routes.write_text(ROUTES.format(one=self.one, two=self.two), encoding="utf-8")
+        routes = self.write_file("routes.toml", ROUTES.format(one=self.one, two=self.two))
         self.front = free_base_port()
         self.first_up(1, env=environment(
             TROUPE_FRONT_LISTEN=f"127.0.0.1:{self.front}", TROUPE_FRONT_ROUTES=str(routes)))

@@ -40,8 +40,7 @@ class SqlGroup(SupervisedGroupTest):
     def setUp(self):
         super().setUp()
         self.told = self.folder / "told"
-        script = self.folder / "script"
-        script.write_text(SCRIPT.format(file=self.told), encoding="utf-8")
+        script = self.write_file("script", SCRIPT.format(file=self.told))
         script.chmod(0o755)
         self.copies_fail = self.folder / "copies-fail"
         mbstream = self.folder / "programs" / "mbstream"

@@ -1,6 +1,5 @@
 """One MySQL address in front of a master and two slaves, with the clients that people use."""
 
-import json
 import socket
 import sys
 import threading
@@ -8,7 +7,7 @@ import time
 from pathlib import Path
 
 from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
-                             run_program, troupe, wait_until)
+                             run_program, wait_until)
 from integration.sql import server_kind as kind
 from integration.sql.mariadb_group import SLAVE, MariadbGroup, sysbench
 
@@ -27,10 +26,6 @@ class Sql(LocalClusterTest):
             **self.group.settings(self.port), TROUPE_ALERTS_INTERVAL="200ms",
             TROUPE_ALERTS_SLAVES_AFTER="200ms"))
         wait_until(lambda: self.states() == ["master", "slave", "slave"], "roles of the servers")
-
-    def ask(self, command):
-        shown = troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)
-        return json.loads(self.succeeds(shown).stdout)
 
     def states(self):
         return [row["state"] for row in self.ask("sql status")]

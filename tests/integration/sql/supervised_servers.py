@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 from integration.lib import (LocalClusterTest, Process, environment, free_base_port, is_gone,
-                             run_program, troupe, wait_until)
+                             run_program, wait_until)
 from integration.sql import server_kind as kind
 
 HERE = Path(__file__).parent
@@ -200,9 +200,6 @@ class SupervisedGroupTest(LocalClusterTest):
         self.succeeds(self.shell("sql init shop " + " ".join(
             f"n{1 + i % nodes}:{port}"
             for i, port in enumerate(self.servers.ports[:self.members]))))
-
-    def shell(self, command):
-        return troupe("shell", "--connect", self.nodes()[0]["link"], "--json", "-c", command)
 
     def rows(self):
         shown = self.shell("sql status shop")

@@ -21,9 +21,6 @@ class GrowAndShrink(LocalClusterTest):
         return troupe("shell", "--connect", self.nodes()[self.asked]["link"], "--json", "-c",
                       " ".join(map(str, words)))
 
-    def ask(self, *words):
-        return json.loads(self.succeeds(self.shell(*words)).stdout)
-
     def holders(self):
         """The names of all nodes with replicas, and whether all shards are at rest."""
         shards = json.loads(self.shell("shards").stdout or "[]")

@@ -40,9 +40,6 @@ class SlotMoves(LocalClusterTest):
         return troupe("shell", "--connect", self.nodes()[asked]["link"], "--json", "-c",
                       " ".join(map(str, words)))
 
-    def ask(self, *words, asked=0):
-        return json.loads(self.succeeds(self.shell(*words, asked=asked)).stdout)
-
     def await_moves(self):
         def are_done():
             time.sleep(0.1)
