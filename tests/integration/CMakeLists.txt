@@ -43,14 +43,18 @@ function(troupe_script_covers NAME)
   set_property(TEST "integration: ${NAME}" APPEND PROPERTY LABELS ${ARGN})
 endfunction()
 
-# troupe_script_form(NAME WEIGHT|ALONE SECONDS VARIABLE=value...): the script's long form.
+# troupe_script_form(NAME WEIGHT|ALONE SECONDS [VARIABLE=value]): the script's long form, with
+# LONG=1. A second form of the same script names a variable of its own instead.
 function(troupe_script_form NAME WEIGHT SECONDS)
-  list(JOIN ARGN " " variables)
-  set(test "integration: ${NAME} ${variables}")
+  set(variable ${ARGN})
+  if(NOT variable)
+    set(variable LONG=1)
+  endif()
+  set(test "integration: ${NAME} ${variable}")
   troupe_script_run("${test}" ${NAME} ${WEIGHT} ${SECONDS})
   math(EXPR limit "${TROUPE_TIMEOUT_integration} + 3 * ${SECONDS}")
   set_property(TEST "${test}" PROPERTY TIMEOUT ${limit})
-  set_property(TEST "${test}" APPEND PROPERTY ENVIRONMENT ${ARGN})
+  set_property(TEST "${test}" APPEND PROPERTY ENVIRONMENT ${variable})
   troupe_label_test("${test}" RING integration FULL ${${NAME}_facts})
 endfunction()
 

@@ -12,7 +12,7 @@ troupe_script_covers(examples_test cmake examples)
 troupe_script_case(examples_test test_hello 40)
 troupe_script_case(run_test Run 20)
 
-troupe_script_form(building_test 8 1500 BUILDING=full)
-troupe_script_form(examples_test 4 300 BUILDING=full)
+troupe_script_form(building_test 8 1500)
+troupe_script_form(examples_test 4 300)
 # It keeps all cores busy, so nothing is lost if all other results come first.
-set_property(TEST "integration: building_test BUILDING=full" PROPERTY COST -1)
+set_property(TEST "integration: building_test LONG=1" PROPERTY COST -1)

@@ -1,6 +1,6 @@
 """The ways to build an app: with troupe as a subproject, and with libraries of protos.
 
-BUILDING=full also builds examples/hello through FetchContent, which compiles all of troupe, and
+LONG=1 also builds examples/hello through FetchContent, which compiles all of troupe, and
 a second app with the shared protos.
 """
 
@@ -10,9 +10,8 @@ import re
 import shutil
 from pathlib import Path
 
-from integration.lib import ROOT, LocalClusterTest, environment, http_text, main, run_program
+from integration.lib import LONG, ROOT, LocalClusterTest, environment, http_text, main, run_program
 
-FULL = os.environ.get("BUILDING") == "full"
 PACKAGE_BYTES_MAX = 250_000_000
 
 FETCH = """
@@ -184,7 +183,7 @@ class Building(LocalClusterTest):
         built = self.configure(ROOT / "examples/hello",
                                f"-DCMAKE_PROJECT_hello_INCLUDE={fetch}")
         self.check_subproject(built)
-        if FULL:
+        if LONG:
             self.tool("cmake", "--build", built, "-j", os.cpu_count(), timeout=7200)
             self.tool("ctest", "--test-dir", built, "--no-tests=error")
             self.start(built / "hello")
@@ -219,7 +218,7 @@ class Building(LocalClusterTest):
         node = self.nodes()[0]
         reply = http_text(f"http://{node['http']}/svc/eu/a.Hash:2/Of", b'{"text": "x"}', timeout=60)
         self.assertEqual(json.loads(reply), hashed)
-        if FULL:
+        if LONG:
             self.tool("ninja", "-C", built, "caller")
             self.assertEqual(self.tool(built / "caller", node["link"], "2", 20), hashed["text"])
             self.assertEqual(self.tool(built / "caller", node["link"], "1", 1), "unreachable")

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from integration.apps.app_builds import cached_below
-from integration.lib import ROOT, LocalClusterTest, Process, main, run_program, wait_until
+from integration.lib import LONG, ROOT, LocalClusterTest, Process, main, run_program, wait_until
 
 EXAMPLES = ROOT / "examples"
 # The names of its files end with .copy, so that no tool takes them for sources, and changes them.
@@ -193,7 +193,7 @@ class Examples(LocalClusterTest):
         wait_until(lambda: self.ask(program, node, "outbox") == [], "no message waits")
         self.assertEqual(entered(), ORDERS)
 
-    if os.environ.get("BUILDING") == "full":  # g++ needs one and a half minutes for it.
+    if LONG:  # g++ needs one and a half minutes for it.
         def test_shop(self):
             self.build("shop")
 

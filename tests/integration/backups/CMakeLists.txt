@@ -9,5 +9,5 @@ troupe_script_test(backup_sale_test 4 55 LONG FOLDERS router/backups apps/backup
 troupe_script_test(last_resort_test 1 70 LONG FOLDERS apps/backup)
 troupe_script_test(restored_settings_test 2 65 LONG FOLDERS router/backups apps/backup)
 
-troupe_script_form(backup_sale_test ALONE 160 BACKUPS=full)
+troupe_script_form(backup_sale_test ALONE 160)
 troupe_script_form(backup_sale_test 4 120 BACKUPS=scheduled)

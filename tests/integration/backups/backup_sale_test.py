@@ -1,7 +1,7 @@
 """Backups during a sale whose entities send messages across shards, while masters die and slots
 move. Each restores to a cluster whose books add up.
 
-BACKUPS=full makes 20 backups instead of 4, and limits the pause of writes to 100 ms. That needs
+LONG=1 makes 20 backups instead of 4, and limits the pause of writes to 100 ms. That needs
 a machine with nothing else to do. BACKUPS=scheduled adds a sale with scheduled backups."""
 
 import json
@@ -13,12 +13,11 @@ import time
 from functools import partial
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import (PROGRAMS, Connection, Workers, environment, free_base_port, main,
+from integration.lib import (LONG, PROGRAMS, Connection, Workers, environment, free_base_port, main,
                              troupe, wait_until)
 from integration.lib.seeds import SEED
 
-IS_FULL = os.environ.get("BACKUPS") == "full"
-BACKUPS = 20 if IS_FULL else 4
+BACKUPS = 20 if LONG else 4
 TILL = PROGRAMS / "till_app"
 ITEMS = [f"item{i}" for i in range(8)]
 BUYERS = [f"buyer{i}" for i in range(16)]
@@ -149,7 +148,7 @@ class BackupSaleTest(BackedUpTest):
         sold = [self.check_restored(*x, base) for x in made]
         print(f"sold in each backup: {sold}\nslowest writes in ms: {pauses}", flush=True)
         self.assertGreater(sold[-1], sold[0])
-        if IS_FULL:
+        if LONG:
             self.assertLessEqual(max(pauses), 100)
 
     def check_the_books_of_scheduled_backups(self):

@@ -11,4 +11,4 @@ troupe_script_test(call_failover_test ALONE 5 LONG FOLDERS router/calls registry
 troupe_script_test(leave_under_load_test 2 35 LONG FOLDERS router/calls apps/node NEEDS counter_app)
 troupe_script_test(rolling_test 2 85 LONG FOLDERS router/calls apps/local NEEDS counter_app)
 
-troupe_script_form(overload_test ALONE 20 OVERLOAD=full)
+troupe_script_form(overload_test ALONE 20)

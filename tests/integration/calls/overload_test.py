@@ -1,13 +1,12 @@
 """Providers whose threads are blocked, on real nodes.
 
-OVERLOAD=full adds a peak of three times the capacity. It needs a machine that is otherwise idle."""
+LONG=1 adds a peak of three times the capacity. It needs a machine that is otherwise idle."""
 
-import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.calls.ticker_nodes import TickerTest
-from integration.lib import main, wait_until
+from integration.lib import LONG, main, wait_until
 
 
 class OverloadTest(TickerTest):
@@ -55,7 +54,7 @@ class OverloadTest(TickerTest):
         self.assertEqual([x for x in late if x >= 1], [])
         self.assertLessEqual(expired, 0.05 * executed)
 
-    if os.environ.get("OVERLOAD") == "full":
+    if LONG:
         test_all_calls_succeed_a_second_after_a_peak = peak
 
 

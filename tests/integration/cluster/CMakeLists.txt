@@ -5,4 +5,4 @@ troupe_script_test(changed_machine_test 2 30 LONG FOLDERS apps/setup router/join
 troupe_script_test(joining_test 1 8 FOLDERS cluster/link cluster/founding)
 troupe_script_test(replaced_node_test 1 70 LONG FOLDERS storage/catalog apps/shell router/access)
 
-troupe_script_form(joining_test ALONE 45 JOINING=full)
+troupe_script_form(joining_test ALONE 45)

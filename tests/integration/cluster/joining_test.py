@@ -1,13 +1,13 @@
 """What keeps a node from joining, and what must not. Needs root, for network namespaces.
 
-With JOINING=full, 30 nodes also start at once."""
+With LONG=1, 30 nodes also start at once."""
 
-import os
 import signal
 import sys
 import time
 
-from integration.lib import TROUPE, LocalClusterTest, environment, main, run_program, wait_until
+from integration.lib import (LONG, TROUPE, LocalClusterTest, environment, main, run_program,
+                             wait_until)
 from integration.lib.own_mounts import continue_with_own_mounts
 
 KEY = {"TROUPE_KEY": "troupe-cluster-key:" + "ab" * 32}  # Others could reach the nodes.
@@ -73,7 +73,7 @@ class Joining(LocalClusterTest):
         wait_until(lambda: "phase=ready" in self.log("n2"), "n2 joins")
         self.assertNotIn(FOREIGN, self.log("n1"))
 
-    if os.environ.get("JOINING") == "full":
+    if LONG:
         def test_thirty_nodes_start_at_once(self):
             numbers = range(1, 31)
             founders = ",".join(f"n{x}=127.0.0.1:{self.base + x}" for x in (1, 2, 3))

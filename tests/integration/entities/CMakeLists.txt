@@ -4,4 +4,4 @@ troupe_script_test(timers_test 1 20 FOLDERS router/entities router/jobs apps/kit
 troupe_script_test(saga_outage_test 3 55 LONG FOLDERS router/entities)
 troupe_script_test(listing_test 2 12 FOLDERS router/listing monitor/console NEEDS archive_app)
 
-troupe_script_form(timers_test 4 630 TIMER_ENTITIES=100000)
+troupe_script_form(timers_test 4 630)

@@ -1,6 +1,6 @@
 """Timers and erasure on real nodes, backups of timers, and requests that must be refused.
 
-TIMER_ENTITIES=100000 is the full size."""
+LONG=1 uses 100,000 entities."""
 
 import http.client
 import json
@@ -9,10 +9,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.backups.backed_up import BackedUpTest
-from integration.lib import PROGRAMS, TIMEOUT, main, wait_until
+from integration.lib import LONG, PROGRAMS, TIMEOUT, main, wait_until
 
 TILL = PROGRAMS / "till_app"
-COUNT = int(os.environ.get("TIMER_ENTITIES", "100"))
+COUNT = 100_000 if LONG else 100
 CLIENTS = 16
 os.environ["TILL_TIMERS"] = "1"
 

@@ -1,14 +1,13 @@
 """The public address of the load balancer moves when its holder fails. Three nodes run in
 network namespaces of their own, joined by a bridge. Needs root.
 
-TIMES=full limits how long a move takes, and how long two nodes have the address."""
+LONG=1 limits how long a move takes, and how long two nodes have the address."""
 
 import signal
 import time
 
 from integration.front.bridged_nodes import BridgedNodesTest, main_with_namespaces
-from integration.lib import TIMEOUT
-from integration.lib.local_cluster import CHECKS_TIMES
+from integration.lib import LONG, TIMEOUT
 
 MOVES_WITHIN = 5
 
@@ -49,7 +48,7 @@ class PublicAddress(BridgedNodesTest):
     def check_move(self, how, holder):
         took, both = self.wait_for_move(holder)
         print(f"{how}: the address moved after {took:.1f} s; two nodes had it for {both:.1f} s")
-        if CHECKS_TIMES:
+        if LONG:
             self.assertLess(both, 2.5)
             self.assertLess(took, 2 * MOVES_WITHIN)
 

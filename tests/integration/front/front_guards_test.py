@@ -4,11 +4,10 @@ What nginx refuses, troupe must refuse, and the fields that nginx drops must not
 What nginx passes, troupe must pass, unless the readings of the path meet different guards. nginx
 itself says whether they do. `reason_to_refuse` has the other exceptions.
 
-GUARDS=full sends 100,000 requests over 200 configurations. SEED chooses others."""
+LONG=1 sends 100,000 requests over 200 configurations. SEED chooses others."""
 
 import http.client
 import itertools
-import os
 import posixpath
 import random
 import re
@@ -24,10 +23,10 @@ from integration.front.beside_nginx import OURS, THEIRS, BesideNginxTest, main_w
 from integration.front.guard_configurations import (BURST_MAX, PASSWORD, REAL_IP, TOKEN_SECONDS,
                                                     TRUSTED, Configuration, Generator, Location)
 from integration.front.guard_requests import LOGIN, Probe, probes
-from integration.lib import TIMEOUT, wait_until
+from integration.lib import LONG, TIMEOUT, wait_until
 from integration.lib.seeds import SEED
 
-CONFIGURATIONS, REQUESTS_EACH = (200, 500) if os.environ.get("GUARDS") == "full" else (15, 200)
+CONFIGURATIONS, REQUESTS_EACH = (200, 500) if LONG else (15, 200)
 LIMITED = 503
 READINGS_MAX = 7
 PATH_CLASSES = {"a parameter": ";", "%3B": "(?i)%3B", "#": "#", "a line feed": "%0A",

@@ -1,6 +1,6 @@
 """Clients of HTTP/2 and of HTTP/1.1 see the same through the load balancer, and so do servers.
 
-TROUPE_HTTP2_REQUESTS and TROUPE_HTTP2_SEED choose more or other generated requests.
+LONG=1 and TROUPE_HTTP2_SEED choose more or other generated requests.
 """
 
 import gzip
@@ -16,12 +16,12 @@ from typing import NamedTuple
 import hpack
 
 from integration.front.site_front import SiteFrontTest
-from integration.lib import TIMEOUT, main, wait_until
+from integration.lib import LONG, TIMEOUT, main, wait_until
 
 DATA, HEADERS, RST_STREAM, SETTINGS, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 7, 8
 END_STREAM, ACK, END_HEADERS = 1, 1, 4
 INITIAL_WINDOW_SIZE, CANCEL = 4, 8
-REQUESTS = int(os.environ.get("TROUPE_HTTP2_REQUESTS", 300))
+REQUESTS = 5_000 if LONG else 300
 SEED = int(os.environ.get("TROUPE_HTTP2_SEED", 1))
 ROUTES = """
 [[sites]]

@@ -1,7 +1,7 @@
 """Debian's nginx with twelve files, and the load balancer with their imports, before the same
 servers. Clients and servers must see the same, except where the import has said "differs".
 
-SEED chooses other requests, and REQUESTS their number."""
+SEED chooses other requests, and LONG=1 sends more."""
 
 import os
 import posixpath
@@ -18,13 +18,13 @@ from urllib.parse import unquote
 
 from integration.front.nginx_world import (Message, Request, any_request, application, send,
                                            shakes_hands, write_files)
-from integration.lib import (ROOT, LocalClusterTest, environment, free_base_port, is_listening,
-                             main, run_program, skip_script, troupe, wait_until)
+from integration.lib import (LONG, ROOT, LocalClusterTest, environment, free_base_port,
+                             is_listening, main, run_program, skip_script, troupe, wait_until)
 
 NGINX = "/usr/sbin/nginx"
 SAMPLES = sorted((ROOT / "tests/data/nginx").glob("*.conf"))
 SEED = int(os.environ.get("SEED", 1))
-REQUESTS = int(os.environ.get("REQUESTS", 2000))
+REQUESTS = 20_000 if LONG else 2_000
 # Both have the same ports.
 THEIRS, OURS = "127.0.0.1", "127.0.0.2"
 

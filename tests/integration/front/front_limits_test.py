@@ -1,6 +1,6 @@
 """The named rate limits of the load balancer hold over three real nodes.
 
-LIMITS_SECONDS=30 makes the load last that long, and demands 90 to 110 requests a second in any
+LONG=1 makes the load last 30 s, and demands 90 to 110 requests a second in any
 10 s. That needs a quiet machine. Without it, the load lasts 4 s, and the total is compared
 with what one exact counter would have admitted of the requests as they were really sent."""
 
@@ -8,16 +8,15 @@ import bisect
 import http.client
 import itertools
 import json
-import os
 import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.front.site_front import start_founder
-from integration.lib import TIMEOUT, LocalClusterTest, main, troupe, wait_until
+from integration.lib import LONG, TIMEOUT, LocalClusterTest, main, troupe, wait_until
 
 NODES = range(3)
-SECONDS = int(os.environ.get("LIMITS_SECONDS", "4"))
+SECONDS = 30 if LONG else 4
 OFFERED = 240  # Requests in a second, for a limit of 100.
 
 
@@ -210,7 +209,7 @@ class Limits(LocalClusterTest):
         # Late answers leave a node with its own share, and a stalled owner is replaced.
         self.assertGreater(len(admitted), exact / 4)
         self.assertLess(len(admitted), exact * 1.75)
-        if "LIMITS_SECONDS" in os.environ:
+        if LONG:
             lowest, highest = rates_in_windows(admitted, begin, begin + SECONDS)
             print(f"    {lowest} to {highest} a second in any 10 s")
             self.assertGreaterEqual(lowest, 90)

@@ -1,17 +1,16 @@
 """Idle connections of the load balancer take little memory.
 
-FRONT_MEMORY=full in the environment opens 15,000 of them instead of 2,000."""
+LONG=1 in the environment opens 15,000 of them instead of 2,000."""
 
-import os
 import resource
 import socket
 import ssl
 import statistics
 
-from integration.lib import (TIMEOUT, LocalClusterTest, environment, free_base_port, main,
+from integration.lib import (LONG, TIMEOUT, LocalClusterTest, environment, free_base_port, main,
                              memory_bytes, self_signed)
 
-CONNECTIONS = 15_000 if os.environ.get("FRONT_MEMORY") == "full" else 2_000
+CONNECTIONS = 15_000 if LONG else 2_000
 # The median of these counts, because a node may grow once by megabytes for other reasons.
 ROUNDS = 5
 PLAIN_MAX = 10 << 10  # Bytes for each.

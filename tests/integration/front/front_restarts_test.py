@@ -1,13 +1,12 @@
 """Nodes stop politely and start again under load, and no request fails. Needs root.
 
 No client repeats a request. The address of a node may refuse a connection, but the public address
-must not. RESTARTS=10 restarts each node ten times instead of once."""
+must not. LONG=1 restarts each node ten times instead of once."""
 
 import collections
 import ctypes
 import http.client
 import itertools
-import os
 import socket
 import struct
 import threading
@@ -16,9 +15,9 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from integration.front.bridged_nodes import ADDRESS, BridgedNodesTest, main_with_namespaces
-from integration.lib import TIMEOUT, Origin, OriginHandler, Workers, wait_until
+from integration.lib import LONG, TIMEOUT, Origin, OriginHandler, Workers, wait_until
 
-RESTARTS = int(os.environ.get("RESTARTS", 1))
+RESTARTS = 10 if LONG else 1
 HUB = "10.77.0.200"
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
 END_STREAM, ACK, END_HEADERS = 1, 1, 4

@@ -1,14 +1,13 @@
 """The waiting room on three real nodes: a crowd while a node dies, the draw, sessions, and the
 loss of the majority.
 
-ROOM=full sends 20,000 visitors instead of 600, and demands that each is admitted within 2 s
+LONG=1 sends 20,000 visitors instead of 600, and demands that each is admitted within 2 s
 of its turn, or 5 s during the kill. That needs a quiet machine."""
 
 import contextlib
 import heapq
 import http.client
 import json
-import os
 import random
 import re
 import resource
@@ -18,13 +17,12 @@ import time
 from dataclasses import dataclass
 
 from integration.front.site_front import start_founder
-from integration.lib import (TIMEOUT, LocalClusterTest, free_base_port, http_text, main, troupe,
-                             wait_until)
+from integration.lib import (LONG, TIMEOUT, LocalClusterTest, free_base_port, http_text, main,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 
-IS_FULL = os.environ.get("ROOM") == "full"
 # The visitors come within ARRIVAL seconds, which is faster than RATE admits them.
-VISITORS, RATE, ARRIVAL = (20_000, 500, 20) if IS_FULL else (600, 100, 1.5)
+VISITORS, RATE, ARRIVAL = (20_000, 500, 20) if LONG else (600, 100, 1.5)
 draw = random.Random(SEED)
 
 
@@ -219,8 +217,8 @@ class Room(LocalClusterTest):
               f"the longest wait for a number {held:.2f} s; "
               f"the test itself was up to {crowd.lag:.2f} s late")
         # The room times of the nodes differ by the time that a read takes.
-        self.assertLess(early, 0.2 if IS_FULL else 1.5)
-        if IS_FULL:
+        self.assertLess(early, 0.2 if LONG else 1.5)
+        if LONG:
             self.assertLess(max(late[False]), 2)
             self.assertLess(max(late[True]), 5)
         self.check_metrics([x for x in range(3) if x != victim], visitors[-1].number)

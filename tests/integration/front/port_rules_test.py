@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import http.client
-import os
 import socket
 import ssl
 import threading
@@ -11,10 +10,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
-from integration.lib import (TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest, RespError,
-                             Workers, main, self_signed, troupe, wait_until)
+from integration.lib import (LONG, TIMEOUT, TROUPE, BareNodes, Connection, LocalClusterTest,
+                             RespError, Workers, main, self_signed, troupe, wait_until)
 
-RESTARTS = int(os.environ.get("RESTARTS", "6"))
+RESTARTS = 100 if LONG else 6
 SITE = '[[sites]]\nhosts = ["127.0.0.1"]\n'
 ROUTE = '[[sites.routes]]\nprefix = "{}"\nstatus = 200\ntext = "hello"\n'
 OPEN = SITE + ROUTE.format("/admin/")

@@ -16,5 +16,5 @@ troupe_script_covers(languages_test examples)
 troupe_script_case(languages_test test_each_language_provides_a_service_and_an_entity 30)
 troupe_script_sanitize(grpc_port_test)
 
-troupe_script_form(grpc_port_test 3 200 CALLS=20000)
-troupe_script_form(grpc_providers_test 3 370 CALLS=20000)
+troupe_script_form(grpc_port_test 3 200)
+troupe_script_form(grpc_providers_test 3 370)

@@ -1,18 +1,17 @@
 """Stock gRPC, Connect and Triple clients call real nodes."""
 
 import json
-import os
 import random
 import signal
 
 from integration.grpc.mirror_nodes import (DESCRIPTORS, NOT_SERVING, SERVICE_UNKNOWN, SERVING,
                                            TYPES, Code, MirrorTest, Wish, descriptor_pb2, grpc)
 from integration.grpc.mirror_server import CODES, stock_server
-from integration.lib import (PROGRAMS, ROOT, TIMEOUT, environment, main, node_environment,
+from integration.lib import (LONG, PROGRAMS, ROOT, TIMEOUT, environment, main, node_environment,
                              run_program, troupe, wait_until)
 from integration.lib.seeds import SEED
 
-CALLS = int(os.environ.get("CALLS", 1_000))
+CALLS = 20_000 if LONG else 1_000
 ENDLESS = 2**31
 
 

@@ -3,4 +3,4 @@ troupe_script_test(clocks_test 1 60 LONG FOLDERS storage/clocks router/jobs)
 
 troupe_script_case(clocks_test test_jobs_of_a_single_node_come_back 10)
 
-troupe_script_form(jobs_test 2 60 JOBS_RUNS=20 JOBS_SECONDS=2)
+troupe_script_form(jobs_test 2 60)

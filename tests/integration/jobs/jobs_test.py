@@ -1,16 +1,14 @@
 """Scheduled jobs: the shell, and requests to two Tomcats while one of them is killed."""
 
 import json
-import os
 from pathlib import Path
 
-from integration.lib import (LocalClusterTest, environment, free_base_port, leave_out, main, troupe,
-                             wait_until)
+from integration.lib import (LONG, LocalClusterTest, environment, free_base_port, leave_out, main,
+                             troupe, wait_until)
 from integration.sessions.tomcat_server import HOME, run_tomcat
 
-# Longer runs: JOBS_RUNS=20 JOBS_SECONDS=2
-RUNS = int(os.environ.get("JOBS_RUNS", "8"))
-SECONDS = int(os.environ.get("JOBS_SECONDS", "1"))
+RUNS = 20 if LONG else 8
+SECONDS = 2 if LONG else 1
 
 SERVER = """<Server port="-1"><Service name="Catalina">
   <Connector port="{port}" address="127.0.0.1"/>

@@ -3,9 +3,9 @@
 from .bare_nodes import BareNodes
 from .certificates import self_signed
 from .http_client import http_reply, http_text, metric_values
-from .local_cluster import (MALL, ONE_LOOP, PROGRAMS, ROOT, SANITIZED, TROUPE, LocalClusterTest,
-                            free_base_port, is_gone, is_listening, is_locked, main, port_is_free,
-                            release_ports, troupe, wait_until)
+from .local_cluster import (LONG, MALL, ONE_LOOP, PROGRAMS, ROOT, SANITIZED, TROUPE,
+                            LocalClusterTest, free_base_port, is_gone, is_listening, is_locked,
+                            main, port_is_free, release_ports, troupe, wait_until)
 from .node_packages import node_environment
 from .origin import Origin, OriginHandler
 from .processes import TIMEOUT, Process, environment, memory_bytes, run_program
@@ -14,7 +14,7 @@ from .skipping import leave_out, run_cases, skip_script
 from .workers import Workers
 
 __all__ = [
-    "MALL", "ONE_LOOP", "PROGRAMS", "ROOT", "SANITIZED", "TIMEOUT", "TROUPE", "BareNodes",
+    "LONG", "MALL", "ONE_LOOP", "PROGRAMS", "ROOT", "SANITIZED", "TIMEOUT", "TROUPE", "BareNodes",
     "Connection", "LocalClusterTest", "Origin", "OriginHandler", "Process", "RespError", "Workers",
     "environment", "free_base_port", "http_reply", "http_text", "is_gone", "is_listening",
     "is_locked", "leave_out", "main", "memory_bytes", "metric_values", "node_environment",

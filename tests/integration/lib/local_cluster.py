@@ -23,8 +23,9 @@ MALL = str(Path(TROUPE).with_name("mall"))
 PROGRAMS = Path(os.environ.get("TROUPE_TEST_PROGRAMS") or Path.cwd() / "tests-bin")
 # Whether services share the only loop with their node. One that computes then stops the node.
 ONE_LOOP = os.environ.get("TROUPE_ENGINE_LOOPS") == "1"
-# Whether upper limits of wall time count. They need a machine that runs nothing else.
-CHECKS_TIMES = os.environ.get("TIMES") == "full"
+# Whether a script runs its long form. Tight limits of wall time count only there, because they
+# need a machine that runs nothing else.
+LONG = os.environ.get("LONG") == "1"
 # Whether the programs have a sanitizer, and so are many times slower and larger.
 SANITIZED = os.environ.get("SANITIZED") == "yes"
 

@@ -13,5 +13,5 @@ troupe_script_test(live_test 1 15 FOLDERS monitor/live)
 troupe_script_case(outage_test test_metrics_and_status_follow_the_loss_of_nodes 10)
 troupe_script_sanitize(api_test)
 
-troupe_script_form(console_test ALONE 50 TIMES=full)
-troupe_script_form(prometheus_test ALONE 45 TIMES=full)
+troupe_script_form(console_test ALONE 50)
+troupe_script_form(prometheus_test ALONE 45)

@@ -1,6 +1,6 @@
 """An operator uses the console in a browser. The screenshots are in console_test/ of the build.
 
-TIMES=full limits how far the page is behind `members`."""
+LONG=1 limits how far the page is behind `members`."""
 
 import json
 import os
@@ -15,9 +15,8 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from integration.lib import (PROGRAMS, TIMEOUT, LocalClusterTest, Process, environment, http_reply,
-                             http_text, main, troupe, wait_until)
-from integration.lib.local_cluster import CHECKS_TIMES
+from integration.lib import (LONG, PROGRAMS, TIMEOUT, LocalClusterTest, Process, environment,
+                             http_reply, http_text, main, troupe, wait_until)
 from integration.sql.sharded_groups import ShardedGroups
 
 SERVICE = "test.Counter"
@@ -303,7 +302,7 @@ class ConsoleTest(ConsolePage, LocalClusterTest):
                     if word in state:
                         seen.setdefault(f"{word} {what}", time.monotonic() - killed)
         print({what: round(when, 2) for what, when in seen.items()})
-        if CHECKS_TIMES:  # The page is a second behind `members`.
+        if LONG:  # The page is a second behind `members`.
             for state in ("suspect", "dead"):
                 self.assertLess(seen[f"{state} on the page"] - seen[f"{state} in members"], 5)
         self.go("")

@@ -1,6 +1,6 @@
 """The files of deploy/monitoring and the webhook, with Debian's Prometheus and Alertmanager.
 
-TIMES=full demands the alert of an outage within a minute."""
+LONG=1 demands the alert of an outage within a minute."""
 
 import json
 import re
@@ -11,9 +11,8 @@ import time
 import urllib.error
 import urllib.parse
 
-from integration.lib import (PROGRAMS, ROOT, LocalClusterTest, environment, http_text, main,
+from integration.lib import (LONG, PROGRAMS, ROOT, LocalClusterTest, environment, http_text, main,
                              run_program, skip_script, troupe, wait_until)
-from integration.lib.local_cluster import CHECKS_TIMES
 
 DEPLOY = ROOT / "deploy/monitoring"
 # Names of releases, which dashboards of users may have.
@@ -136,7 +135,7 @@ class PrometheusTest(LocalClusterTest):
         ruled = time.monotonic() - killed
         print(f"\nAlertmanager has the alert of the node after {posted:.1f} s, "
               f"that of Prometheus after {ruled:.1f} s")
-        if CHECKS_TIMES:
+        if LONG:
             self.assertLess(ruled, 60)
         wait_until(lambda: [x for x in of_catalog() if x["endsAt"] > first["endsAt"]], "a repeat")
         self.succeeds(self.up(env=self.environment))

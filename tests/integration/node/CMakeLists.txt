@@ -14,7 +14,7 @@ troupe_script_case(budgets_test test_a_single_node_starts_on_a_full_disk_and_del
 troupe_script_case(isolation_test test_json 4)
 troupe_script_case(supervision_test test_a_part_that_keeps_ending_stays_off 12)
 
-troupe_script_form(budgets_test ALONE 175 BUDGETS=full)
-troupe_script_form(isolation_test ALONE 80 STALLS=full)
+troupe_script_form(budgets_test ALONE 175)
+troupe_script_form(isolation_test ALONE 80)
 troupe_script_form(isolation_test ALONE 160 SHARE=3)
-troupe_script_form(supervision_test ALONE 140 NODES=3)
+troupe_script_form(supervision_test ALONE 140)

@@ -1,5 +1,5 @@
 """A node whose descriptors, disk or memory are used up refuses work, and does not end. Needs
-root, for small disks of its own. BUDGETS=full: 5,000 idle connections on each port of each
+root, for small disks of its own. LONG=1: 5,000 idle connections on each port of each
 node, and answers within a second."""
 
 import contextlib
@@ -14,14 +14,13 @@ import subprocess
 import time
 from pathlib import Path
 
-from integration.lib import (MALL, TIMEOUT, Connection, LocalClusterTest, Process, RespError,
+from integration.lib import (LONG, MALL, TIMEOUT, Connection, LocalClusterTest, Process, RespError,
                              environment, main, memory_bytes, run_program, troupe, wait_until)
 from integration.lib.own_mounts import continue_with_own_mounts
 from integration.lib.seeds import SEED
 
-FULL = os.environ.get("BUDGETS") == "full"
-IDLE_COUNT = 5000 if FULL else 1100
-ANSWERS_WITHIN = 1 if FULL else 10
+IDLE_COUNT = 5000 if LONG else 1100
+ANSWERS_WITHIN = 1 if LONG else 10
 MEMORY_BUDGET = 256 << 20
 DISK_BYTES = 200_000_000
 PORTS = {"link": 0, "resp": 10, "http": 20, "front": 30, "sql": 40}
@@ -260,7 +259,7 @@ class Budgets(Nodes):
         self.assertLess(self.request(1, "/sessions/old?idle=3600", "PUT")[0], 300)
         self.assertLess(self.request(1, "/sessions/old/cart", "PUT", "pen")[0], 300)
 
-        for number in self.numbers if FULL else [1]:
+        for number in self.numbers if LONG else [1]:
             for kind in ("resp", "sql", "front", "link", "http"):
                 self.open_idle(number, kind)
                 self.check_answers(number, clients[number], f"idle on {kind}")

@@ -2,7 +2,7 @@
 and no node ends under a cap on its memory. Prints the longest wait of another client, and the
 growth of memory.
 
-STALLS=full also judges these waits, and the CPU time of refusals. SHARE=3 lets each node run for
+LONG=1 also judges these waits, and the CPU time of refusals. SHARE=3 lets each node run for
 only a third of the time."""
 
 import contextlib
@@ -13,12 +13,11 @@ import signal
 import time
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, Connection, RespError, main, memory_bytes, node_environment,
-                             request_of, run_program, troupe, wait_until)
+from integration.lib import (LONG, TIMEOUT, Connection, RespError, main, memory_bytes,
+                             node_environment, request_of, run_program, troupe, wait_until)
 from integration.node.open_nodes import OpenNodesTest, fetch
 from integration.zookeeper import client as zk
 
-IS_TIMED = os.environ.get("STALLS") == "full"
 SHARE = int(os.environ.get("SHARE", 1))
 MIB = 1 << 20
 MEMORY_CAP = 3 << 30
@@ -91,7 +90,7 @@ class Isolation(OpenNodesTest):
     def setUp(self):
         super().setUp()
         # Beside other tests, a command takes several times as long.
-        self.start(3, *([] if IS_TIMED else ["--resp.deadline", "20s"]))
+        self.start(3, *([] if LONG else ["--resp.deadline", "20s"]))
         self.client = self.redis()
         self.client.command("SET", "first", 1)
 
@@ -135,7 +134,7 @@ class Isolation(OpenNodesTest):
                   f"others wait {longest.value * 1000:4.0f} ms, {growth // MIB:4} MiB", flush=True)
             self.assertEqual(self.epochs(), epochs)
             self.assertLess(growth, GROWTH_MAX)
-            if IS_TIMED:
+            if LONG:
                 self.assertLess(longest.value, 0.1)
                 self.assertLess(used if is_refusal else 0, 0.05)
 
@@ -244,7 +243,7 @@ class Isolation(OpenNodesTest):
             self.assertEqual(self.client.command("EVAL", SUM, 1, f"{x}:"), 2 * x)
             seconds.append(time.monotonic() - begin)
         print(f"{counts} rows on the disk: {seconds[0]:.2f} and {seconds[1]:.2f} s")
-        if IS_TIMED:
+        if LONG:
             self.assertLess(seconds[1], 12 * seconds[0])
 
     def test_json(self):

@@ -9,7 +9,7 @@ import threading
 import time
 from unittest import mock
 
-from integration.lib import PROGRAMS, TIMEOUT, Workers, main, wait_until
+from integration.lib import LONG, PROGRAMS, TIMEOUT, Workers, main, wait_until
 from integration.node.open_nodes import OpenNodesTest, fetch
 from integration.zookeeper import client as zk
 
@@ -79,7 +79,7 @@ class Supervision(OpenNodesTest):
         return code in (0, -110)  # It exists after an earlier attempt.
 
     def test_each_actor_outside_the_core_starts_again(self):
-        self.start(int(os.environ.get("NODES", 1)), "--allow-inject")
+        self.start(3 if LONG else 1, "--allow-inject")
         writer = self.redis()
 
         def write(is_over):
@@ -104,7 +104,7 @@ class Supervision(OpenNodesTest):
         slowest = max(seconds, key=seconds.get)
         print(f"\n{len(seconds)} actors; {slowest} took longest: {seconds[slowest]:.1f} s")
         self.assertGreater(len(seconds), 40)
-        if "NODES" in os.environ:
+        if LONG:
             self.assertLess(seconds[slowest], 5)
         self.assertEqual(self.cluster.stop(1), 0)
 

@@ -1,18 +1,16 @@
 """A cache gets ten times its budget, stays within 120 % of it, and keeps its hot keys. The keys of
 other databases stay.
 
-CACHE=full uses a budget of 100 MB and 1 GB of writes, instead of 2 MB and 20 MB."""
+LONG=1 uses a budget of 100 MB and 1 GB of writes, instead of 2 MB and 20 MB."""
 
 import concurrent.futures
-import os
 import random
 import time
 
 from integration.backups.backed_up import BackedUpTest, send_all
-from integration.lib import TIMEOUT, Connection, main
+from integration.lib import LONG, TIMEOUT, Connection, main
 
-IS_FULL = os.environ.get("CACHE") == "full"
-BUDGET = 100_000_000 if IS_FULL else 2_000_000
+BUDGET = 100_000_000 if LONG else 2_000_000
 CACHE = 5
 WRITERS = 4
 BATCH = 20

@@ -13,8 +13,8 @@ import os
 import random
 import sys
 
-from integration.lib import (ROOT, LocalClusterTest, environment, free_base_port, main, troupe,
-                             wait_until)
+from integration.lib import (LONG, ROOT, LocalClusterTest, environment, free_base_port, main,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 from integration.redis.comparison.differences import DIFFERENCES
 from integration.redis.comparison.forms import name_of
@@ -29,7 +29,7 @@ from integration.redis.comparison.wire import leaves
 from integration.redis.comparison.workload import Workload
 from integration.redis.real_redis import start_redis
 
-COMMANDS = int(os.environ.get("COMMANDS", "20000"))
+COMMANDS = int(os.environ.get("COMMANDS", 200_000 if LONG else 20_000))
 SELECTED = os.environ.get("GROUPS", ",".join(GROUPS)).split(",")
 RECIPE = f"SEED={SEED} COMMANDS={COMMANDS} GROUPS={','.join(SELECTED)}"
 KEEP_GOING = os.environ.get("KEEP_GOING") == "1"

@@ -1,23 +1,22 @@
 """Scripts are executed once and are not forgotten while masters are killed.
 
-The long form: QUEUE_JOBS=100000 ITEMS=10000 KILLS=5."""
+LONG=1 uses 100,000 jobs and 10,000 items, and kills five masters."""
 
 import hashlib
 import json
-import os
 import queue
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from integration.lib import (TIMEOUT, Connection, RespError, main, node_environment, slot_of,
+from integration.lib import (LONG, TIMEOUT, Connection, RespError, main, node_environment, slot_of,
                              wait_until)
 from integration.redis.cluster import RedisClusterTest
 
 HERE = Path(__file__).parent / "redis_libraries"
-JOBS = int(os.environ.get("QUEUE_JOBS", 1000))
-ITEMS = int(os.environ.get("ITEMS", 1500))
-KILLS = int(os.environ.get("KILLS", 1))
+JOBS = 100_000 if LONG else 1_000
+ITEMS = 10_000 if LONG else 1_500
+KILLS = 5 if LONG else 1
 CLIENTS = 64
 SELL = """
 if tonumber(redis.call('get', KEYS[1])) <= 0 then return 0 end

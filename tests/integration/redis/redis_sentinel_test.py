@@ -10,9 +10,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from integration.lib import (LocalClusterTest, environment, main, node_environment, troupe,
+from integration.lib import (LONG, LocalClusterTest, environment, main, node_environment, troupe,
                              wait_until)
-from integration.lib.local_cluster import CHECKS_TIMES
 from integration.redis.comparison.wire import Connection, elements, leaves, pairs
 
 HERE = Path(__file__).resolve().parent / "redis_libraries"
@@ -154,7 +153,7 @@ class RedisSentinel(LocalClusterTest):
         added = numbers(output, "added")
         wait_until(lambda: added <= numbers(output, "worked"), "all jobs")
         print(f"{output.name} goes on {pause:.1f} s after {how.name}", file=sys.stderr)
-        if CHECKS_TIMES:
+        if LONG:
             self.assertLess(pause, 5)
 
     def test_bullmq_survives_a_kill(self) -> None:

@@ -2,24 +2,23 @@
 time or an operator switches. Half of the writers have all rights, so `read_only` does not stop
 them.
 
-SQL_ROUNDS=N is the long form: N switchovers and N kills in each group, also in one of four
+LONG=1 is the long form: 20 switchovers and 20 kills in each group, also in one of four
 servers, with default settings and a limit for the pauses.
 """
 
 import itertools
 import json
-import os
 import signal
 import threading
 import time
 from functools import partial
 
-from integration.lib import Workers, free_base_port, main, wait_until
+from integration.lib import LONG, Workers, free_base_port, main, wait_until
 from integration.sql import mysql_client as mysql
 from integration.sql.server_kind import IS_MYSQL, either, version
 from integration.sql.supervised_servers import TABLES, SupervisedGroupTest
 
-ROUNDS = int(os.environ.get("SQL_ROUNDS", "0"))
+ROUNDS = 20 if LONG else 0
 PAUSE_MAX, ALONE_AFTER = 5, 10  # Seconds.
 ADMINISTRATOR = "create user adm identified by 'a'; grant all on *.* to adm;"
 numbers = itertools.count(1)

@@ -2,14 +2,13 @@
 groups. The invariants must hold there as they do on a single server, which runs them too.
 
 A seed has a round at each isolation level, one with DDL and a move, and one that kills a node or
-a master. It chooses the statements, but not how they interleave. SQL_SEEDS is the number of seeds.
+a master. It chooses the statements, but not how they interleave. LONG=1 runs 20 seeds.
 
 A round ends by its number of finished operations, so a busy machine only makes it longer.
 """
 
 import collections
 import json
-import os
 import random
 import threading
 import time
@@ -19,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from functools import partial
 
-from integration.lib import TIMEOUT, Workers, free_base_port, main, release_ports, wait_until
+from integration.lib import LONG, TIMEOUT, Workers, free_base_port, main, release_ports, wait_until
 from integration.lib.seeds import SEED
 from integration.sql.sharded_groups import ShardedGroups
 from integration.sql.supervised_servers import SupervisedServers
@@ -27,7 +26,7 @@ from integration.sql.tables_answers import REFUSED
 from integration.sql.workloads import (DEADLOCK, DEFINITIONS, DUPLICATE, LAYOUT, TABLES, WORKLOADS,
                                        Client, Failure, Workload)
 
-SEEDS = range(SEED, SEED + int(os.environ.get("SQL_SEEDS", "2")))
+SEEDS = range(SEED, SEED + (20 if LONG else 2))
 LEVELS = ["read uncommitted", "read committed", "repeatable read", "serializable"]
 CLIENTS, SLOTS = 6, 4
 # Only this ends a deadlock between groups.

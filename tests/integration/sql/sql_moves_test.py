@@ -1,23 +1,22 @@
 """Two groups grow to three under 16 writers, while masters and the mover are killed. No
 acknowledged row is lost or doubled.
 
-SQL_MOVE_ROUNDS gives the long form: so many rebalances of more slots, to three groups and back
+LONG=1 gives the long form: five rebalances of more slots, to three groups and back
 in turns. It also demands that no statement waits for a move for more than 3 s.
 """
 
 import collections
 import itertools
-import os
 import random
 import time
 import unittest
 from functools import partial
 
-from integration.lib import Workers, main, wait_until
+from integration.lib import LONG, Workers, main, wait_until
 from integration.sql import mysql_client as mysql
 from integration.sql.sharded_groups import ShardedGroups
 
-ROUNDS = int(os.environ.get("SQL_MOVE_ROUNDS", "0"))
+ROUNDS = 5 if LONG else 0
 SLOTS = 12 if ROUNDS else 6
 WRITERS = 16
 KEYS = 200

@@ -12,7 +12,7 @@ import re
 import sys
 import zlib
 
-from integration.lib import LocalClusterTest, main, wait_until
+from integration.lib import LONG, LocalClusterTest, main, wait_until
 from integration.sql import mysql_client as mysql
 from integration.sql.sharded_groups import ShardedGroups
 from integration.sql.tables_answers import (STOPPED, Session, difference, in_any_order,
@@ -22,7 +22,7 @@ from integration.sql.tables_reads import Step
 from integration.sql.tables_statements import Generator
 
 SEED = int(os.environ.get("SQL_SEED") or 20260043)
-STATEMENTS = int(os.environ.get("SQL_STATEMENTS", "2000"))
+STATEMENTS = int(os.environ.get("SQL_STATEMENTS", 50_000 if LONG else 2_000))
 DIFFERENCES_MAX = int(os.environ.get("SQL_DIFFERENCES", "5"))
 ONLY_ROUND = os.environ.get("SQL_ROUND")
 ROUND_LENGTH = 250

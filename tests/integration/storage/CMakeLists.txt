@@ -12,8 +12,8 @@ troupe_script_test(resync_test 2 18 FOLDERS storage)
 
 troupe_script_case(slot_moves_test test_status_shows_a_move_until_it_ends 8)
 
-troupe_script_form(damaged_replicas_test 1 65 DAMAGE=full)
-troupe_script_form(kill_all_test ALONE 35 KILLS=10 READY_WITHIN=10)
-troupe_script_form(lost_data_test 1 160 DAMAGE=full)
-troupe_script_form(resync_test 4 90 RESYNC=full)
-troupe_script_form(shard_failover_test ALONE 45 FAILOVER=full)
+troupe_script_form(damaged_replicas_test 1 65)
+troupe_script_form(kill_all_test ALONE 35)
+troupe_script_form(lost_data_test 1 160)
+troupe_script_form(resync_test 4 90)
+troupe_script_form(shard_failover_test ALONE 45)

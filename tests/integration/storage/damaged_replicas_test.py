@@ -1,7 +1,7 @@
 """Replicas that have lost or damaged files are replaced, and nobody has to do anything.
 
 One fault at a time, each after the cluster has recovered from the one before.
-DAMAGE=full in the environment scrubs once a minute, and allows two minutes for each repair.
+LONG=1 in the environment scrubs once a minute, and allows two minutes for each repair.
 """
 
 import json
@@ -12,13 +12,12 @@ import sys
 import time
 from pathlib import Path
 
-from integration.lib import (Connection, LocalClusterTest, RespError, environment, main, troupe,
-                             wait_until)
+from integration.lib import (LONG, Connection, LocalClusterTest, RespError, environment, main,
+                             troupe, wait_until)
 
-FULL = os.environ.get("DAMAGE") == "full"
 KEYS = 400
 SETTINGS = environment(
-    TROUPE_STORAGE_SCRUB_INTERVAL="1 min" if FULL else "3s", TROUPE_STORAGE_FLUSH_AFTER="500ms")
+    TROUPE_STORAGE_SCRUB_INTERVAL="1 min" if LONG else "3s", TROUPE_STORAGE_FLUSH_AFTER="500ms")
 VALUE = "a value that can be found in the files " * 8
 
 
@@ -78,7 +77,7 @@ class DamagedReplicasTest(LocalClusterTest):
             self.fail(f"timed out: {what}\n{self.shards(asked)}{logs}")
         took = time.monotonic() - begin
         print(f"{what}: {took:.1f} s", flush=True)
-        if FULL:
+        if LONG:
             self.assertLess(took, 120)
         self.check("first")
 

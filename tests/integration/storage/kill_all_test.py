@@ -2,7 +2,7 @@
 ready again within seconds.
 
 CI does it twice, and allows for a busy machine. On a machine that does nothing else, use
-`KILLS=10 READY_WITHIN=10 ../tests/integration/run kill_all_test` in the build directory."""
+`LONG=1 ../tests/integration/run kill_all_test` in the build directory."""
 
 import os
 import signal
@@ -10,12 +10,12 @@ import sys
 import time
 from pathlib import Path
 
-from integration.lib import LocalClusterTest, main, troupe, wait_until
+from integration.lib import LONG, LocalClusterTest, main, troupe, wait_until
 from integration.lib.sharded_load import Load
 
-KILLS = int(os.environ.get("KILLS", "2"))
+KILLS = 10 if LONG else 2
 WRITES = 2_000  # Before each kill.
-READY_WITHIN = int(os.environ.get("READY_WITHIN", "60"))  # Seconds.
+READY_WITHIN = 10 if LONG else 60  # Seconds.
 
 
 def cpu_seconds(pid):

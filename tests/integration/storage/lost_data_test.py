@@ -1,6 +1,6 @@
 """Disks that lose data without a trace: a shortened log, an old copy, a clone, missing files.
 
-DAMAGE=full in the environment removes each small file of a node in turn. Otherwise several are
+LONG=1 in the environment removes each small file of a node in turn. Otherwise several are
 removed at once, and some not at all.
 """
 
@@ -11,10 +11,9 @@ import signal
 import sys
 from pathlib import Path
 
-from integration.lib import (TROUPE, Connection, LocalClusterTest, RespError, environment, main,
-                             troupe, wait_until)
+from integration.lib import (LONG, TROUPE, Connection, LocalClusterTest, RespError, environment,
+                             main, troupe, wait_until)
 
-FULL = os.environ.get("DAMAGE") == "full"
 SETTINGS = environment(TROUPE_ALERTS_INTERVAL="200ms", TROUPE_ALERTS_END_AFTER="500ms")
 FLUSHING = {**SETTINGS, "TROUPE_STORAGE_FLUSH_AFTER": "200ms"}
 REPLICA = "shards/shard-1-*/"
@@ -420,7 +419,7 @@ class LostDataTest(LocalClusterTest):
         self.assertIn("empty data directory", self.log_of("n3"))
         (self.folder / "NODE").rename(data / "NODE")
         self.start("n3")
-        for patterns in [["troupe-data"]] + ([[x] for x in HARMLESS] if FULL else [HARMLESS]):
+        for patterns in [["troupe-data"]] + ([[x] for x in HARMLESS] if LONG else [HARMLESS]):
             before = self.restart_without(patterns)
             self.becomes_whole()
             self.assertEqual(self.replicas_of("n3"), before, patterns)
@@ -471,7 +470,7 @@ for check, files in (
          ["REPLICAS", "shards/log/*.seg", REPLICA + "IDENT", REPLICA + "db-*/CURRENT",
           REPLICA + "db-*/MANIFEST-*"]),
         (LostDataTest.single_node_goes_on_without, ["CHARTER", "REPLICAS", REPLICA + "IDENT"])):
-    for each in files if FULL else files[:1]:
+    for each in files if LONG else files[:1]:
         setattr(LostDataTest, f"test_{check.__name__} {each}",
                 lambda self, run=check, pattern=each: run(self, pattern))
 

@@ -1,6 +1,6 @@
 """A node that was away for too long gets copies of its shards, whenever it is killed meanwhile.
 
-RESYNC=full in the environment runs it with a million keys, and takes some minutes.
+LONG=1 in the environment runs it with a million keys, and takes some minutes.
 RESYNC_KILLS says how often the node is killed while it gets the copies."""
 
 import contextlib
@@ -11,19 +11,18 @@ import sys
 import time
 from pathlib import Path
 
-from integration.lib import (Connection, LocalClusterTest, RespError, environment, main, troupe,
-                             wait_until)
+from integration.lib import (LONG, Connection, LocalClusterTest, RespError, environment, main,
+                             troupe, wait_until)
 from integration.lib.seeds import SEED
 
-FULL = os.environ.get("RESYNC") == "full"
 MIB = 1 << 20
 
-KEEP = "32 MiB" if FULL else "1 MiB"       # storage.log_keep_bytes
-LOG_MAX = 100_000_000 if FULL else 28 * MIB  # On disk, with the files that are prepared.
-KEYS = 1_000_000 if FULL else 6_000
-VALUE = 200 if FULL else 2_000
-KILLS = int(os.environ.get("RESYNC_KILLS", 10 if FULL else 4))
-RATE = "64 MiB" if FULL else "4 MiB"       # storage.resync_rate
+KEEP = "32 MiB" if LONG else "1 MiB"       # storage.log_keep_bytes
+LOG_MAX = 100_000_000 if LONG else 28 * MIB  # On disk, with the files that are prepared.
+KEYS = 1_000_000 if LONG else 6_000
+VALUE = 200 if LONG else 2_000
+KILLS = int(os.environ.get("RESYNC_KILLS", 10 if LONG else 4))
+RATE = "64 MiB" if LONG else "4 MiB"       # storage.resync_rate
 BATCH = 500
 draw = random.Random(SEED)
 
@@ -136,7 +135,7 @@ class ResyncTest(LocalClusterTest):
         write_all(first["resp"], list(range(KEYS)),
                   lambda: sizes.extend(map(self.log_bytes, (first, other))))
         print(f"largest log: {max(sizes) / 1e6:.0f} MB", flush=True)
-        if FULL:
+        if LONG:
             self.assertLess(max(sizes), LOG_MAX)
         for node in (first, other):
             wait_until(lambda node=node: self.log_bytes(node) < LOG_MAX, "the log is shortened")
@@ -144,8 +143,8 @@ class ResyncTest(LocalClusterTest):
 
         for left in range(KILLS, 0, -1):
             # At the full rate the copy would be complete after the first few kills.
-            self.start_again("1 MiB" if FULL and left > 3 else RATE)
-            time.sleep(draw.uniform(0, 3 if FULL else 1))
+            self.start_again("1 MiB" if LONG and left > 3 else RATE)
+            time.sleep(draw.uniform(0, 3 if LONG else 1))
             away = self.nodes()[2]
             self.assertNotIn("quarantined", [x["role"] for x in self.replicas_of(away["name"])])
             self.end(away["pid"])
@@ -158,7 +157,7 @@ class ResyncTest(LocalClusterTest):
         log = Path(self.directory, away["name"], "log").read_text(encoding="utf-8")
         self.assertIn("the store was replaced by a copy", log)
         self.check_digests()
-        if FULL:
+        if LONG:
             self.assertLess(took, 60)
 
         # It serves what was written while it was away, and what is written now.

@@ -1,6 +1,6 @@
 """Shards survive their masters: killed, stopped, and left without a majority.
 
-FAILOVER=full in the environment kills five masters instead of two, and has tighter limits
+LONG=1 in the environment kills five masters instead of two, and has tighter limits
 of time. That needs a machine that runs nothing else."""
 
 import collections
@@ -13,19 +13,18 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from integration.lib import (TIMEOUT, Connection, LocalClusterTest, RespError, Workers, main,
+from integration.lib import (LONG, TIMEOUT, Connection, LocalClusterTest, RespError, Workers, main,
                              memory_bytes, troupe, wait_until)
 from integration.lib.sharded_load import Load
 
-FULL = os.environ.get("FAILOVER") == "full"
-KILLS = 5 if FULL else 2
+KILLS = 5 if LONG else 2
 WRITES_MIN = 1_000   # Before the first fault.
 STOPPED = 10         # Seconds that a node is stopped.
 GROWTH_MAX = 64 << 20
 QUORUM_FRESH = 1.0   # storage.election_timeout, the default.
 LEASE = 0.5          # storage.lease, the default.
 DEADLINE = 5.0       # door.deadline, the default.
-LATE_MAX = 5.0 if FULL else 20.0  # Seconds by which a busy machine may be late with a refusal.
+LATE_MAX = 5.0 if LONG else 20.0  # Seconds by which a busy machine may be late with a refusal.
 
 
 def have_written(load, shards, since):
@@ -185,7 +184,7 @@ class ShardFailoverTest(LocalClusterTest):
             try:
                 time.sleep(STOPPED)
                 half = stopped + STOPPED / 2
-                if not FULL:
+                if not LONG:
                     wait_until(lambda: self.others_are_masters(others[0], victim) and have_written(
                         load, [x["shard"] for x in client_shards], half), "writes go on")
                 shards = self.shards(others[0])

@@ -6,5 +6,5 @@ troupe_script_test(dubbo_java_test 1 30 LONG FOLDERS router/dubbo/registry route
 
 troupe_script_sanitize(zookeeper_comparison_test)
 
-troupe_script_form(zookeeper_comparison_test 3 90 ZOOKEEPER=full)
-troupe_script_form(zookeeper_test 2 70 ZOOKEEPER=full)
+troupe_script_form(zookeeper_comparison_test 3 90)
+troupe_script_form(zookeeper_test 2 70)

@@ -1,15 +1,14 @@
 """Random operations get the same answers and events from three nodes and from ZooKeeper."""
 
-import os
 import random
 from collections import Counter
 
-from integration.lib import LocalClusterTest, main
+from integration.lib import LONG, LocalClusterTest, main
 from integration.lib.seeds import SEED
 from integration.zookeeper import client as zk
 from integration.zookeeper.servers import SHORT_RUN, RealZooKeeper, RegistryNodes
 
-OPERATIONS = 50_000 if os.environ.get("ZOOKEEPER") == "full" else 5_000
+OPERATIONS = 50_000 if LONG else 5_000
 # ZooKeeper 3.8 keeps one mode for a session and a path, so each session has one kind of watch.
 WATCH_MODES = [None, None, None, 0, 1]
 BAD_PATHS = ["a", "/a/", "/a/.", "/a/..", "/a\0", "/\x7f", "/\ud7ff\uf8ff", "/😈", "/"]

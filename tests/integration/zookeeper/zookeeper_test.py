@@ -1,7 +1,6 @@
 """Curator, Kazoo and raw clients use the ZooKeeper port of real nodes."""
 
 import logging
-import os
 import queue
 import select
 import socket
@@ -12,11 +11,11 @@ from pathlib import Path
 from kazoo.client import KazooClient
 from kazoo.exceptions import BadVersionError, NoAuthError, UnimplementedError
 
-from integration.lib import TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
+from integration.lib import LONG, TIMEOUT, LocalClusterTest, environment, main, troupe, wait_until
 from integration.zookeeper import client as zk
 from integration.zookeeper.servers import CLASS_PATH, SHORT_RUN, RegistryNodes
 
-KILLS = 5 if os.environ.get("ZOOKEEPER") == "full" else 2
+KILLS = 5 if LONG else 2
 logging.getLogger("kazoo").setLevel(logging.CRITICAL)
 
 
