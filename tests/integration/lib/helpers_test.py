@@ -1,4 +1,4 @@
-"""What the other scripts rely on: ports of their own, and that CI notices a skip."""
+"""What the other scripts rely on: their own ports, and that no failure or skip goes unnoticed."""
 
 import os
 import socket
@@ -6,7 +6,8 @@ import sys
 import unittest
 from unittest import mock
 
-from integration.lib import free_base_port, local_cluster, release_ports, run_cases, run_program
+from integration.lib import (TIMEOUT, Process, Workers, free_base_port, is_gone, local_cluster,
+                             release_ports, run_cases, run_program, wait_until)
 from integration.lib.skipping import SKIPPED
 
 CASE = """
@@ -45,6 +46,27 @@ class Ports(unittest.TestCase):
             release_ports()
             with mock.patch.multiple(local_cluster, BASES=[base], TIMEOUT=0):
                 self.assertRaises(TimeoutError, free_base_port)
+
+
+class Background(unittest.TestCase):
+    def test_a_process_ends_with_its_children(self):
+        with Process("sh", "-c", "sleep 300 & echo $!; wait", piped=True,
+                     with_children=True) as shell:
+            child = int(shell.stdout.readline())
+        wait_until(lambda: is_gone(child), "the end of the child")
+
+    def test_a_process_without_a_signal_ends_by_itself(self):
+        with Process("sh", "-c", "cat; exit 3", piped=True, stop=None) as shell:
+            self.assertIsNone(shell.poll())
+        self.assertEqual(shell.returncode, 3)
+
+    def test_the_exception_of_a_worker_reaches_the_test(self):
+        with Workers(lambda stopping: stopping.wait(TIMEOUT)) as workers:
+            workers.check()
+            self.assertEqual(workers.results(), [True])
+        with mock.patch("threading.excepthook"), Workers(lambda _: 1 / 0) as workers:
+            self.assertRaises(ZeroDivisionError, workers.results)
+            self.assertRaises(ZeroDivisionError, workers.check)
 
 
 class Skips(unittest.TestCase):
