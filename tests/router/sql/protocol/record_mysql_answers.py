@@ -52,7 +52,7 @@ def unescaped(text: str) -> bytes:
     return re.sub(rb"\\(..)", lambda x: bytes([int(x[1], 16)]), text.encode())
 
 
-class Recorder(mysql.Client):  # type: ignore[misc]  # mypy does not follow sys.path.
+class Recorder(mysql.Client):
     def __init__(self, port: int) -> None:
         super().__init__(port)
         self.packets: list[tuple[str, int, bytes]] = []
