@@ -10,7 +10,8 @@ import time
 import unittest
 from pathlib import Path
 
-from integration.lib import PROGRAMS, TIMEOUT, TROUPE, environment, main, run_program, troupe
+from integration.lib import (PROGRAMS, TIMEOUT, TROUPE, Process, environment, main, run_program,
+                             troupe)
 
 COUNTER = PROGRAMS / "counter_app"  # It calls itself counter, and has the command load.
 
@@ -52,9 +53,9 @@ class Terminal:
         self.side, other = pty.openpty()
         termios.tcsetwinsize(other, (50, 200))  # zsh marks a line that is too long with "<".
         case.addCleanup(os.close, self.side)
-        case.spawn("setsid", "--ctty", *command, stdin=other, stdout=other, stderr=other,
-                   cwd=case.folder,
-                   env={"PATH": "/usr/bin:/bin", "HOME": str(case.folder), "TERM": "dumb"})
+        case.enterContext(Process(
+            "setsid", "--ctty", *command, stdin=other, stdout=other, stderr=other, cwd=case.folder,
+            env={"PATH": "/usr/bin:/bin", "HOME": str(case.folder), "TERM": "dumb"}))
         os.close(other)
         self.enter("""PS1='rea''dy> '; troupe() { printf '<%s>' "$@"; }; """
                    """counter() { troupe "$@"; }""")
