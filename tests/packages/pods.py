@@ -18,7 +18,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from local_cluster import TIMEOUT, TROUPE, wait_until
+from integration.lib import TIMEOUT, TROUPE, wait_until
 
 NETWORK = "10.79.0."
 CLONE_NEWNET = 0x40000000
