@@ -16,11 +16,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import IO
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "integration"))
+sys.path.append(str(Path(__file__).resolve().parent.parent))
 
-from bare_nodes import BareNodes, run  # noqa: E402
-from local_cluster import wait_until  # noqa: E402
-from resp_client import Connection  # noqa: E402
+from integration.lib import BareNodes, Connection, run_program, wait_until  # noqa: E402
 
 YEAR_2100_MS = 4_102_444_800_000
 
@@ -129,7 +127,7 @@ class Writer:
 
 
 def succeed(program: Path, *arguments: object) -> str:
-    result = run(program, *arguments)
+    result = run_program(program, *arguments)
     if result.returncode != 0:
         sys.exit(f"{program} {arguments[0]} has failed:\n{result.stdout}{result.stderr}")
     return result.stdout

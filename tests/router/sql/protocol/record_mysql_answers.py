@@ -19,11 +19,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[2] / "integration"))
+sys.path.append(str(HERE.parents[2]))
 
-import mysql_client as mysql  # noqa: E402
-import sql_server_kind as kind  # noqa: E402
-from mariadb_group import MariadbGroup  # noqa: E402
+from integration.sql import mysql_client as mysql, server_kind as kind  # noqa: E402
+from integration.sql.mariadb_group import MariadbGroup  # noqa: E402
 
 PORT = 6798
 
@@ -53,7 +52,7 @@ def unescaped(text: str) -> bytes:
     return re.sub(rb"\\(..)", lambda x: bytes([int(x[1], 16)]), text.encode())
 
 
-class Recorder(mysql.Client):  # type: ignore[misc]  # mypy does not follow sys.path.
+class Recorder(mysql.Client):
     def __init__(self, port: int) -> None:
         super().__init__(port)
         self.packets: list[tuple[str, int, bytes]] = []
