@@ -270,7 +270,7 @@ provider_census registry_core::census() const {
   return result;
 }
 
-// -- The messages between registries: the second half of registry_core.cpp.
+// -- The messages between registries.
 
 registry_core::output registry_core::sync_with(const node_id& peer, time_point now) {
   auto t = turn{now, {}, {}};

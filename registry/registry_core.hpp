@@ -171,7 +171,7 @@ private:
   [[nodiscard]] version next_own() const { return version_of(self()).next(); }
   [[nodiscard]] output finish(turn& t);
 
-  // registry_core.cpp: the view.
+  // The view.
   [[nodiscard]] bool served(const owner_id& owner) const;
   [[nodiscard]] view_entry served_as(
     const owner_id& owner, const entry_key& key, const owner_table::record& x) const;
@@ -182,7 +182,7 @@ private:
   [[nodiscard]] provider_census census() const;
   [[nodiscard]] expected<output> tell_catalog(const owner_delta& delta, time_point now);
 
-  // registry_core.cpp: messages to and from other nodes.
+  // Messages to and from other nodes.
   void gossip(turn& t);
   void push_directly(const owner_id& owner, const std::vector<entry_key>& keys, turn& t);
   void push_to(const node_id& peer, const owner_id& owner, bool ack, turn& t);

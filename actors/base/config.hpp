@@ -1,6 +1,6 @@
 /// Helpers for `x_config` structs: parse, print and check durations, sizes and numbers.
 ///
-/// Every core has a config struct whose `validate()` returns the first error found:
+/// A config struct with rules beyond its ranges has a `validate()`, which returns the first error:
 ///
 ///     error link_config::validate() const {
 ///       return first_error({

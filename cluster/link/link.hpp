@@ -262,7 +262,6 @@ private:
 
   static std::size_t index(actors::lane x) { return x == actors::lane::control ? 0 : 1; }
 
-  // link.cpp
   void want_association(output& out, time_point now);
   void take_inbound(
     output& out, connection_id connection, const link_offer& offer, time_point now);
@@ -280,7 +279,7 @@ private:
   void go_down(output& out, const error& why);
   void fail_waiting(output& out, const error& why);
 
-  // link.cpp
+  // The association: the two connections with the peer.
   void on_frame(output& out, actors::lane lane, link_frame frame, time_point now);
   void on_payload(output& out, actors::lane lane, payload x, time_point now);
   void on_goodbye(output& out, actors::lane lane, const goodbye& x, time_point now);

@@ -165,7 +165,7 @@ private:
     bool nacked = false;
   };
 
-  // membership.cpp: events and time.
+  // Events and time.
   void begin(time_point now);
   void stood_still(duration lost);
   [[nodiscard]] output finish(time_point now);
@@ -173,7 +173,7 @@ private:
   [[nodiscard]] bool listens_to(const node_id& from) const;
   void send(const node_id& to, membership_message message);
 
-  // membership.cpp: evaluates claims.
+  // Evaluates claims.
   void hear(const node_id& from, const std::vector<member>& claims, time_point now);
   [[nodiscard]] bool outdated_accusation(const member& claim) const;
   void absorb(const member& claim, time_point now);
@@ -190,7 +190,7 @@ private:
   void reclaim(time_point now);
   void outlived_by(const member& claim);
 
-  // membership.cpp: detects failures.
+  // Detects failures.
   void probe_next(time_point now);
   void start_probe(const node_id& target, time_point now);
   [[nodiscard]] bool probing(const node_id& target) const;
@@ -202,7 +202,7 @@ private:
   void advance_relays(time_point now);
   void answer_probe(const node_id& from, probe_seq seq);
 
-  // membership.cpp: spreads claims and dials lost nodes.
+  // Spreads claims and dials lost nodes.
   [[nodiscard]] std::vector<member> claims_for(const node_id& to);
   [[nodiscard]] std::vector<member> all_claims() const;
   void tell_ages(std::vector<member>& claims) const;

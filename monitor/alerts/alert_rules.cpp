@@ -179,7 +179,7 @@ void find_jobs(const cluster_info& x, std::vector<finding>& out) {
        std::to_string(others) + " more jobs have failed. 'jobs' lists them."});
 }
 
-/// Reports of the same reported condition by several nodes become one.
+/// Reports of the same condition by several nodes become one.
 void find_troubles(const cluster_info& x, std::vector<finding>& out) {
   auto all = std::map<std::pair<alert_condition, std::string>, finding>{};
   for (const auto& node : x.nodes)

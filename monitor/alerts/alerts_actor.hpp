@@ -189,7 +189,7 @@ private:
   std::optional<alert_tracker> tracker_;
   known_cluster seen_;                                                 // By this node.
   std::map<std::string, std::set<registry::owner_id>> failed_servers_; // Who says so.
-  bool is_master_ = false; // This refers to the catalog's master.
+  bool is_master_ = false; // This node is the catalog's master.
   bool checking_ = false;
   time_point check_again_at_{}; // Not before.
 
@@ -200,7 +200,7 @@ private:
   bool asking_ = false; // A request for the epoch or the stored alerts is open.
   time_point ask_again_at_{};
   time_point learn_epoch_at_{};
-  std::optional<node_id> master_; // This refers to the catalog's master.
+  std::optional<node_id> master_; // The catalog's master.
   std::deque<own_post> own_posts_;
   std::map<std::uint64_t, unsigned> repeats_; // How often an own alert has ended.
 

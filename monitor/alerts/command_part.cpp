@@ -35,6 +35,8 @@ void list(
 void acknowledge(
   const parts::rpc_context& in, const AcknowledgeAlert& x,
   const parts::answer<AcknowledgeAlert>& to) {
+  if (!in.need<alerts_actor>(to))
+    return;
   const auto id = read_number(x.id(), std::numeric_limits<std::uint64_t>::max());
   if (!id)
     return to.fail(

@@ -17,7 +17,7 @@ namespace {
 constexpr auto intervals_for_master = 3;
 constexpr auto timeout_with_master = duration{std::chrono::seconds{5}};
 
-/// The same on all nodes that report the reported condition in this epoch.
+/// The same on all nodes that report the condition in this epoch.
 std::uint64_t id_of_failure(const finding& x, std::uint64_t epoch) {
   const auto text = fmt::format("{} {} {}", epoch, severity_of(x.condition), x.subject);
   return 2 * own_alerts::first_id + crc32c(as_bytes(text));

@@ -77,6 +77,8 @@ expected<std::optional<event_kind>> read_kind(const std::string& text) {
 void events(
   const parts::rpc_context& in, const EventsQuery& x,
   const parts::answer<EventsQuery>& to) {
+  if (!in.need<journal_actor>(to))
+    return;
   const auto kind = read_kind(x.kind());
   if (!kind)
     return to.fail(kind.error());

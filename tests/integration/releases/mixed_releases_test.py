@@ -19,7 +19,7 @@ class MixedReleasesTest(SampleTest):
         sample = self.folder / "sample"
         # Without a time limit: it has its own, and a kill would leave its nodes running.
         run_program(SAMPLES / "write_sample.py", FIRST, sample, "--three-killed", "--buyers", "32",
-                    "--seconds", "60", check=True, timeout=None)
+                    "--seconds", "60", check=True, timeout=None, stdout=None, stderr=None)
         self.migrate_three(sample)
 
     def test_a_node_that_was_updated_alone_is_refused_until_all_are(self):
