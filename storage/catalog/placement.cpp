@@ -1,9 +1,9 @@
 #include "storage/catalog/placement.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace troupe::storage {
@@ -28,13 +28,11 @@ std::optional<shard_id> shard_of_placement_key(std::string_view key) {
   auto prefix = std::string_view{placement_prefix};
   if (!key.starts_with(prefix))
     return std::nullopt;
-  auto digits = key.substr(prefix.size());
-  auto number = std::uint32_t{0};
-  auto end = std::from_chars(digits.data(), digits.data() + digits.size(), number).ptr;
+  const auto number = parse_number<std::uint32_t>(key.substr(prefix.size()));
   // A shard has only one key: "placement/01" is not the key of shard 1.
-  if (end != digits.data() + digits.size() || placement_key(shard_id{number}) != key)
+  if (!number || placement_key(shard_id{*number}) != key)
     return std::nullopt;
-  return shard_id{number};
+  return shard_id{*number};
 }
 
 bool was_removed(replica_id replica, const position& end, const shard_role_entry& entry) {

@@ -1,5 +1,7 @@
 #include "storage/catalog/placement_plan.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <compare>
 #include <iterator>
@@ -82,8 +84,7 @@ private:
   // -- nodes
 
   [[nodiscard]] const planned_node* find(const node_id& id) const {
-    const auto found = in_.nodes.find(id);
-    return found == in_.nodes.end() ? nullptr : &found->second;
+    return find_or_null(in_.nodes, id);
   }
 
   [[nodiscard]] bool is_alive(const node_id& id) const {
@@ -109,8 +110,7 @@ private:
 
   static std::size_t
   count_of(const std::map<node_id, std::size_t>& counts, const node_id& id) {
-    const auto found = counts.find(id);
-    return found == counts.end() ? 0 : found->second;
+    return find_or(counts, id);
   }
 
   /// How many members of the shard, without `leaving`, are in the zone of `id`.

@@ -1,5 +1,6 @@
 #include "storage/catalog/placer.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/catalog/first_placement.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
@@ -18,10 +19,7 @@ bool disturbs(cluster::member_event x) {
 }
 
 std::string text_of(const std::vector<obstacle>& xs) {
-  auto result = std::string{};
-  for (const auto& x : xs)
-    result += (result.empty() ? "" : "; ") + to_string(x);
-  return result;
+  return join(xs, "; ", [](const obstacle& x) { return to_string(x); });
 }
 
 } // namespace

@@ -24,6 +24,4 @@ const std::vector<config_key>& placer_config::keys() {
   return result;
 }
 
-error placer_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::storage

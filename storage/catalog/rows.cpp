@@ -37,8 +37,7 @@ std::string history_rows(std::string_view key) {
 
 std::string history_row(std::string_view key, std::uint64_t version) {
   auto result = history_rows(key);
-  for (auto shift = 8 * version_bytes; shift > 0; shift -= 8)
-    result += static_cast<char>(version >> (shift - 8));
+  append_big_endian(result, version, version_bytes);
   return result;
 }
 
@@ -52,10 +51,7 @@ std::optional<std::uint64_t>
 version_of_history(std::string_view row, std::string_view beginning) {
   if (!row.starts_with(beginning) || row.size() != beginning.size() + version_bytes)
     return std::nullopt;
-  auto result = std::uint64_t{0};
-  for (auto c : row.substr(beginning.size()))
-    result = result << 8 | static_cast<std::uint8_t>(c);
-  return result;
+  return load_big_endian(row.substr(beginning.size()));
 }
 
 } // namespace troupe::storage

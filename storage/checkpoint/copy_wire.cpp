@@ -1,11 +1,11 @@
 #include "storage/checkpoint/copy_wire.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/remote/codec_wire.hpp"
 #include "storage/checkpoint/messages.hpp"
 #include "storage/model/record_wire.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -56,10 +56,8 @@ struct answer_writer {
 bool is_harmless(std::string_view name) {
   return !name.empty() && name.size() <= file_name_bytes_max && name.front() != '.'
          && name != "SOURCE" && !name.ends_with(".part") && !name.ends_with(".tmp")
-         && std::ranges::all_of(name, [](char c) {
-              return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-'
-                     || c == '_' || c == '.';
-            });
+         && std::ranges::all_of(
+           name, [](char c) { return is_alnum(c) || c == '-' || c == '_' || c == '.'; });
 }
 
 bool read(v1::CopyAnswer::List& in, copy_list& out) {

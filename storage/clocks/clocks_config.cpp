@@ -21,6 +21,4 @@ const std::vector<config_key>& clocks_config::keys() {
   return result;
 }
 
-error clocks_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::clocks

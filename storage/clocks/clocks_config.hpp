@@ -13,7 +13,6 @@ struct clocks_config {
   std::chrono::milliseconds compare_interval{10'000};
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::clocks

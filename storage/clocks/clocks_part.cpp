@@ -21,14 +21,14 @@ bool expects_peers(const parts::locator& values) {
 }
 
 std::vector<actors::child_spec> clocks_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto spawn = [&in] {
     const auto& config = in.config_of<clocks_config>();
     auto environment = comparison_environment{
       .context = &in.context,
-      .clock = in.locator->get<guarded_clock*>(),
-      .self = in.locator->get<cluster::member>().node,
-      .links = in.locator->get<cluster::links_actor>(),
-      .membership = in.locator->get<cluster::membership_actor>(),
+      .clock = in.get<guarded_clock*>(),
+      .self = in.get<cluster::member>().node,
+      .links = in.get<cluster::links_actor>(),
+      .membership = in.get<cluster::membership_actor>(),
       .troubles = parts::alerts_of(*in.locator),
       .replicas = storage::reluctance_of(*in.locator),
       .settings
@@ -37,11 +37,9 @@ std::vector<actors::child_spec> clocks_children(parts::environment& in) {
     if (environment.settings.expects_peers)
       environment.clock->use(
         environment.clock->read_system().skew(), actors::wall_trust::comparing);
-    const auto actor = engine.spawn(make_comparison, std::move(environment));
-    in.names->put(comparison_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    return actors::child_handle{actor};
+    return in.engine->spawn(make_comparison, std::move(environment));
   };
-  return {{"clocks", start}};
+  return {in.child("clocks", spawn, comparison_name)};
 }
 
 } // namespace

@@ -15,8 +15,6 @@ namespace {
 
 constexpr auto condition = "clock_differs";
 
-double in_seconds(duration x) { return std::chrono::duration<double>{x}.count(); }
-
 peer_kind kind_of(const cluster::member_news& x) {
   if (!present(x.about.state))
     return peer_kind::absent;
@@ -78,11 +76,9 @@ void comparison_state::perform(const comparison::output& out) {
       in_.links, cluster::post{to, comparison_name, caf::make_message(out.question)});
   if (out.jump) {
     jumps_->add();
-    in_.context->log.warn(
-      "the wall clock has jumped", "ms",
-      std::chrono::duration_cast<std::chrono::milliseconds>(*out.jump).count());
+    in_.context->log.warn("the wall clock has jumped", "ms", to_milliseconds(*out.jump));
   }
-  offset_->set(in_seconds(core_->offset()));
+  offset_->set(to_seconds(core_->offset()));
   tell_result();
   alarm_.plan(self_, *in_.clock, out.wake_at);
 }
@@ -113,7 +109,7 @@ std::string comparison_state::failure_text() const {
   const auto offset = core_->offset();
   const auto head = fmt::format(
     "The clock of {} is {} {}", in_.self.name.value(),
-    parts::readable_seconds(in_seconds(std::chrono::abs(offset))),
+    parts::readable_seconds(to_seconds(std::chrono::abs(offset))),
     offset > duration::zero() ? "ahead of" : "behind");
   if (told_ == verdict::differs)
     return head

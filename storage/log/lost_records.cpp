@@ -1,11 +1,12 @@
 #include "storage/log/lost_records.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "storage/model/block.hpp"
 #include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -32,15 +33,13 @@ std::string lost_name(const position& x, std::string_view ending) {
 /// Reads two numbers with a hyphen between them, up to the end of `text`.
 template <class First, class Second>
 bool read_pair(std::string_view text, First& first, Second& second) {
-  auto numbers = std::array<std::uint64_t, 2>{};
-  const auto* end = text.data() + text.size();
-  const auto hyphen = std::from_chars(text.data(), end, numbers[0]);
-  if (hyphen.ec != std::errc{} || hyphen.ptr == end || *hyphen.ptr != '-')
+  const auto left = take_number<std::uint64_t>(text);
+  if (!left || !text.starts_with('-'))
     return false;
-  const auto rest = std::from_chars(hyphen.ptr + 1, end, numbers[1]);
-  first = First{static_cast<typename First::rep>(numbers[0])};
-  second = Second{static_cast<typename Second::rep>(numbers[1])};
-  return rest.ec == std::errc{} && rest.ptr == end;
+  const auto right = parse_number<std::uint64_t>(text.substr(1));
+  first = First{static_cast<typename First::rep>(*left)};
+  second = Second{static_cast<typename Second::rep>(right.value_or(0))};
+  return right.has_value();
 }
 
 std::optional<position> position_in(std::string_view name, std::string_view ending) {
@@ -236,7 +235,7 @@ bool may_have_rows(
       return true;
   }
   const auto names = files.list(lost_path_of(shards_folder, range.of));
-  return !names || std::ranges::find(*names, keep_store_name) != names->end();
+  return !names || has_element(*names, keep_store_name);
 }
 
 error dismiss_lost_range(

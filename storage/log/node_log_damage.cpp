@@ -1,5 +1,6 @@
 // What the log does with replicas whose frames are missing or damaged.
 
+#include "actors/base/containers.hpp"
 #include "storage/log/node_log.hpp"
 
 #include <algorithm>
@@ -22,8 +23,7 @@ position end_without_gap(const log_index& records, position from) {
 } // namespace
 
 const found_log* node_log::remains(const log_key& of) const {
-  const auto found = damaged_.find(of);
-  return found == damaged_.end() ? nullptr : &found->second;
+  return find_or_null(damaged_, of);
 }
 
 bool node_log::shorten_to(const log_key& of, const position& stored) {

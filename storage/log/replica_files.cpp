@@ -1,5 +1,6 @@
 #include "storage/log/replica_files.hpp"
 
+#include "actors/base/containers.hpp"
 #include "storage/log/lost_records.hpp"
 #include "storage/model/block.hpp"
 #include "storage/model/record_bytes.hpp"
@@ -155,7 +156,7 @@ error create_replica(
     if (!names)
       return std::move(names.error());
     auto name = replica_directory({}, who);
-    if (std::ranges::find(*names, name) != names->end())
+    if (has_element(*names, name))
       return fail(
         ec::corrupt, join(shards_folder, name)
                        + " is there, but REPLICAS does not name it; it is not made anew");
@@ -214,7 +215,7 @@ error remove_directory(disk& files, const std::string& replica_directory) {
   const auto lost = files.list(join(replica_directory, lost_directory));
   if (!lost || lost->empty())
     return files.remove(replica_directory);
-  if (std::ranges::find(*lost, keep_store_name) != lost->end())
+  if (has_element(*lost, keep_store_name))
     return set_stores_aside(files, replica_directory);
   for (const auto& name : *names)
     if (name != lost_directory)

@@ -1,7 +1,8 @@
 #include "storage/log/segment.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -89,12 +90,8 @@ std::optional<segment_number> number_of(const std::string& name) {
     name.size() != number_digits + segment_ending.size()
     || !name.ends_with(segment_ending))
     return std::nullopt;
-  auto number = std::uint64_t{0};
-  const auto* end = name.data() + number_digits;
-  const auto [read_to, failure] = std::from_chars(name.data(), end, number);
-  if (failure != std::errc{} || read_to != end)
-    return std::nullopt;
-  return segment_number{number};
+  const auto number = parse_number<std::uint64_t>(name.substr(0, number_digits));
+  return number ? std::optional{segment_number{*number}} : std::nullopt;
 }
 
 expected<std::vector<segment_number>>

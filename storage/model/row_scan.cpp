@@ -1,5 +1,6 @@
 #include "storage/model/row_scan.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "storage/model/byte_fields.hpp"
 #include "storage/model/row_iterator.hpp"
 
@@ -160,9 +161,7 @@ std::string_view head_of(std::string_view key, std::size_t prefix_bytes) {
   const auto start = prefix_bytes + sizeof(std::uint32_t);
   if (key.size() < start)
     return {};
-  auto size = std::size_t{0};
-  for (const auto c : key.substr(prefix_bytes, sizeof(std::uint32_t)))
-    size = size << 8 | static_cast<std::uint8_t>(c);
+  const auto size = load_big_endian(key.substr(prefix_bytes, sizeof(std::uint32_t)));
   return size <= key.size() - start ? key.substr(0, start + size) : std::string_view{};
 }
 

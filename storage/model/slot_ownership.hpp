@@ -78,17 +78,4 @@ struct slot_ownership {
 /// Returns the slots whose rows the record deletes, or null.
 [[nodiscard]] const slot_range* dropped_by(const record& x);
 
-/// Calls `visit(slot, effect)` for each change of a single row, in their order.
-template <class Visit>
-void for_each_effect(const record& x, const Visit& visit) {
-  if (const auto* write = x.get_if<write_record>()) {
-    for (const auto& e : write->effects)
-      visit(write->in, e);
-  } else if (const auto* move = x.get_if<slot_move_record>()) {
-    for (const auto& [in, effects] : move->data.rows)
-      for (const auto& e : effects)
-        visit(in, e);
-  }
-}
-
 } // namespace troupe::storage

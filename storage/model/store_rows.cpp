@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <concepts>
 
 namespace troupe::storage {
 
@@ -12,20 +11,6 @@ namespace {
 
 constexpr auto own_space = std::uint16_t{0xffff};
 static_assert(own_space >= slot_count); // Not the number of a slot.
-
-/// Big-endian, so that keys have the order of the numbers.
-template <std::unsigned_integral T>
-void append_big_endian(std::string& out, T x) {
-  for (auto shift = 8 * sizeof(T); shift > 0; shift -= 8)
-    out += static_cast<char>(static_cast<std::uint8_t>(x >> (shift - 8)));
-}
-
-std::uint64_t load_big_endian(std::string_view bytes) {
-  auto result = std::uint64_t{0};
-  for (auto c : bytes)
-    result = result << 8 | static_cast<std::uint8_t>(c);
-  return result;
-}
 
 // The number of a slot has 14 bits. The other two are 0 for `space::keys`, so that the
 // expiry times of stores without spaces are valid.
@@ -42,8 +27,8 @@ slot_space unpack(std::uint16_t x) {
 
 std::string prefix_of(std::uint16_t first, std::uint8_t kind) {
   auto result = std::string{};
-  append_big_endian(result, first);
-  append_big_endian(result, kind);
+  append_big_endian(result, first, sizeof(first));
+  append_big_endian(result, kind, sizeof(kind));
   return result;
 }
 
@@ -141,8 +126,8 @@ std::string own_key(own_row kind) {
 std::string own_key(const client_id& client) {
   auto result = own_key(own_row::client);
   append_uuid(result, client.node.value());
-  append_big_endian(result, client.incarnation.value());
-  append_big_endian(result, client.connection);
+  append_big_endian(result, client.incarnation.value(), 8);
+  append_big_endian(result, client.connection, 8);
   return result;
 }
 
@@ -154,8 +139,8 @@ std::string own_key(const node_id& node) {
 
 std::string own_key(const expiry_row& x) {
   auto result = own_key(own_row::expiry);
-  append_big_endian(result, x.at_ms);
-  append_big_endian(result, pack(x.of.in));
+  append_big_endian(result, x.at_ms, 8);
+  append_big_endian(result, pack(x.of.in), 2);
   return result + x.of.key;
 }
 

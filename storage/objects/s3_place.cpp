@@ -1,5 +1,7 @@
 #include "storage/objects/s3_place.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>
@@ -14,19 +16,8 @@ namespace {
 
 /// Whether `text` has only letters, digits and the characters of `others`.
 bool has_only(std::string_view text, std::string_view others) {
-  return std::ranges::all_of(text, [&](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
-           || others.find(x) != std::string_view::npos;
-  });
-}
-
-std::string url_escaped(std::string_view text, std::string_view kept) {
-  auto result = std::string{};
-  for (const auto x : text)
-    result += has_only({&x, 1}, kept)
-                ? std::string(1, x)
-                : fmt::format("%{:02X}", static_cast<unsigned char>(x));
-  return result;
+  return std::ranges::all_of(
+    text, [&](char x) { return is_alnum(x) || has_element(others, x); });
 }
 
 error misconfigured(std::string what) {
@@ -80,7 +71,7 @@ error read_endpoint(std::string url, const std::string& addressing, s3_place& ou
       "the endpoint of S3 must be https://HOST[:PORT] or http://HOST[:PORT], without a user "
       "or a path");
   // The certificate of AWS does not cover a name with more dots.
-  const auto suits_host = host.find(".amazonaws.com") != std::string::npos
+  const auto suits_host = has_substring(host, ".amazonaws.com")
                           && has_only(out.bucket, "-")
                           && out.bucket == lower_case(out.bucket);
   out.has_bucket_in_path = addressing == "path" || (addressing == "auto" && !suits_host);
@@ -91,9 +82,7 @@ error read_endpoint(std::string url, const std::string& addressing, s3_place& ou
 } // namespace
 
 std::string bare_value(std::string_view text) {
-  constexpr auto blanks = std::string_view{" \t\r\n"};
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  text = text.substr(0, text.find_last_not_of(blanks) + 1);
+  text = trimmed(text, " \t\r\n");
   if (
     text.size() >= 2 && text.front() == text.back()
     && (text.front() == '"' || text.front() == '\''))
@@ -103,7 +92,7 @@ std::string bare_value(std::string_view text) {
 
 std::string s3_place::object_url(const std::string& name) const {
   return origin + "/" + (has_bucket_in_path ? bucket + "/" : "")
-         + url_escaped(prefix + name, "-._~/");
+         + percent_encode(prefix + name, "-._~/");
 }
 
 std::string s3_place::bucket_url(const std::map<std::string, std::string>& query) const {
@@ -111,7 +100,7 @@ std::string s3_place::bucket_url(const std::map<std::string, std::string>& query
   auto separator = '?';
   for (const auto& [name, value] : query)
     result += fmt::format(
-      "{}{}={}", std::exchange(separator, '&'), name, url_escaped(value, "-._~"));
+      "{}{}={}", std::exchange(separator, '&'), name, percent_encode(value));
   return result;
 }
 
@@ -141,9 +130,7 @@ s3_place_of(const object_store_settings& x, const variable_reader& variable) {
   return result;
 }
 
-bool is_url(std::string_view location) {
-  return location.find("://") != std::string_view::npos;
-}
+bool is_url(std::string_view location) { return has_substring(location, "://"); }
 
 error check_form(const object_store_settings& x) {
   if (x.location.empty())

@@ -1,5 +1,7 @@
 #include "storage/objects/s3_store.hpp"
 
+#include "actors/base/backoff.hpp"
+#include "actors/base/containers.hpp"
 #include "storage/objects/s3_xml.hpp"
 #include "storage/objects/sha256.hpp"
 
@@ -39,8 +41,7 @@ bool is_final(const s3_refusal& x, int status) {
     {"AuthorizationHeaderMalformed", "IllegalLocationConstraintException",
      "InvalidArgument", "InvalidBucketName", "InvalidRequest", "InvalidToken",
      "NoSuchBucket"});
-  return std::ranges::count(statuses, status) > 0
-         || std::ranges::count(codes, x.code) > 0;
+  return has_element(statuses, status) || has_element(codes, x.code);
 }
 
 /// Uses only code and message: the other elements can have the session token.
@@ -171,7 +172,7 @@ private:
 
   template <class T>
   expected<T> with_retries(const std::function<expected<T>()>& request) {
-    auto pause = duration{250ms};
+    auto pauses = backoff{250ms, 5s};
     for (auto attempt = 1;; ++attempt) {
       auto reply = request();
       if (reply || !may_pass(reply.error())) {
@@ -189,9 +190,9 @@ private:
       if (attempt == 1 && access_.on_retry)
         access_.on_retry(
           fmt::format("{}: {}", access_.place.origin, sentence_of(reply.error())));
+      const auto pause = pauses.next();
       access_.pause(std::chrono::ceil<std::chrono::milliseconds>(
         access_.jitter.between(pause, 2 * pause)));
-      pause = std::min<duration>(2 * pause, 5s);
     }
   }
 

@@ -1,8 +1,8 @@
 #include "storage/objects/s3_xml.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 
-#include <charconv>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -63,14 +63,17 @@ std::optional<s3_page> parse_s3_page(std::string_view xml) {
   auto is_page = false;
   auto is_truncated = false;
   auto has_sizes = true;
+  const auto size_in = [&](std::string_view text) {
+    const auto size = take_number<std::uint64_t>(text);
+    has_sizes &= size.has_value();
+    return size.value_or(0);
+  };
   const auto is_xml
     = walk_xml(xml, [&](const std::string& path, const std::string& text) {
         if (path == "/ListBucketResult/Contents/Key")
           object.name = text;
         else if (path == "/ListBucketResult/Contents/Size")
-          has_sizes
-            &= std::from_chars(text.data(), text.data() + text.size(), object.bytes).ec
-               == std::errc{};
+          object.bytes = size_in(text);
         else if (path == "/ListBucketResult/Contents")
           result.objects.push_back(std::exchange(object, {}));
         else if (path == "/ListBucketResult/CommonPrefixes/Prefix")

@@ -1,18 +1,17 @@
 #include "storage/objects/sha256.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/bytes.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 
+#include <algorithm>
 #include <array>
+#include <span>
 
 #include <openssl/evp.h>
 
 namespace troupe::storage {
-
-namespace {
-
-constexpr auto hex_alphabet = std::string_view{"0123456789abcdef"};
-
-} // namespace
 
 // OpenSSL fails only without memory or without the algorithm.
 sha256_hash::sha256_hash() : state_{EVP_MD_CTX_new(), &EVP_MD_CTX_free} {
@@ -31,7 +30,7 @@ std::string sha256_hash::finish() {
   const auto status = EVP_DigestFinal_ex(
     state_.get(), reinterpret_cast<unsigned char*>(digest.data()), nullptr);
   TROUPE_ASSERT(status == 1);
-  return hex_digits_of(digest);
+  return to_hex(digest);
 }
 
 std::string sha256_of(std::string_view bytes) {
@@ -46,24 +45,13 @@ std::string content_md5_of(std::string_view bytes) {
     EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, EVP_md5(), nullptr)
     != 1)
     return {};
-  auto text = std::array<unsigned char, 25>{};
-  const auto size
-    = EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(digest.size()));
-  return {text.begin(), text.begin() + size};
-}
-
-std::string hex_digits_of(std::string_view bytes) {
-  auto result = std::string{};
-  for (const auto x : bytes) {
-    result += hex_alphabet[static_cast<unsigned char>(x) / 16U];
-    result += hex_alphabet[static_cast<unsigned char>(x) % 16U];
-  }
-  return result;
+  return to_base64(as_text(std::as_bytes(std::span{digest})));
 }
 
 bool is_hex_digits(std::string_view text, std::size_t count) {
-  return text.size() == count
-         && text.find_first_not_of(hex_alphabet) == std::string_view::npos;
+  return text.size() == count && std::ranges::all_of(text, [](char x) {
+           return is_digit(x) || (x >= 'a' && x <= 'f');
+         });
 }
 
 } // namespace troupe::storage

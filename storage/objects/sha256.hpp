@@ -27,8 +27,6 @@ private:
 /// Returns the MD5 in base64, or an empty text if the system forbids MD5.
 [[nodiscard]] std::string content_md5_of(std::string_view bytes);
 
-[[nodiscard]] std::string hex_digits_of(std::string_view bytes);
-
 /// Whether `text` has only lower-case hex digits, and that many.
 [[nodiscard]] bool is_hex_digits(std::string_view text, std::size_t count);
 

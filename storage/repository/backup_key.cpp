@@ -1,5 +1,6 @@
 #include "storage/repository/backup_key.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "actors/toml/reader.hpp"
 #include "storage/objects/s3_place.hpp"
@@ -19,14 +20,13 @@ constexpr auto backup_key_mark = std::string_view{"troupe-backup-key-"};
 } // namespace
 
 std::string backup_key::id() const {
-  return hex_digits_of(keyed_hash(*this, "id").substr(0, 4));
+  return to_hex(keyed_hash(*this, "id").substr(0, 4));
 }
 
 backup_key new_backup_key() { return {secret{unpredictable_bytes(backup_key_bytes)}}; }
 
 std::string file_text_of(const backup_key& x) {
-  return fmt::format(
-    "{}{}-{}\n", backup_key_mark, x.id(), hex_digits_of(x.bytes.reveal()));
+  return fmt::format("{}{}-{}\n", backup_key_mark, x.id(), to_hex(x.bytes.reveal()));
 }
 
 expected<backup_key> parse_backup_key(std::string_view text) {
@@ -45,8 +45,7 @@ expected<backup_key> parse_backup_key(std::string_view text) {
   const auto parts = split(lines.front().substr(backup_key_mark.size()), '-');
   auto bytes = std::string{};
   if (parts.size() == 2 && is_hex_digits(parts[1], 2 * backup_key_bytes))
-    for (std::size_t i = 0; i < parts[1].size(); i += 2)
-      bytes += static_cast<char>(std::stoi(parts[1].substr(i, 2), nullptr, 16));
+    bytes = from_hex(parts[1]).value_or("");
   auto result = backup_key{secret{bytes}};
   if (bytes.empty() || result.id() != parts[0])
     return fail(ec::invalid_config, "the backup key is incomplete or mistyped");

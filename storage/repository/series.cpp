@@ -1,5 +1,6 @@
 #include "storage/repository/series.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/text.hpp"
 #include "storage/objects/sha256.hpp"
@@ -7,7 +8,6 @@
 #include "storage/repository/envelope.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -49,9 +49,7 @@ std::optional<backup_name> parse_backup_name(std::string_view text) {
     return std::nullopt;
   // What is no number stays 0. Then the name differs from the one that is made below.
   const auto number_in = [](std::string_view digits, int base = 10) {
-    auto result = std::uint32_t{0};
-    std::from_chars(digits.data(), digits.data() + digits.size(), result, base);
-    return result;
+    return take_number<std::uint32_t>(digits, base).value_or(0);
   };
   const auto field = [&](std::size_t at) { return number_in(parts[1].substr(at, 2)); };
   const auto year = number_in(parts[1].substr(0, 4));
@@ -102,7 +100,7 @@ std::string series::pieces_folder(const std::string& backup, shard_id shard) con
 std::string series::piece_of(
   const std::string& backup, shard_id shard, const std::string& sha256) const {
   return pieces_folder(backup, shard) + "/"
-         + hex_digits_of(keyed_hash(in_->key, "name", sha256).substr(0, 16));
+         + to_hex(keyed_hash(in_->key, "name", sha256).substr(0, 16));
 }
 
 object_sizes series::pieces_of(const shard_index& x, shard_id shard) const {

@@ -1,5 +1,6 @@
 #include "storage/shards/damage_alarm.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/log/lost_records.hpp"
 
 #include <cstdint>
@@ -16,10 +17,8 @@ constexpr auto records_lost = "records_lost";
 /// "shard 1", or "shards 1, 2".
 template <class Map>
 std::string shards_in(const Map& xs) {
-  auto result = std::string{xs.size() == 1 ? "shard " : "shards "};
-  for (const auto& [shard, value] : xs)
-    result += (shard == xs.begin()->first ? "" : ", ") + to_string(shard);
-  return result;
+  return (xs.size() == 1 ? "shard " : "shards ")
+         + join(xs, ", ", [](const auto& x) { return to_string(x.first); });
 }
 
 } // namespace

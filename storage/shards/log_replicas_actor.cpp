@@ -1,6 +1,7 @@
 // What the log writer is asked to do outside of rounds: for replicas, the scrubber and segments.
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "storage/shards/log_rounds_actor.hpp"
 
 #include <utility>
@@ -8,8 +9,7 @@
 namespace troupe::storage {
 
 std::shared_ptr<served_log> log_rounds::find(shard_id shard) const {
-  const auto found = logs_.find(shard);
-  return found == logs_.end() ? nullptr : found->second;
+  return find_or(logs_, shard);
 }
 
 void log_rounds::on(serve_log& x) {

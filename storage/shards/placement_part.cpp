@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "actors/parts/ask_admin_actor.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "cluster/founding/identity_store.hpp"
@@ -31,13 +32,6 @@ constexpr auto handover_deadline = duration{5s};
 // The placer answers in time, unless the node is stuck.
 constexpr auto answer_margin = duration{1s};
 
-error node_not_joined() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status "
-    "is ready");
-}
-
 // -- the placer
 
 /// Lets the node ask the master of the shard, wherever that is: see `transfer`.
@@ -54,35 +48,32 @@ void order_handover(
     });
 }
 
-void note_change(const parts::locator& locator, const std::string& text) {
-  if (const auto write = locator.get<parts::journal_writer>())
-    write({.kind = "placement", .text = text, .author = {}});
-}
-
 expected<actors::child_handle> start_placer(parts::environment& in) {
-  const auto charter = in.locator->get<cluster::charter>();
+  const auto charter = in.get<cluster::charter>();
   const auto genesis = genesis_of(charter);
   auto catalog = founding_of(charter);
   if (!genesis || !catalog)
     return genesis ? catalog.error() : genesis.error();
-  const auto self = in.locator->get<cluster::stored_identity>();
+  const auto self = in.get<cluster::stored_identity>();
   const auto actor = in.engine->spawn(
     make_placer,
     placer_environment{
       .context = &in.context,
       .self = self.id,
       .incarnation = self.incarnation,
-      .membership = in.locator->get<cluster::membership_actor>(),
-      .registry = in.locator->get<registry::registry_actor>(),
+      .membership = in.get<cluster::membership_actor>(),
+      .registry = in.get<registry::registry_actor>(),
       .hand_over =
         [names = in.names](auto* of, const auto& what, const auto& done) {
           order_handover(of, *names, what, done);
         },
-      .note = [locator = in.locator](const auto& text) { note_change(*locator, text); }},
+      .note =
+        [locator = in.locator](const auto& text) {
+          parts::note(*locator, {.kind = "placement", .text = text, .author = {}});
+        }},
     placer{*genesis, std::move(*catalog), in.config_of<placer_config>()});
   caf::anon_send(
-    in.locator->get<shards_actor>(),
-    subscribe_shards{caf::actor_cast<shard_listener>(actor)});
+    in.get<shards_actor>(), subscribe_shards{caf::actor_cast<shard_listener>(actor)});
   in.locator->put(actor);
   return actors::child_handle{actor};
 }
@@ -135,9 +126,9 @@ v1::PlanQuery::Reply reply_of(const placing_report& x) {
 void plan(
   const parts::rpc_context& in, const v1::PlanQuery& x,
   const parts::answer<v1::PlanQuery>& to) {
-  const auto placer = in.node->locator->get<placer_actor>();
+  const auto placer = in.need<placer_actor>(to);
   if (!placer)
-    return to.fail(node_not_joined());
+    return;
   auto query = placing_query{};
   if (x.has_orders()) {
     auto orders = decode_node_orders(as_bytes(x.orders()));
@@ -152,10 +143,10 @@ void plan(
 void await(
   const parts::rpc_context& in, const v1::AwaitEmptied& x,
   const parts::answer<v1::AwaitEmptied>& to) {
-  const auto placer = in.node->locator->get<placer_actor>();
+  const auto placer = in.need<placer_actor>(to);
   auto query = await_emptied{};
   if (!placer)
-    return to.fail(node_not_joined());
+    return;
   if (!cluster::uuid_from_wire(x.node(), query.node))
     return to.fail(fail(ec::malformed, "a node's id has 16 bytes"));
   query.within
@@ -187,12 +178,11 @@ expected<replica_id> successor_of(
   const auto found = cluster::members_called(text, all);
   if (!found)
     return found.error();
-  auto names = std::string{};
-  for (const auto& x : master.members) {
+  for (const auto& x : master.members)
     if (x.node == found->front().node.id)
       return x.replica;
-    names += (names.empty() ? "" : ", ") + name_among(all, x.node);
-  }
+  const auto names = join(
+    master.members, ", ", [&](const member& x) { return name_among(all, x.node); });
   return fail(
     ec::invalid_argument, "shard " + to_string(master.shard) + " has no replica on "
                             + text + "; its replicas are on " + names);
@@ -203,9 +193,9 @@ void with_master(
   const parts::rpc_context& in, shard_id shard, epoch after,
   const parts::answer<v1::TransferMastership>& to,
   std::function<void(const shard_role_entry&)> done) {
-  const auto placer = in.node->locator->get<placer_actor>();
+  const auto placer = in.need<placer_actor>(to);
   if (!placer)
-    return to.fail(node_not_joined());
+    return;
   const auto timeout = std::min(in.deadline, handover_deadline);
   in.self->request(placer, timeout + answer_margin, await_master{shard, after, timeout})
     .then(std::move(done), to.failed());
@@ -247,19 +237,14 @@ void transfer(
   const parts::rpc_context& in, const v1::TransferMastership& x,
   const parts::answer<v1::TransferMastership>& to) {
   with_master(in, shard_id{x.shard()}, {}, to, [=](const shard_role_entry& master) {
-    in.self
-      ->request(
-        in.node->locator->get<cluster::membership_actor>(), in.deadline,
-        cluster::atom::members_v)
-      .then(
-        [=](const std::vector<cluster::member>& all) {
-          const auto successor = successor_of(master, all, x.node());
-          if (successor)
-            transfer_from(in, master, all, *successor, to);
-          else
-            to.fail(successor.error());
-        },
-        to.failed());
+    in.request<cluster::membership_actor>(
+      to, cluster::atom::members_v, [=](const std::vector<cluster::member>& all) {
+        const auto successor = successor_of(master, all, x.node());
+        if (successor)
+          transfer_from(in, master, all, *successor, to);
+        else
+          to.fail(successor.error());
+      });
   });
 }
 
@@ -300,7 +285,7 @@ view_transfer(const v1::TransferMastership::Reply& x, const parts::invocation&) 
   const auto text = x.from() == x.to()
                       ? x.to() + " is already the master of " + shard
                       : x.to() + " is now the master of " + shard + ", after " + x.from();
-  return {parts::to_json(x), {{{}}, {{{text}}}, {}}};
+  return {parts::to_json(x), parts::one_line(text)};
 }
 
 expected<v1::AddShard> ask_add(const parts::invocation& call) {
@@ -316,7 +301,7 @@ parts::shown view_add(const v1::AddShard::Reply& x, const parts::invocation&) {
   const auto text
     = "shard " + std::to_string(x.shard())
       + " is being created. It has no slots; 'slots rebalance' gives it its share";
-  return {parts::to_json(x), {{{}}, {{{text}}}, {}}};
+  return {parts::to_json(x), parts::one_line(text)};
 }
 
 const std::vector<shard_action>& shard_actions() {
@@ -336,12 +321,10 @@ error run_shard_action(
   const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto name = call.first_argument();
-  auto usages = std::string{};
-  for (const auto& x : shard_actions()) {
+  for (const auto& x : shard_actions())
     if (x.name == name)
       return x.run(in, call, std::move(done));
-    usages += (usages.empty() ? "" : ", ") + std::string{x.usage};
-  }
+  const auto usages = join(shard_actions(), ", ", [](const auto& x) { return x.usage; });
   return fail(
     ec::invalid_argument, "unknown action '" + name + "'; there are: " + usages);
 }

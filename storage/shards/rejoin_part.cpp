@@ -34,9 +34,7 @@ void answer_rejoin(
     .then([to](caf::ok_atom) { to({}); }, to.failed());
 }
 
-error run_rejoin(
-  const parts::rpc_context& in, const parts::invocation& call,
-  const parts::receiver<parts::shown>& done) {
+expected<v1::RejoinShard> ask_rejoin(const parts::invocation& call) {
   const auto usage = std::string{"write '"} + rejoin_usage + "'";
   if (call.arguments.size() != 3)
     return fail(ec::invalid_argument, usage);
@@ -44,24 +42,24 @@ error run_rejoin(
   if (!shard)
     return fail(
       ec::invalid_argument, "'" + call.arguments[1] + "' is not a shard; " + usage);
-  auto question = v1::RejoinShard{};
-  question.set_shard(static_cast<std::uint32_t>(*shard));
-  question.set_node(call.arguments[2]);
+  auto result = v1::RejoinShard{};
+  result.set_shard(static_cast<std::uint32_t>(*shard));
+  result.set_node(call.arguments[2]);
+  return result;
+}
+
+parts::shown view_rejoin(const v1::RejoinShard::Reply&, const parts::invocation& call) {
   const auto text = call.arguments[2] + " gives up what only it has of shard "
                     + call.arguments[1]
                     + ", and rejoins; 'shard lost list' shows these records";
-  in.ask(question, [done, text](const expected<v1::RejoinShard::Reply>& x) {
-    if (x)
-      done(parts::shown{parts::json_text(text), {{{}}, {{{text}}}, {}}});
-    else
-      done(x.error());
-  });
-  return {};
+  return {parts::json_text(text), parts::one_line(text)};
 }
 
 } // namespace
 
-shard_action rejoin_action() { return {"rejoin", rejoin_usage, run_rejoin}; }
+shard_action rejoin_action() {
+  return {"rejoin", rejoin_usage, parts::showing(ask_rejoin, view_rejoin)};
+}
 
 parts::rpc rejoin_query() { return parts::answering(answer_rejoin); }
 

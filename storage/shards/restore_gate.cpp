@@ -1,9 +1,9 @@
 #include "storage/shards/restore_gate.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/model/record_view.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
 #include <variant>
@@ -16,9 +16,7 @@ namespace {
 constexpr auto restore_prefix = std::string_view{"restore "};
 
 std::uint64_t restore_number(std::string_view text) {
-  auto result = std::uint64_t{0};
-  std::from_chars(text.data(), text.data() + text.size(), result);
-  return result;
+  return take_number<std::uint64_t>(text).value_or(0);
 }
 
 bool is_mark(const effect_view& x) {

@@ -24,7 +24,7 @@ void compact_own(
   const parts::rpc_context& in, const v1::CompactOwnShards& x,
   const parts::answer<v1::CompactOwnShards>& to) {
   auto reply = v1::CompactOwnShards::Reply{};
-  if (auto* room = in.node->locator->get<disk_room*>())
+  if (auto* room = in.get<disk_room*>())
     for (const auto shard : room->order_compaction(
            x.has_shard() ? std::optional{shard_id{x.shard()}} : std::nullopt))
       reply.add_shards(shard.value());

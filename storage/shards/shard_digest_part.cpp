@@ -3,6 +3,7 @@
 // Two stores can only be compared if both have applied the same records. So each replica first
 // pauses applying and reports its last LSN. Then each applies up to the highest of these LSNs,
 // takes a snapshot and resumes.
+#include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "storage/model/shard_actions.hpp"
@@ -10,14 +11,13 @@
 #include "storage/shards/messages.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <chrono>
 #include <map>
 #include <memory>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
+#include <fmt/format.h>
 
 namespace troupe::storage {
 
@@ -32,10 +32,8 @@ void own_digest(
   const parts::answer<v1::OwnDigestQuery>& to) {
   const auto replica = caf::actor_cast<replica_actor>(
     in.node->names->find(shard_name(shard_id{x.shard()})));
-  if (!replica) {
-    to({});
-    return;
-  }
+  if (!replica)
+    return to({});
   if (!x.has_at()) {
     in.self->request(replica, hold_deadline, hold_rows{})
       .then(
@@ -55,14 +53,6 @@ void own_digest(
         to(std::move(reply));
       },
       to.failed());
-}
-
-std::string hex_text(std::uint64_t x) {
-  constexpr auto digits = std::size_t{16};
-  auto text = std::array<char, digits>{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), x, 16).ptr;
-  const auto size = static_cast<std::size_t>(end - text.data());
-  return std::string(digits - size, '0').append(text.data(), size);
 }
 
 /// The comparison of several shards, one after the other.
@@ -122,7 +112,7 @@ void take_digests(const std::shared_ptr<comparison>& all, std::uint64_t at) {
       auto& answer = found->by_node[node];
       answer.set_node(node);
       if (x)
-        answer.set_digest(hex_text(x->digest()));
+        answer.set_digest(fmt::format("{:016x}", x->digest()));
       else
         answer.set_why(sentence_of(x.error()));
     },
@@ -135,10 +125,8 @@ void take_digests(const std::shared_ptr<comparison>& all, std::uint64_t at) {
 }
 
 void compare_next(const std::shared_ptr<comparison>& all) {
-  if (all->left.empty()) {
-    all->to(std::move(all->reply));
-    return;
-  }
+  if (all->left.empty())
+    return all->to(std::move(all->reply));
   auto query = v1::OwnDigestQuery{};
   query.set_shard(all->left.back().shard());
   const auto last = std::make_shared<std::uint64_t>(0);
@@ -159,13 +147,9 @@ void compare_next(const std::shared_ptr<comparison>& all) {
 void compare(
   const parts::rpc_context& in, const v1::DigestQuery& x,
   const parts::answer<v1::DigestQuery>& to) {
-  in.ask(v1::ShardsQuery{}, [in, x, to](expected<v1::ShardsQuery::Reply> found) {
-    if (!found) {
-      to.fail(found.error());
-      return;
-    }
+  in.ask(to, v1::ShardsQuery{}, [in, x, to](v1::ShardsQuery::Reply found) {
     auto all = std::make_shared<comparison>(comparison{in, to, {}, {}});
-    for (auto& row : *found->mutable_shards())
+    for (auto& row : *found.mutable_shards())
       if (!x.has_shard() || x.shard() == row.shard())
         all->left.push_back(std::move(row));
     std::ranges::reverse(all->left);
@@ -222,12 +206,9 @@ std::vector<parts::rpc> digest_rpcs() {
 }
 
 expected<std::uint32_t> shard_number(const std::string& text) {
-  auto result = std::uint32_t{0};
-  const auto* end = text.data() + text.size();
-  const auto [read_to, failure] = std::from_chars(text.data(), end, result);
-  if (failure != std::errc{} || read_to != end)
-    return fail(ec::invalid_argument, "'" + text + "' is not the number of a shard");
-  return result;
+  if (const auto result = parse_number<std::uint32_t>(text))
+    return *result;
+  return fail(ec::invalid_argument, "'" + text + "' is not the number of a shard");
 }
 
 shard_action digest_action() {

@@ -1,4 +1,5 @@
 // The command `shard lost`. The part `lost-records` of the router answers its questions.
+#include "actors/base/iso_time.hpp"
 #include "actors/parts/view.hpp"
 #include "storage/model/shard_actions.hpp"
 #include "storage/shards/admin.pb.h"
@@ -12,99 +13,70 @@ namespace {
 
 using parts::tone;
 
-template <class Names>
-void add_silent_nodes(const Names& nodes, parts::text_table& out) {
-  for (const auto& node : nodes)
-    out.notes.push_back({node + " does not answer", tone::warning});
-}
-
 /// "2026-12-23 06:00:01", in UTC.
 std::string time_text(const v1::LostRange& x) {
   if (!x.has_cut_ms())
     return "?";
-  using namespace std::chrono;
-  const auto at = sys_time<milliseconds>{milliseconds{x.cut_ms()}};
-  const auto midnight = floor<days>(at);
-  const auto date = year_month_day{midnight};
-  const auto since = hh_mm_ss{floor<seconds>(at - midnight)};
-  const auto two = [](auto n) { return (n < 10 ? "0" : "") + std::to_string(n); };
-  return std::to_string(static_cast<int>(date.year())) + "-"
-         + two(static_cast<unsigned>(date.month())) + "-"
-         + two(static_cast<unsigned>(date.day())) + " " + two(since.hours().count()) + ":"
-         + two(since.minutes().count()) + ":" + two(since.seconds().count());
+  const auto text = iso_time(wall_point{std::chrono::milliseconds{x.cut_ms()}});
+  return text.substr(0, 10) + " " + text.substr(11, 8);
 }
 
-parts::shown view_lost(const v1::LostRangesQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"SHARD", true},
-     {"NODE"},
-     {"REMOVED"},
-     {"EPOCH", true},
-     {"FROM", true},
-     {"TO", true},
-     {"RECORDS", true}},
-    {},
-    "no lost records"};
+parts::text_table view_lost(const v1::LostRangesQuery::Reply& x) {
+  auto text = parts::empty_table("no lost records");
   for (const auto& range : x.ranges())
-    text.rows.push_back(
-      {{std::to_string(range.shard())},
-       {range.node()},
-       {time_text(range)},
-       {std::to_string(range.epoch())},
-       {std::to_string(range.first())},
-       {std::to_string(range.last())},
-       {std::to_string(range.last() - range.first() + 1),
+    text.add(
+      {{"SHARD", range.shard()},
+       {"NODE", range.node()},
+       {"REMOVED", time_text(range)},
+       {"EPOCH", range.epoch()},
+       {"FROM", range.first()},
+       {"TO", range.last()},
+       {"RECORDS", range.last() - range.first() + 1,
         range.dismissed() ? tone::faint : tone::warning}});
-  add_silent_nodes(x.silent_nodes(), text);
-  return {parts::to_json(x), std::move(text)};
+  return text;
 }
 
-parts::shown view_lost_rows(const v1::LostQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"NODE"}, {"RECORD", true}, {"SPACE"}, {"KEY"}, {"VALUE"}}, {}, "no lost records"};
+parts::text_table view_lost_rows(const v1::LostQuery::Reply& x) {
+  auto text = parts::empty_table("no lost records");
   for (const auto& range : x.ranges())
     for (const auto& row : range.rows())
-      text.rows.push_back(
-        {{range.node()},
-         {std::to_string(row.lsn())},
-         {row.space()},
-         {row.key()},
-         row.has_value() ? parts::table_cell{row.value()}
-                         : parts::table_cell{"deleted", tone::faint}});
-  add_silent_nodes(x.silent_nodes(), text);
-  return {parts::to_json(x), std::move(text)};
+      text.add(
+        {{"NODE", range.node()},
+         {"RECORD", row.lsn()},
+         {"SPACE", row.space()},
+         {"KEY", row.key()},
+         {"VALUE", row.has_value() ? parts::table_cell{row.value()}
+                                   : parts::table_cell{"deleted", tone::faint}}});
+  return text;
 }
 
-parts::shown view_replay(const v1::ReplayLost::Reply& x) {
-  auto text = parts::text_table{{{}}, {}, {}};
-  text.rows.push_back({{"wrote " + std::to_string(x.written()) + " records again"}});
+parts::text_table view_replay(const v1::ReplayLost::Reply& x) {
+  auto text = parts::one_line("wrote " + std::to_string(x.written()) + " records again");
   if (x.changed() > 0)
     text.rows.push_back(
       {{std::to_string(x.changed())
           + " were not written, because somebody has changed their rows since",
         tone::warning}});
-  add_silent_nodes(x.silent_nodes(), text);
-  return {parts::to_json(x), std::move(text)};
+  return text;
 }
 
-parts::shown view_dismissal(const v1::DismissLost::Reply& x) {
-  auto text = parts::text_table{{{}}, {}, {}};
-  text.rows.push_back(
-    {{"dismissed " + std::to_string(x.records()) + " records; they stay in lost+found"}});
-  add_silent_nodes(x.silent_nodes(), text);
-  return {parts::to_json(x), std::move(text)};
+parts::text_table view_dismissal(const v1::DismissLost::Reply& x) {
+  return parts::one_line(
+    "dismissed " + std::to_string(x.records()) + " records; they stay in lost+found");
 }
 
 template <class Query>
 void ask_and_show(
   const parts::rpc_context& in, const Query& query,
-  parts::shown (*view)(const typename Query::Reply&),
+  parts::text_table (*view)(const typename Query::Reply&),
   parts::receiver<parts::shown> done) {
   in.ask(query, [view, done = std::move(done)](const expected<typename Query::Reply>& x) {
-    if (x)
-      done(view(*x));
-    else
-      done(x.error());
+    if (!x)
+      return done(x.error());
+    auto text = view(*x);
+    for (const auto& node : x->silent_nodes())
+      text.notes.push_back({node + " does not answer", tone::warning});
+    done(parts::shown{parts::to_json(*x), std::move(text)});
   });
 }
 

@@ -1,5 +1,6 @@
 #include "storage/shards/shard_rows_wire.hpp"
 
+#include "actors/base/containers.hpp"
 #include "cluster/model/uuid_wire.hpp"
 
 #include <algorithm>
@@ -16,11 +17,6 @@ namespace {
 
 // A year. Larger values could overflow when they are converted to durations.
 constexpr auto age_ms_max = std::uint64_t{365} * 24 * 3'600 * 1'000;
-
-std::uint64_t to_milliseconds(duration x) {
-  return static_cast<std::uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(x).count());
-}
 
 /// What one node reports about its replica of a shard.
 struct report {
@@ -112,7 +108,7 @@ v1::ReplicaRow row_of(const report& x) {
   result.set_commit(status.commit.value());
   result.set_applied(status.applied.value());
   if (status.age)
-    result.set_age_ms(to_milliseconds(*status.age));
+    result.set_age_ms(static_cast<std::uint64_t>(to_milliseconds(*status.age)));
   return result;
 }
 
@@ -150,11 +146,6 @@ v1::ReplicaRow row_of(const member& placed, const report* own) {
   return result;
 }
 
-const report* find(const reports_by_replica& reports, replica_id replica) {
-  const auto found = reports.find(replica);
-  return found == reports.end() ? nullptr : &found->second;
-}
-
 using rows_by_replica = std::map<replica_id, v1::ReplicaRow>;
 
 rows_by_replica rows_under(
@@ -162,7 +153,7 @@ rows_by_replica rows_under(
   auto result = rows_by_replica{};
   for (const auto& peer : master.status->peers) {
     auto& row = result[peer.replica];
-    row = row_of(peer, master, find(reports, peer.replica));
+    row = row_of(peer, master, find_or_null(reports, peer.replica));
     if (placed != nullptr && !is_wanted(peer.replica, *placed))
       row.set_progress("leaving");
   }
@@ -171,7 +162,7 @@ rows_by_replica rows_under(
       if (!result.contains(member.replica)) {
         // The master has not begun with it yet.
         auto& row = result[member.replica];
-        row = row_of(member, find(reports, member.replica));
+        row = row_of(member, find_or_null(reports, member.replica));
         row.set_role("slave");
         row.set_voter(false);
         row.set_progress("joining");
@@ -186,7 +177,7 @@ rows_without_master(const reports_by_replica& reports, const placement* placed) 
     result[replica] = row_of(x);
   if (placed != nullptr)
     for (const auto& member : placed->members)
-      result[member.replica] = row_of(member, find(reports, member.replica));
+      result[member.replica] = row_of(member, find_or_null(reports, member.replica));
   return result;
 }
 
@@ -262,18 +253,13 @@ std::vector<v1::ShardRow> compose_shards(const shards_info& x) {
       by_shard[status.shard].insert_or_assign(status.replica, report{each.node, &status});
   const auto nodes = node_list{x.members, x.names};
   auto result = std::vector<v1::ShardRow>{};
-  for (const auto& [shard, reports] : by_shard) {
-    const auto found = placed.find(shard);
-    const auto* where = found == placed.end() ? nullptr : found->second;
-    result.push_back(compose(shard, reports, where, x.slots, nodes));
-  }
+  for (const auto& [shard, reports] : by_shard)
+    result.push_back(compose(shard, reports, find_or(placed, shard), x.slots, nodes));
   return result;
 }
 
 // Names have no spaces.
-bool is_on_replaced_node(const v1::ReplicaRow& x) {
-  return x.node().find(' ') != std::string::npos;
-}
+bool is_on_replaced_node(const v1::ReplicaRow& x) { return has_element(x.node(), ' '); }
 
 std::string plain_node_name(const v1::ReplicaRow& x) {
   return x.node().substr(0, x.node().find(' '));
@@ -341,7 +327,7 @@ void to_wire(const replica_status& x, v1::ReplicaStatus& out) {
     out.set_resync_total(x.resync->total_bytes);
   }
   if (x.age)
-    out.set_age_ms(to_milliseconds(*x.age));
+    out.set_age_ms(static_cast<std::uint64_t>(to_milliseconds(*x.age)));
   add_slots(x.slots, *out.mutable_slots());
   for (const auto& peer : x.peers)
     to_wire(peer, *out.add_peers());

@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -24,23 +25,23 @@ using namespace std::chrono_literals;
 using parts::tone;
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto self = in.locator->get<cluster::stored_identity>();
-    const auto tools = in.locator->get<shards_tools>();
+  auto result = in.child("shards", [&in] {
+    const auto self = in.get<cluster::stored_identity>();
+    const auto tools = in.get<shards_tools>();
     auto environment = shards_environment{};
     environment.context = &in.context;
     environment.directory = in.names;
-    environment.links = in.locator->get<cluster::links_actor>();
-    environment.membership = in.locator->get<cluster::membership_actor>();
-    environment.registry = in.locator->get<registry::registry_actor>();
-    environment.files = in.locator->get<disk*>();
-    environment.room = in.locator->get<disk_room*>();
+    environment.links = in.get<cluster::links_actor>();
+    environment.membership = in.get<cluster::membership_actor>();
+    environment.registry = in.get<registry::registry_actor>();
+    environment.files = in.get<disk*>();
+    environment.room = in.get<disk_room*>();
     environment.open_store = tools.open_store;
     environment.check_copy = tools.check_copy;
-    environment.commands = in.locator->get<const evaluator*>();
+    environment.commands = in.get<const evaluator*>();
     environment.self = self.id;
     environment.incarnation = self.incarnation;
-    environment.charter = in.locator->get<cluster::charter>();
+    environment.charter = in.get<cluster::charter>();
     environment.loops = in.loops;
     environment.threads = in.loops != nullptr;
     environment.observer = tools.observer;
@@ -58,13 +59,12 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     if (environment.room != nullptr)
       if (const auto most = environment.room->plan().work_bytes())
         config.log_keep_bytes = std::min<std::size_t>(config.log_keep_bytes, *most);
-    const auto actor
-      = in.spawn_blocking(make_shards, std::move(environment), config, in.random.fork());
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
+    return in.spawn_blocking(
+      make_shards, std::move(environment), config, in.random.fork());
+  });
   // The actor waits for its own children, which wait for the disk.
-  return {{.name = "shards", .start = start, .shutdown_deadline = actors::no_deadline}};
+  result.shutdown_deadline = actors::no_deadline;
+  return {std::move(result)};
 }
 
 // -- questions
@@ -72,34 +72,21 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 // A node that takes longer is omitted. The other nodes know enough about its replicas.
 constexpr auto peer_deadline = duration{1s};
 
-error not_joined() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status "
-    "is ready");
-}
-
 void own_shards(
   const parts::rpc_context& in, const v1::OwnShardsQuery&,
   const parts::answer<v1::OwnShardsQuery>& to) {
-  const auto shards = in.node->locator->get<shards_actor>();
-  if (!shards) {
-    to.fail(not_joined());
-    return;
-  }
-  in.self->request(shards, in.deadline, atom::list_shards_v)
-    .then(
-      [to, sizes = in.node->locator->get<shard_sizes>().bytes](const node_replicas& x) {
-        auto reply = v1::OwnShardsQuery::Reply{};
-        for (const auto& each : x.replicas) {
-          auto& row = *reply.add_replicas();
-          to_wire(each, row);
-          if (const auto found = sizes.find(each.shard); found != sizes.end())
-            row.set_bytes(found->second);
-        }
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<shards_actor>(
+    to, atom::list_shards_v,
+    [to, sizes = in.get<shard_sizes>().bytes](const node_replicas& x) {
+      auto reply = v1::OwnShardsQuery::Reply{};
+      for (const auto& each : x.replicas) {
+        auto& row = *reply.add_replicas();
+        to_wire(each, row);
+        if (const auto found = sizes.find(each.shard); found != sizes.end())
+          row.set_bytes(found->second);
+      }
+      to(std::move(reply));
+    });
 }
 
 /// The collected replies of actors and other nodes.
@@ -157,10 +144,8 @@ void shards(
   const parts::rpc_context& in, const v1::ShardsQuery&,
   const parts::answer<v1::ShardsQuery>& to) {
   const auto& locator = *in.node->locator;
-  if (!locator.get<shards_actor>()) {
-    to.fail(not_joined());
+  if (!in.need<shards_actor>(to))
     return;
-  }
   auto all = parts::gathering<answers>::make(3, [to](const answers& x) {
     auto reply = v1::ShardsQuery::Reply{};
     for (auto& row : compose_shards(x.info)) {
@@ -215,19 +200,13 @@ void shards(
 
 // -- output for people
 
-template <class Rows>
-std::string slots_text(const Rows& slots) {
-  auto result = std::string{};
-  for (const auto& x : slots) {
-    result += (result.empty() ? "" : ",") + std::to_string(x.first());
-    if (x.last() != x.first())
-      result += "-" + std::to_string(x.last());
-  }
-  return result;
+std::string range_text(const v1::SlotRow& x) {
+  const auto first = std::to_string(x.first());
+  return x.last() == x.first() ? first : first + "-" + std::to_string(x.last());
 }
 
-parts::table_cell position_cell(bool known, std::uint64_t x) {
-  return {known ? std::to_string(x) : "?"};
+std::string lsn_text(bool known, std::uint64_t x) {
+  return known ? std::to_string(x) : "?";
 }
 
 /// Values that concern the whole shard are only in its first row.
@@ -237,48 +216,34 @@ void add_rows(const v1::ShardRow& x, parts::text_table& out) {
     {std::to_string(x.epoch())},
     x.has_master() ? parts::table_cell{x.master(), tone::good}
                    : parts::table_cell{"none", tone::bad},
-    {x.shard() == 0 ? "catalog" : slots_text(x.slots())}};
+    {x.shard() == 0 ? "catalog" : join(x.slots(), ",", range_text)}};
   for (const auto& replica : x.replicas()) {
-    auto row = std::exchange(shard, std::vector<parts::table_cell>(4));
+    const auto head = std::exchange(shard, std::vector<parts::table_cell>(4));
     const auto& role = replica.role();
-    row.push_back({replica.node()});
     const auto& state = replica.progress().empty() ? replica.state() : replica.progress();
-    row.push_back({state, state == "alive" ? tone::plain : tone::warning});
-    row.push_back(
-      {role, role == "master"  ? tone::good
-             : role == "slave" ? tone::plain
-                               : tone::warning});
-    row.push_back(position_cell(replica.has_durable(), replica.durable()));
-    row.push_back(position_cell(replica.has_commit(), replica.commit()));
-    row.push_back(position_cell(replica.has_applied(), replica.applied()));
-    row.push_back(position_cell(replica.has_lag(), replica.lag()));
-    row.back().meaning
-      = replica.has_lag() && replica.lag() == 0 ? tone::plain : tone::warning;
-    row.push_back(
-      {replica.has_bytes() ? parts::readable_bytes(static_cast<double>(replica.bytes()))
-                           : "?"});
-    out.rows.push_back(std::move(row));
+    const auto size = parts::readable_bytes(static_cast<double>(replica.bytes()));
+    const auto warn_unless = [](bool ok) { return ok ? tone::plain : tone::warning; };
+    out.add(
+      {{">SHARD", head[0]},
+       {">EPOCH", head[1]},
+       {"MASTER", head[2]},
+       {"SLOTS", head[3]},
+       {"NODE", replica.node()},
+       {"STATE", state, warn_unless(state == "alive")},
+       {"ROLE", role, role == "master" ? tone::good : warn_unless(role == "slave")},
+       {">DURABLE", lsn_text(replica.has_durable(), replica.durable())},
+       {">COMMIT", lsn_text(replica.has_commit(), replica.commit())},
+       {">APPLIED", lsn_text(replica.has_applied(), replica.applied())},
+       {">LAG", lsn_text(replica.has_lag(), replica.lag()),
+        warn_unless(replica.has_lag() && replica.lag() == 0)},
+       {">SIZE", replica.has_bytes() ? size : "?"}});
   }
 }
 
 expected<parts::shown>
 view_shards(const v1::ShardsQuery::Reply& x, const parts::invocation& call) {
   const auto number = call.first_argument();
-  auto text = parts::text_table{
-    {{"SHARD", true},
-     {"EPOCH", true},
-     {"MASTER"},
-     {"SLOTS"},
-     {"NODE"},
-     {"STATE"},
-     {"ROLE"},
-     {"DURABLE", true},
-     {"COMMIT", true},
-     {"APPLIED", true},
-     {"LAG", true},
-     {"SIZE", true}},
-    {},
-    x.waiting().empty() ? "no shards" : x.waiting()};
+  auto text = parts::empty_table(x.waiting().empty() ? "no shards" : x.waiting());
   auto rows = std::vector<v1::ShardRow>{};
   for (const auto& row : x.shards())
     if (number.empty() || std::to_string(row.shard()) == number) {

@@ -31,6 +31,4 @@ const std::vector<config_key>& mover_config::keys() {
   return result;
 }
 
-error mover_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::storage

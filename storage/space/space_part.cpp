@@ -34,10 +34,9 @@ std::uint64_t whole_mib(std::uint64_t bytes) { return bytes >> 20U; }
 class disk_watch {
 public:
   explicit disk_watch(parts::environment& in)
-      : context_{in.context}, files_{*in.locator->get<disk*>()},
-        room_{*in.locator->get<disk_room*>()}, ballast_{in.locator->get<ballast*>()},
-        troubles_{parts::alerts_of(*in.locator)}, reluctance_{reluctance_of(*in.locator)},
-        node_{in.locator->get<parts::own_name>().text},
+      : context_{in.context}, files_{*in.get<disk*>()}, room_{*in.get<disk_room*>()},
+        ballast_{in.get<ballast*>()}, troubles_{parts::alerts_of(*in.locator)},
+        reluctance_{reluctance_of(*in.locator)}, node_{in.get<parts::own_name>().text},
         size_{in.context.metrics->make_gauge(
           "troupe_limits_disk_bytes", "Size of the disk with the data directory.")},
         free_{in.context.metrics->make_gauge(
@@ -142,7 +141,7 @@ private:
 class store_compactor {
 public:
   explicit store_compactor(parts::environment& in)
-      : context_{in.context}, room_{*in.locator->get<disk_room*>()},
+      : context_{in.context}, room_{*in.get<disk_room*>()},
         compactions_{in.context.metrics->make_counter(
           "troupe_limits_compactions_total",
           "Stores that were compacted to free disk space.")} {}
@@ -195,7 +194,7 @@ private:
 
 // Replicas must know the level before they take their first record.
 void prepare_space(parts::environment& in) {
-  const auto space = in.locator->get<disk*>()->space();
+  const auto space = in.get<disk*>()->space();
   auto* room = in.make<disk_room>(plan_disk(
     space ? space->bytes : 0, in.config_of<actors::limits_config>().disk_reserve.bytes));
   if (space && space->bytes > 0)

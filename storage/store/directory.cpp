@@ -1,9 +1,10 @@
 #include "storage/store/directory.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "storage/model/block.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <string_view>
 
@@ -47,12 +48,10 @@ std::string store_name(store_number number) {
 
 /// Returns 0 if the name is not that of a store.
 store_number number_of_store(std::string_view name) {
-  auto result = std::uint64_t{0};
-  if (is_store(name)) {
-    name.remove_prefix(directory_prefix.size());
-    std::from_chars(name.data(), name.data() + name.size(), result);
-  }
-  return store_number{result};
+  if (!is_store(name))
+    return store_number{0};
+  name.remove_prefix(directory_prefix.size());
+  return store_number{take_number<std::uint64_t>(name).value_or(0)};
 }
 
 } // namespace
@@ -103,7 +102,7 @@ current_store(disk& files, const std::string& directory, store_number number) {
   auto names = files.list(directory);
   if (!names)
     return std::move(names.error());
-  if (!is_store(**name) || std::ranges::find(*names, **name) == names->end())
+  if (!is_store(**name) || !has_element(*names, **name))
     return fail(
       ec::corrupt, directory + ": " + (is_first ? "CURRENT_DB" : "the log") + " names "
                      + **name + ", which does not exist");
@@ -139,7 +138,7 @@ error set_stores_aside(disk& files, const std::string& directory) {
     if (!is_store(name))
       continue;
     auto aside = "aside-" + name;
-    while (std::ranges::find(*names, aside) != names->end())
+    while (has_element(*names, aside))
       aside += "~";
     const auto path = in(directory, name);
     const auto content = files.list(path);

@@ -28,7 +28,7 @@ class rocksdb_engine {
 public:
   /// `env` is RocksDB's access to the operating system; null is the default. It must
   /// outlive all stores.
-  /// @pre `config.validate()` is none.
+  /// @pre `validate_config(config)` is none.
   explicit rocksdb_engine(const store_config& config, rocksdb::Env* env = nullptr);
   ~rocksdb_engine();
   rocksdb_engine(const rocksdb_engine&) = delete;

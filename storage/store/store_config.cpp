@@ -37,6 +37,4 @@ store_config store_config::following(const memory_plan& plan) const {
   return result;
 }
 
-error store_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::storage

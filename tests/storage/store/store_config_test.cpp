@@ -8,7 +8,9 @@
 
 namespace troupe::storage {
 
-TEST_CASE("store_config: the defaults are allowed") { CHECK(!store_config{}.validate()); }
+TEST_CASE("store_config: the defaults are allowed") {
+  CHECK(!validate_config(store_config{}));
+}
 
 TEST_CASE("store_config: what cannot work is refused with key, value and range") {
   struct mistake {
@@ -26,7 +28,7 @@ TEST_CASE("store_config: what cannot work is refused with key, value and range")
   for (const auto& x : rows) {
     auto config = store_config{};
     x.apply(config);
-    auto why = config.validate();
+    auto why = validate_config(config);
     REQUIRE(why);
     CHECK(code_of(why) == ec::invalid_config);
     CHECK(sentence_of(why) == x.sentence);
@@ -47,7 +49,7 @@ TEST_CASE("store_config: caches take at most half of a budget") {
   for (auto budget = mib(256).bytes; budget < gib(999).bytes; budget += budget / 2) {
     const auto x = plan_memory(budget, mib(256).bytes);
     CHECK(x.row_table_bytes + x.block_cache_bytes + x.write_buffer_bytes <= budget / 2);
-    CHECK(!store_config{}.following(x).validate());
+    CHECK(!validate_config(store_config{}.following(x)));
   }
 }
 
