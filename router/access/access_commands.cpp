@@ -33,7 +33,7 @@ expected<std::string> change_rights(const std::string& text, const parts::invoca
 
 /// Without keys, nobody has a name.
 error check_that_keys_are_used(const parts::rpc_context& in) {
-  return in.node->locator->get<cluster::tls_keys*>() != nullptr
+  return in.get<cluster::tls_keys*>() != nullptr
            ? error{}
            : fail(
              ec::wrong_state,

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/founding/identity_store.hpp"
@@ -8,7 +9,7 @@
 #include "router/access/admin.pb.h"
 #include "router/access/keys_actor.hpp"
 #include "router/access/parts.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/issuers/parts.hpp"
 
@@ -28,14 +29,14 @@ using namespace std::chrono_literals;
 constexpr auto key_deadline = duration{5s};
 
 void prepare_keys(parts::environment& in) {
-  const auto* keys = in.locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return;
   const auto checks = client_checks{
     std::make_shared<actors::rights_store>(),
     std::make_shared<cluster::client_gate>(
       *keys, in.context, in.config_of<cluster::token_config>())};
-  if (const auto why = load_checks(*in.locator->get<disk*>(), checks))
+  if (const auto why = load_checks(*in.get<disk*>(), checks))
     in.context.log.error(
       "the stored rights cannot be used; keys of people and programs permit nothing until "
       "this node has reached the catalog",
@@ -45,25 +46,21 @@ void prepare_keys(parts::environment& in) {
 }
 
 std::vector<actors::child_spec> keys_children(parts::environment& in) {
-  auto* keys = in.locator->get<cluster::tls_keys*>();
+  auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return {};
-  const auto start = [&in, keys](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto founders = in.locator->get<cluster::charter>().founders;
-    const auto is_founder
-      = std::ranges::count(founders, in.locator->get<cluster::stored_identity>().id) > 0;
-    const auto actor = in.spawn_blocking(
+  const auto spawn = [&in, keys] {
+    const auto founders = in.get<cluster::charter>().founders;
+    const auto is_founder = has_element(founders, in.get<cluster::stored_identity>().id);
+    return in.spawn_blocking(
       make_keys, &in.context,
-      keys_files{in.locator->get<disk*>(), in.locator->get<cluster::key_file_path>()},
-      keys,
+      keys_files{in.get<disk*>(), in.get<cluster::key_file_path>()}, keys,
       client_checks{
-        in.locator->get<std::shared_ptr<actors::rights_store>>(),
-        in.locator->get<std::shared_ptr<cluster::client_gate>>()},
+        in.get<std::shared_ptr<actors::rights_store>>(),
+        in.get<std::shared_ptr<cluster::client_gate>>()},
       is_founder);
-    in.locator->put(actor);
-    return actors::child_handle{actor};
   };
-  return {{"keys", start}};
+  return {in.child("keys", spawn)};
 }
 
 // The rights come last, because a new node gives nobody any until then.
@@ -99,15 +96,15 @@ const auto no_key = fail(ec::wrong_state, "the nodes use no key");
 void replace(
   const parts::rpc_context& in, const apps::v1::ReplaceClusterKey& x,
   const parts::answer<apps::v1::ReplaceClusterKey>& to) {
-  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
+  if (in.get<cluster::tls_keys*>() == nullptr)
     return to.fail(no_key);
-  const auto keys = in.node->locator->get<keys_actor>();
+  const auto keys = in.get<keys_actor>();
   if (!keys)
     return to.fail(fail(ec::wrong_state, "it has not joined its cluster yet"));
   in.self->request(keys, in.deadline, caf::put_atom_v, x.key_file())
     .then(
       [in, to](caf::ok_atom) {
-        const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
+        const auto name = in.get<cluster::stored_identity>().name.value();
         record_keys(in, name, name + " uses other cluster keys now");
         to({});
       },
@@ -117,7 +114,7 @@ void replace(
 void list_users(
   const parts::rpc_context& in, const apps::v1::KeyUsersQuery&,
   const parts::answer<apps::v1::KeyUsersQuery>& to) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(no_key);
   auto reply = apps::v1::KeyUsersQuery::Reply{};
@@ -144,7 +141,7 @@ without(const std::string& text, const std::string& name, const cluster::key_rin
   auto lines = std::istringstream{text};
   for (auto line = std::string{}; std::getline(lines, line);) {
     const auto cluster_key = line.substr(line.rfind(' ') + 1);
-    if (!line.starts_with(name + " ") && std::ranges::count(known, cluster_key) > 0)
+    if (!line.starts_with(name + " ") && has_element(known, cluster_key))
       result += line + "\n";
   }
   return result;
@@ -154,11 +151,10 @@ without(const std::string& text, const std::string& name, const cluster::key_rin
 void revoke(
   const parts::rpc_context& in, const apps::v1::RevokeKeys& x,
   const parts::answer<apps::v1::RevokeKeys>& to) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
-  const auto client = in.node->locator->get<data_client_actor>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(no_key);
-  if (!client)
+  if (!in.get<data_client_actor>())
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   if (!cluster::is_key_name(x.name()))
     return to.fail(
@@ -166,54 +162,33 @@ void revoke(
   const auto ring = keys->keys();
   const auto line = x.name() + " " + std::to_string(keys->now_seconds()) + " "
                     + ring->cluster_keys().front() + "\n";
-  const auto write = [=](const data_reply& read) {
-    const auto found = catalog_reply_of(read);
-    if (!found)
-      return to.fail(found.error());
-    auto put
-      = storage::catalog_put{std::string{revoked_keys}, line, storage::is_absent{}};
-    if (!found->entries.empty()) {
-      put.value = without(found->entries[0].value, x.name(), *ring) + line;
-      put.expected = storage::has_version{found->entries[0].version};
-    }
-    const auto text = put.value;
-    in.self
-      ->request(
-        client, 2 * key_deadline,
-        write_catalog(revoked_keys, std::move(put), key_deadline))
-      .then(
-        [in, to, keys, text, name = x.name()](const data_reply& written) {
-          if (const auto done = catalog_reply_of(written); !done)
-            return to.fail(done.error());
-          record_keys(in, {}, "all keys of " + name + " that exist now are refused");
-          keys->revoked().read(text); // The others learn of it in a moment.
-          to({});
-        },
-        to.failed());
+  const auto text = std::make_shared<std::string>();
+  const auto add_line = [=](const storage::catalog_entry& entry) {
+    *text = without(entry.value, x.name(), *ring) + line;
+    return *text;
   };
-  in.self
-    ->request(
-      client, 2 * key_deadline,
-      read_catalog(storage::catalog_get{std::string{revoked_keys}}, key_deadline))
-    .then(write, to.failed());
+  catalog_access{in, key_deadline}.update(
+    revoked_keys, std::string{revoked_keys}, 1, add_line, [=](const catalog_written& y) {
+      if (y.why)
+        return to.fail(y.why);
+      record_keys(in, {}, "all keys of " + x.name() + " that exist now are refused");
+      keys->revoked().read(*text); // The others learn of it in a moment.
+      to({});
+    });
 }
 
-error run_revoke(
-  const parts::rpc_context& in, const parts::invocation& x,
-  const parts::receiver<parts::shown>& done) {
-  auto question = apps::v1::RevokeKeys{};
-  question.set_name(x.arguments[0]);
-  in.ask(
-    question,
-    [done, name = x.arguments[0]](const expected<apps::v1::RevokeKeys::Reply>& y) {
-      if (y)
-        done(parts::shown{
-          parts::json_text(name),
-          {{{}}, {{{"all keys of " + name + " that exist now are refused"}}}, {}}});
-      else
-        done(y.error());
-    });
-  return {};
+expected<apps::v1::RevokeKeys> ask_revocation(const parts::invocation& x) {
+  auto result = apps::v1::RevokeKeys{};
+  result.set_name(x.arguments[0]);
+  return result;
+}
+
+parts::shown
+view_revocation(const apps::v1::RevokeKeys::Reply&, const parts::invocation& x) {
+  const auto& name = x.arguments[0];
+  return {
+    parts::json_text(name),
+    parts::one_line("all keys of " + name + " that exist now are refused")};
 }
 
 } // namespace
@@ -236,7 +211,7 @@ parts::part keys_part() {
         .details = "Connections with these keys end. A key that 'troupe key make' makes later "
                    "is valid.",
         .effect = parts::command_effect::cluster,
-        .run = run_revoke},
+        .run = parts::showing(ask_revocation, view_revocation)},
        rights_command(),
        issuers_command()},
     .documents = access_documents(),

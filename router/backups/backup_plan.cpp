@@ -2,6 +2,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 
 #include <algorithm>
@@ -23,11 +24,7 @@ constexpr auto clock_tolerance = duration{1min};
 /// A coordinator needs less to begin a run, also after an election.
 constexpr auto start_timeout = duration{1min};
 
-std::string_view without_blanks(std::string_view x) {
-  constexpr auto blanks = " \t\r\n";
-  x.remove_prefix(std::min(x.find_first_not_of(blanks), x.size()));
-  return x.substr(0, x.find_last_not_of(blanks) + 1);
-}
+constexpr auto schedule_blanks = " \t\r\n";
 
 wall_point believed_time(std::uint64_t time_ms, wall_point now) {
   return wall_of_ms(time_ms) > now + clock_tolerance ? wall_point{} : wall_of_ms(time_ms);
@@ -49,11 +46,12 @@ expected<std::optional<jobs::schedule>>
 parse_backup_times(std::string_view text, jobs::time_zone_ptr zone) {
   constexpr auto every = std::string_view{"@every"};
   using result = std::optional<jobs::schedule>;
-  text = without_blanks(text);
+  text = trimmed(text, schedule_blanks);
   if (text.empty())
     return result{};
   if (text.starts_with(every)) {
-    const auto length = parse_duration(without_blanks(text.substr(every.size())));
+    const auto length
+      = parse_duration(trimmed(text.substr(every.size()), schedule_blanks));
     if (!length)
       return length.error();
     if (*length < 1s || *length > 366 * 24h)

@@ -23,11 +23,6 @@ std::vector<actors::child_spec> schedule_children(parts::environment& in) {
     in.locator->put(backup_worker{worker});
     return actors::child_handle{worker};
   };
-  const auto start_uploader = [&in](caf::actor_system& engine) -> started {
-    const auto uploader = engine.spawn(make_backup_uploader, &in);
-    in.locator->put(uploader);
-    return actors::child_handle{uploader};
-  };
   const auto start_coordinator = [&in](caf::actor_system& engine) -> started {
     auto plan = plan_of(in.config_of<backup_config>());
     if (!plan)
@@ -39,21 +34,21 @@ std::vector<actors::child_spec> schedule_children(parts::environment& in) {
   };
   return {
     {"backup-worker", start_worker},
-    {"backup-uploader", start_uploader},
+    in.child(
+      "backup-uploader", [&in] { return in.engine->spawn(make_backup_uploader, &in); }),
     {"backup-coordinator", start_coordinator}};
 }
 
 std::vector<actors::child_spec> backups_children(parts::environment& in) {
   const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     return actors::child_handle{engine.spawn(
-      make_backups, &in.context, in.locator->get<registry::registry_actor>(),
+      make_backups, &in.context, in.get<registry::registry_actor>(),
       parts::alerts_of(*in.locator))};
   };
   const auto start_client
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto client = engine.spawn(
-      make_data_client, in.locator->get<const data_client_environment*>(),
-      in.random.fork());
+      make_data_client, in.get<const data_client_environment*>(), in.random.fork());
     in.locator->put(restore_client{client});
     return actors::child_handle{client};
   };

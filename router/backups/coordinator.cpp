@@ -1,6 +1,7 @@
 #include "router/backups/coordinator.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/parts/readable.hpp"
 #include "router/backups/reasons.hpp"
 
@@ -31,7 +32,7 @@ bool may_pass(const error& why) {
   constexpr auto passing
     = std::array{ec::wrong_state, ec::busy,     ec::deadline_exceeded, ec::link_lost,
                  ec::unreachable, ec::stopping, ec::stale_incarnation};
-  return std::ranges::find(passing, code_of(why)) != passing.end();
+  return has_element(passing, code_of(why));
 }
 
 std::string size_text(std::uint64_t bytes) {

@@ -10,8 +10,7 @@
 #include "router/backups/reasons.hpp"
 #include "router/backups/rpcs.hpp"
 #include "router/backups/run_wire.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -174,19 +173,12 @@ void backup_coordinator_state::show_troubles() {
 // -- steps that use the catalog
 
 void backup_coordinator_state::read(const parts::receiver<versioned_schedule>& done) {
-  ask_data(
-    self_, node_->locator->get<restore_client>().actor,
-    read_catalog(storage::catalog_get{schedule_entry_key}, entry_deadline),
-    [done](const expected<data_reply>& x) {
-      const auto reply = catalog_reply_of(x);
-      if (!reply)
-        return done(reply.error());
-      if (reply->entries.empty())
-        return done(versioned_schedule{});
-      auto state = schedule_of_entry(reply->entries.front().value);
+  catalog_access{self_, node_->get<restore_client>().actor, entry_deadline}.get(
+    schedule_entry_key, [done](const expected<storage::catalog_entry>& entry) {
+      auto state = entry ? schedule_of_entry(entry->value) : entry.error();
       if (!state)
         return done(state.error());
-      done(versioned_schedule{std::move(*state), reply->entries.front().version});
+      done(versioned_schedule{std::move(*state), entry->version});
     });
 }
 
@@ -197,10 +189,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::read_entry
 }
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::write_entry& x) {
-  auto put
-    = storage::catalog_put{schedule_entry_key, entry_of(x.state), storage::is_absent{}};
-  if (x.version != 0)
-    put.expected = storage::has_version{x.version};
+  const auto put = put_at_version(schedule_entry_key, entry_of(x.state), x.version);
   const auto done = [this, ticket](expected<std::uint64_t> version) {
     perform(core_->was_written(ticket, std::move(version), at()));
   };
@@ -210,16 +199,13 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::write_entr
     else
       done(y ? fail(ec::wrong_state, "another node coordinates backups") : y.error());
   };
-  auto request = write_catalog(schedule_entry_key, put, entry_deadline);
-  request.mode
-    = storage::ack_mode::quorum; // A successor must see it, whatever `storage.ack` is.
-  ask_data(
-    self_, node_->locator->get<restore_client>().actor, std::move(request),
-    [this, done, compare](const expected<data_reply>& y) {
-      if (const auto reply = catalog_reply_of(y); !reply)
-        done(reply.error());
-      else if (y->at.seq != lsn{0})
-        done(y->at.seq.value());
+  catalog_access{self_, node_->get<restore_client>().actor, entry_deadline}
+    .with_quorum() // A successor must see it, whatever `storage.ack` is.
+    .write(schedule_entry_key, put, [this, done, compare](const catalog_written& y) {
+      if (y.why)
+        done(y.why);
+      else if (y.version != 0)
+        done(y.version);
       else // The reply to a repeated write has no position.
         read(compare);
     });
@@ -243,7 +229,7 @@ void backup_coordinator_state::ask(
   if (peer != own_id_)
     self_
       ->request(
-        node_->locator->get<cluster::links_actor>(), x.deadline,
+        node_->get<cluster::links_actor>(), x.deadline,
         cluster::refer{peer, parts::admin_name})
       .then(send, failed);
   else if (const auto admin = node_->names->find(parts::admin_name))
@@ -277,10 +263,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::cut_shards
   ask(
     own_id_, cut_request_for(cut, shards, pause_max, cut_deadline),
     [done, cut](const expected<std::string>& x) {
-      if (x)
-        done(cut_of_reply(cut, *x));
-      else
-        done(x.error());
+      done(x ? cut_of_reply(cut, *x) : x.error());
     });
 }
 
@@ -303,9 +286,9 @@ void backup_coordinator_state::order(std::uint64_t ticket, const core::node_orde
 // -- steps that use the store
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::begin_run& x) {
-  const auto id = to_string(node_->locator->get<cluster::charter>().cluster);
+  const auto id = to_string(node_->get<cluster::charter>().cluster);
   const auto unique = static_cast<std::uint32_t>(random_());
-  node_->locator->get<backup_worker>().run<storage::backup_run>(
+  node_->get<backup_worker>().run<storage::backup_run>(
     self_,
     [store = work(), id, x, wall = at().wall, unique] {
       return store.begin(id, x, wall, unique);
@@ -316,7 +299,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::begin_run&
 }
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::verify_run& x) {
-  node_->locator->get<backup_worker>().run<storage::series_damage>(
+  node_->get<backup_worker>().run<storage::series_damage>(
     self_, [store = work(), x] { return store.verify(x); },
     [this, ticket](expected<storage::series_damage> y) {
       perform(core_->was_verified(ticket, std::move(y), at()));
@@ -325,10 +308,10 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::verify_run
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::commit_run& x) {
   const auto list = storage::backup_list{
-    .cluster_name = node_->locator->get<cluster::local_identity>().cluster_name,
-    .version = node_->locator->get<parts::program>().version,
+    .cluster_name = node_->get<cluster::local_identity>().cluster_name,
+    .version = node_->get<parts::program>().version,
     .cluster_key = cluster_key_id(*node_)};
-  node_->locator->get<backup_worker>().run<kept_backup>(
+  node_->get<backup_worker>().run<kept_backup>(
     self_, [store = work(), x, list] { return store.commit(x, list); },
     [this, ticket](expected<kept_backup> y) {
       perform(core_->was_committed(ticket, std::move(y), at()));
@@ -336,7 +319,7 @@ void backup_coordinator_state::take(std::uint64_t ticket, const core::commit_run
 }
 
 void backup_coordinator_state::take(std::uint64_t ticket, const core::prune_store& x) {
-  node_->locator->get<backup_worker>().run<pruned_store>(
+  node_->get<backup_worker>().run<pruned_store>(
     self_, [store = work(), x] { return store.prune(x); },
     [this, ticket](expected<pruned_store> y) {
       perform(core_->was_pruned(ticket, std::move(y), at()));
@@ -350,7 +333,7 @@ store_work backup_coordinator_state::work() const {
 }
 
 data_snapshot_ptr backup_coordinator_state::snapshot() const {
-  return node_->locator->get<const snapshot_cell*>()->read();
+  return node_->get<const snapshot_cell*>()->read();
 }
 
 std::string backup_coordinator_state::name_of(const node_id& node) const {

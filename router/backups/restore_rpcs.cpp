@@ -2,6 +2,7 @@
 //
 // The shards decide who may write to them (storage/shards/restore_gate.hpp). The entry of the
 // catalog numbers the restores, and tells people and the next attempt how far the last one is.
+#include "actors/base/containers.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -9,8 +10,7 @@
 #include "router/backups/entries.hpp"
 #include "router/backups/entry_restore.hpp"
 #include "router/backups/rpcs.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/documents/documents_actor.hpp"
 #include "router/entities/outbox_config.hpp"
@@ -52,9 +52,9 @@ error_receiver unless_failed(const parts::answer<Query>& to, std::function<void(
   };
 }
 
-template <class Request>
-void ask_shard(const parts::rpc_context& in, Request x, const rows_answered& done) {
-  if (const auto client = in.node->locator->get<restore_client>().actor)
+void ask_shard(
+  const parts::rpc_context& in, data_write_request x, const rows_answered& done) {
+  if (const auto client = in.get<restore_client>().actor)
     ask_data(in.self, client, std::move(x), done);
   else
     done(not_ready_for_backups());
@@ -90,18 +90,13 @@ struct found_restore {
 
 void read_restore(
   const parts::rpc_context& in, const parts::receiver<found_restore>& done) {
-  ask_shard(
-    in, read_catalog(storage::catalog_get{restore_entry_key}, restore_deadline),
-    [done](const expected<data_reply>& x) {
-      const auto reply = catalog_reply_of(x);
-      if (!reply)
-        return done(reply.error());
-      auto result = found_restore{};
-      for (const auto& each : reply->entries) {
-        if (!parts::parse(each.value, result.entry))
-          return done(fail(ec::malformed, "the catalog's entry 'restore' is malformed"));
-        result.version = each.version;
-      }
+  catalog_for_backups(in, restore_deadline)
+    .get(restore_entry_key, [done](const expected<storage::catalog_entry>& x) {
+      if (!x)
+        return done(x.error());
+      auto result = found_restore{RestoreEntry{}, x->version};
+      if (!parts::parse(x->value, result.entry))
+        return done(fail(ec::malformed, "the catalog's entry 'restore' is malformed"));
       done(std::move(result));
     });
 }
@@ -113,15 +108,12 @@ void change_restore(
   read_restore(in, [in, change, done](expected<found_restore> x) {
     if (auto why = x ? change(x->entry) : x.error())
       return done(why);
-    auto put = storage::catalog_put{
-      restore_entry_key, parts::serialize(x->entry), storage::is_absent{}};
-    if (x->version != 0)
-      put.expected = storage::has_version{x->version};
-    write_all(
-      in, {write_catalog(restore_entry_key, put, restore_deadline)},
-      [done, entry = x->entry](const error& why) {
-        if (why)
-          done(why);
+    const auto put
+      = put_at_version(restore_entry_key, parts::serialize(x->entry), x->version);
+    catalog_for_backups(in, restore_deadline)
+      .write(restore_entry_key, put, [done, entry = x->entry](const catalog_written& y) {
+        if (y.why)
+          done(y.why);
         else
           done(entry);
       });
@@ -138,21 +130,13 @@ error check_latest(const RestoreEntry& x, std::uint64_t number) {
 
 // -- the other entries
 
-using all_entries = std::vector<storage::catalog_entry>;
 using sent_settings
   = google::protobuf::RepeatedPtrField<storage::v1::RestoreRows::Setting>;
 using notes_receiver = parts::receiver<std::vector<std::string>>;
 
 void list_entries(
-  const parts::rpc_context& in, const parts::receiver<all_entries>& done) {
-  ask_shard(
-    in, read_catalog(storage::catalog_list{}, restore_deadline),
-    [done](const expected<data_reply>& x) {
-      if (auto reply = catalog_reply_of(x))
-        done(std::move(reply->entries));
-      else
-        done(reply.error());
-    });
+  const parts::rpc_context& in, const parts::receiver<storage::catalog_reply>& done) {
+  catalog_for_backups(in, restore_deadline).read(storage::catalog_list{}, done);
 }
 
 void perform_plan(
@@ -188,9 +172,9 @@ void restore_entries(
     backup[std::string{key_to_restore(x.key())}] = x.value();
   if (auto why = check_kinds(backup))
     return done(why);
-  list_entries(in, [=](const expected<all_entries>& present) {
+  list_entries(in, [=](const expected<storage::catalog_reply>& present) {
     if (present)
-      perform_plan(in, plan_restore(backup, *present), author, done);
+      perform_plan(in, plan_restore(backup, present->entries), author, done);
     else
       done(present.error());
   });
@@ -202,11 +186,11 @@ void restore_entries(
 void write_marks(
   const parts::rpc_context& in, const storage::conditional_write& what,
   const parts::receiver<std::vector<shard_id>>& done) {
-  const auto map = in.node->locator->get<const snapshot_cell*>()->read()->map;
+  const auto map = in.get<const snapshot_cell*>()->read()->map;
   auto shards = std::vector<shard_id>{};
   auto writes = std::vector<data_write_request>{};
   for (const auto& range : map->ranges())
-    if (std::ranges::find(shards, range.shard) == shards.end()) {
+    if (!has_element(shards, range.shard)) {
       shards.push_back(range.shard);
       writes.push_back({range.shard, range.slots.first, what, {}, {}});
     }
@@ -240,7 +224,7 @@ void own_backups(
   auto reply = v1::OwnBackupsQuery::Reply{};
   reply.set_delivery_max_ms(own_delivery_max_ms(in));
   reply.set_knows_kinds(true);
-  const auto documents = in.node->locator->get<documents_actor>();
+  const auto documents = in.get<documents_actor>();
   if (!documents)
     return to(std::move(reply));
   in.self->request(documents, in.deadline, caf::get_atom_v, std::string{drill_entry_key})
@@ -311,13 +295,10 @@ void close_shards(
     if (!entry)
       return to.fail(entry.error());
     note_restore(in, *entry, "has begun");
-    write_marks(
-      in, storage::closing_write(entry->number()),
-      [in, to, number = entry->number()](const expected<std::vector<shard_id>>& closed) {
-        if (!closed)
-          return to.fail(closed.error());
-        answer_beginning(in, number, *closed, to);
-      });
+    const auto answer = [in, to, number = entry->number()](const auto& closed) {
+      answer_beginning(in, number, closed, to);
+    };
+    write_marks(in, storage::closing_write(entry->number()), or_fail(to, answer));
   });
 }
 
@@ -361,12 +342,7 @@ void write_rows(
   std::optional<std::uint64_t> number, const parts::answer<Query>& to) {
   // Programs of earlier versions send the settings with the rows.
   const auto write_settings = [in, to, settings = rows.settings()] {
-    restore_entries(in, settings, in.who, [to](const auto& notes) {
-      if (notes)
-        to({});
-      else
-        to.fail(notes.error());
-    });
+    restore_entries(in, settings, in.who, or_fail(to, [to](const auto&) { to({}); }));
   };
   if (auto writes = writes_of(rows, number))
     write_all(in, std::move(*writes), unless_failed(to, write_settings));
@@ -382,12 +358,7 @@ void continue_restore(
   change_restore(
     in,
     [number = x.number()](RestoreEntry& entry) { return check_latest(entry, number); },
-    [in, x, to](const expected<RestoreEntry>& entry) {
-      if (entry)
-        write_rows(in, x.rows(), x.number(), to);
-      else
-        to.fail(entry.error());
-    });
+    or_fail(to, [=](const RestoreEntry&) { write_rows(in, x.rows(), x.number(), to); }));
 }
 
 void open_shards(
@@ -397,18 +368,12 @@ void open_shards(
     entry.set_stage(RestoreEntry::NONE);
     return check_latest(entry, number);
   };
-  write_marks(
-    in, storage::opening_write(number),
-    [in, end, outcome, to](const expected<std::vector<shard_id>>& opened) {
-      if (!opened)
-        return to.fail(opened.error());
-      change_restore(in, end, [in, outcome, to](const expected<RestoreEntry>& entry) {
-        if (!entry)
-          return to.fail(entry.error());
-        note_restore(in, *entry, outcome);
-        to({});
-      });
-    });
+  const auto ended = [=](const RestoreEntry& entry) {
+    note_restore(in, entry, outcome);
+    to({});
+  };
+  const auto opened = [=](const auto&) { change_restore(in, end, or_fail(to, ended)); };
+  write_marks(in, storage::opening_write(number), or_fail(to, opened));
 }
 
 // The stage OPENING comes first: clients write to a shard as soon as it is open, so a repeated
@@ -428,27 +393,21 @@ void begin_opening(
     entry.set_author(author);
     return error{};
   };
-  change_restore(in, end, [in, is_abandoned, to](const expected<RestoreEntry>& entry) {
-    if (entry)
-      open_shards(in, entry->number(), is_abandoned ? "was abandoned" : "has ended", to);
-    else
-      to.fail(entry.error());
-  });
+  const auto open = [=](const RestoreEntry& entry) {
+    open_shards(in, entry.number(), is_abandoned ? "was abandoned" : "has ended", to);
+  };
+  change_restore(in, end, or_fail(to, open));
 }
 
 void end_restore(
   const parts::rpc_context& in, const v1::RestoreEnd& x,
   const parts::answer<v1::RestoreEnd>& to) {
-  const auto open = [=](const expected<std::vector<std::string>>& notes) {
-    if (!notes)
-      return to.fail(notes.error());
-    const auto with_notes = [to, notes](expected<v1::RestoreEnd::Reply> reply) {
-      if (!reply)
-        return to.fail(reply.error());
-      reply->mutable_notes()->Add(notes->begin(), notes->end());
-      to(std::move(*reply));
+  const auto open = [=](const std::vector<std::string>& notes) {
+    const auto with_notes = [to, notes](v1::RestoreEnd::Reply reply) {
+      reply.mutable_notes()->Add(notes.begin(), notes.end());
+      to(std::move(reply));
     };
-    begin_opening(in, x, parts::answer<v1::RestoreEnd>{with_notes});
+    begin_opening(in, x, parts::answer<v1::RestoreEnd>{or_fail(to, with_notes)});
   };
   read_restore(in, [=](const expected<found_restore>& found) {
     if (!found)
@@ -456,7 +415,8 @@ void end_restore(
     if (
       found->entry.number() == x.number()
       && found->entry.stage() == RestoreEntry::WRITING)
-      restore_entries(in, x.settings(), parts::author_of(in, x.author()), open);
+      restore_entries(
+        in, x.settings(), parts::author_of(in, x.author()), or_fail(to, open));
     else
       begin_opening(in, x, to);
   });
@@ -466,11 +426,11 @@ void release_drill(
   const parts::rpc_context& in, const v1::ReleaseDrill& x,
   const parts::answer<v1::ReleaseDrill>& to) {
   const auto author = parts::author_of(in, x.author());
-  list_entries(in, [=](const expected<all_entries>& present) {
+  list_entries(in, [=](const expected<storage::catalog_reply>& present) {
     if (!present)
       return to.fail(present.error());
     auto is_held = false;
-    for (const auto& each : *present) {
+    for (const auto& each : present->entries) {
       if (each.key == restore_entry_key && restore_under_way(each.value))
         return to.fail(
           fail(ec::in_use, "a restore has not ended; repeat it, or use --abandon"));
@@ -479,7 +439,7 @@ void release_drill(
     }
     if (!is_held)
       return to({});
-    perform_plan(in, plan_release(*present), author, [=](const auto& notes) {
+    perform_plan(in, plan_release(present->entries), author, [=](const auto& notes) {
       if (!notes)
         return to.fail(notes.error());
       parts::note(in, {"backup", "The drill is released.", author});

@@ -3,6 +3,7 @@
 
 #include "actors/parts/command.hpp"
 #include "actors/parts/rpc.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/data_client_actor.hpp"
 
 #include <string>
@@ -29,6 +30,14 @@ void scrub_soon(const parts::environment& node, shard_id shard);
 
 [[nodiscard]] inline error not_ready_for_backups() {
   return fail(ec::wrong_state, "this node has not joined its cluster yet");
+}
+
+/// Reaches the catalog through the `restore_client`. Writes wait for a majority.
+[[nodiscard]] inline catalog_access
+catalog_for_backups(const parts::rpc_context& in, duration timeout) {
+  return catalog_access{
+    in.self, in.get<restore_client>().actor, timeout, not_ready_for_backups()}
+    .with_quorum();
 }
 
 } // namespace troupe::router

@@ -30,8 +30,7 @@ parts::admin_request cut_request_for(
   duration deadline) {
   auto query = v1::MakeCut{};
   query.set_cut(cut);
-  query.set_pause_max_ms(
-    static_cast<std::uint64_t>(pause_max / std::chrono::milliseconds{1}));
+  query.set_pause_max_ms(static_cast<std::uint64_t>(to_milliseconds(pause_max)));
   for (const auto shard : shards)
     query.add_shards(shard.value());
   return request_with(query, deadline);

@@ -60,19 +60,16 @@ std::vector<parts::table_cell> notes_on_schedule(const v1::ScheduleQuery::Reply&
 }
 
 parts::shown view_backups(const v1::ScheduleQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"BACKUP"}, {"TIME"}, {"SIZE", true}, {"UPLOADED", true}, {"TOOK", true}},
-    {},
-    "no scheduled backups"};
-  for (const auto& row : x.backups())
-    text.rows.push_back(
-      {{parts::printable(row.id())},
-       {backup_time_text(row.time_ms())},
-       {parts::readable_bytes(static_cast<double>(row.bytes()))},
-       {parts::readable_bytes(static_cast<double>(row.uploaded_bytes()))},
-       {row.duration_ms() == 0
-          ? "-"
-          : parts::readable_seconds(static_cast<double>(row.duration_ms()) / 1'000)}});
+  auto text = parts::empty_table("no scheduled backups");
+  for (const auto& row : x.backups()) {
+    const auto seconds = static_cast<double>(row.duration_ms()) / 1'000;
+    text.add(
+      {{"BACKUP", parts::printable(row.id())},
+       {"TIME", backup_time_text(row.time_ms())},
+       {">SIZE", parts::readable_bytes(static_cast<double>(row.bytes()))},
+       {">UPLOADED", parts::readable_bytes(static_cast<double>(row.uploaded_bytes()))},
+       {">TOOK", row.duration_ms() == 0 ? "-" : parts::readable_seconds(seconds)}});
+  }
   text.notes = notes_on_schedule(x);
   return {parts::to_json(x), std::move(text)};
 }

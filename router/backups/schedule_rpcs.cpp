@@ -9,8 +9,7 @@
 #include "router/backups/run_wire.hpp"
 #include "router/backups/same_settings.hpp"
 #include "router/backups/uploader_actor.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -28,13 +27,14 @@ namespace {
 constexpr auto settings_deadline = duration{std::chrono::seconds{10}};
 
 std::string own_node_name(const parts::rpc_context& in) {
-  return in.node->locator->get<cluster::stored_identity>().name.value();
+  return in.get<cluster::stored_identity>().name.value();
 }
 
 /// Before the node has joined, the map is empty.
 data_map_ptr data_map_of(const parts::rpc_context& in) {
-  const auto* locator = in.node->locator->get<const snapshot_cell*>();
-  return locator != nullptr ? locator->read()->map : std::make_shared<const data_map>();
+  const auto* snapshots = in.get<const snapshot_cell*>();
+  return snapshots != nullptr ? snapshots->read()->map
+                              : std::make_shared<const data_map>();
 }
 
 error lacks_actors(const parts::rpc_context& in) {
@@ -45,23 +45,6 @@ error lacks_actors(const parts::rpc_context& in) {
     fmt::format(
       "{} has no backup.to; give all nodes the same [backup] settings",
       own_node_name(in)));
-}
-
-/// `done` gets an empty text if there is no such entry.
-void read_entry_of_backups(
-  const parts::rpc_context& in, const char* key,
-  const parts::receiver<std::string>& done) {
-  const auto client = in.node->locator->get<restore_client>().actor;
-  if (!client)
-    return done(not_ready_for_backups());
-  ask_data(
-    in.self, client, read_catalog(storage::catalog_get{key}, in.deadline / 3),
-    [done](const expected<data_reply>& x) {
-      if (const auto reply = catalog_reply_of(x))
-        done(reply->entries.empty() ? std::string{} : reply->entries.front().value);
-      else
-        done(reply.error());
-    });
 }
 
 // -- for people
@@ -92,7 +75,7 @@ expected<v1::ScheduleQuery::Reply> schedule_reply(
     *reply.mutable_failure() = entry.failure();
   reply.set_prune_failure(entry.prune_failure());
   const auto now = in.node->context.clock->wall_time();
-  const auto plan = in.node->locator->get<backup_plan>();
+  const auto plan = in.get<backup_plan>();
   auto planned = *state;
   if (of_schedule.empty())
     planned.since_ms = planned.served_ms = storage::to_wall_ms(now);
@@ -110,21 +93,18 @@ expected<v1::ScheduleQuery::Reply> schedule_reply(
 void list_own_backups(
   const parts::rpc_context& in, const v1::OwnScheduleQuery&,
   const parts::answer<v1::OwnScheduleQuery>& to) {
-  read_entry_of_backups(
-    in, backup_entry_key, [in, to](const expected<std::string>& last) {
-      if (!last)
-        return to.fail(last.error());
-      read_entry_of_backups(
-        in, schedule_entry_key,
-        [in, to, of_backup = *last](const expected<std::string>& x) {
-          auto all = x ? schedule_reply(in, *x, of_backup) : x.error();
-          if (!all)
-            return to.fail(all.error());
-          auto reply = v1::OwnScheduleQuery::Reply{};
-          *reply.mutable_all() = std::move(*all);
-          to(std::move(reply));
-        });
+  const auto catalog = catalog_for_backups(in, in.deadline / 3);
+  const auto read_schedule = [=](const storage::catalog_entry& last) {
+    catalog.get(schedule_entry_key, [=](const expected<storage::catalog_entry>& x) {
+      auto all = x ? schedule_reply(in, x->value, last.value) : x.error();
+      if (!all)
+        return to.fail(all.error());
+      auto reply = v1::OwnScheduleQuery::Reply{};
+      *reply.mutable_all() = std::move(*all);
+      to(std::move(reply));
     });
+  };
+  catalog.get(backup_entry_key, or_fail(to, read_schedule));
 }
 
 /// A node without replicas needs no settings, so it shows those of the coordinator.
@@ -133,12 +113,7 @@ void list_backups(
   const parts::answer<v1::ScheduleQuery>& to) {
   using own_reply = expected<v1::OwnScheduleQuery::Reply>;
   const auto answer_alone = [in, to] {
-    in.ask(v1::OwnScheduleQuery{}, [to](const own_reply& x) {
-      if (x)
-        to(x->all());
-      else
-        to.fail(x.error());
-    });
+    in.ask(to, v1::OwnScheduleQuery{}, [to](const auto& x) { to(x.all()); });
   };
   const auto master = data_map_of(in)->master_of(storage::catalog_shard);
   if (!master || in.node->config_of<backup_config>().is_on())
@@ -156,7 +131,7 @@ template <class Query>
 void request_own_backup(
   const parts::rpc_context& in, backup_request x, const parts::answer<Query>& to,
   const typename Query::Reply& reply) {
-  const auto coordinator = in.node->locator->get<backup_coordinator_actor>();
+  const auto coordinator = in.get<backup_coordinator_actor>();
   if (!coordinator)
     return to.fail(lacks_actors(in));
   in.self->request(coordinator, in.deadline, std::move(x))
@@ -231,18 +206,15 @@ void check_own_settings(
   const parts::answer<v1::CheckOwnSettings>& to) {
   if (!in.node->config_of<backup_config>().is_on())
     return to({});
-  const auto uploader = in.node->locator->get<backup_uploader_actor>();
-  if (!uploader)
+  if (!in.get<backup_uploader_actor>())
     return to.fail(not_ready_for_backups());
-  in.self->request(uploader, in.deadline, backup_run_began{x.run()})
-    .then(
-      [to](const own_backup_settings& y) {
-        auto reply = v1::CheckOwnSettings::Reply{};
-        reply.mutable_settings()->insert(y.settings.begin(), y.settings.end());
-        reply.set_trouble(y.failure);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<backup_uploader_actor>(
+    to, backup_run_began{x.run()}, [to](const own_backup_settings& y) {
+      auto reply = v1::CheckOwnSettings::Reply{};
+      reply.mutable_settings()->insert(y.settings.begin(), y.settings.end());
+      reply.set_trouble(y.failure);
+      to(std::move(reply));
+    });
 }
 
 std::set<std::string> nodes_with_replicas(const data_map& map) {
@@ -287,35 +259,28 @@ void compare_nodes(
 void check_cluster_for_backup(
   const parts::rpc_context& in, const v1::CheckCluster& x,
   const parts::answer<v1::CheckCluster>& to) {
-  read_entry_of_backups(
-    in, restore_entry_key, [in, run = x.run(), to](const expected<std::string>& entry) {
-      if (!entry)
-        to.fail(entry.error());
-      else if (restore_under_way(*entry))
-        to.fail(fail(ec::in_use, "a restore to this cluster has not ended"));
-      else
-        compare_nodes(in, run, to);
-    });
+  const auto check = [in, run = x.run(), to](const storage::catalog_entry& entry) {
+    if (restore_under_way(entry.value))
+      return to.fail(fail(ec::in_use, "a restore to this cluster has not ended"));
+    compare_nodes(in, run, to);
+  };
+  catalog_for_backups(in, in.deadline / 3).get(restore_entry_key, or_fail(to, check));
 }
 
 void upload_own_copies(
   const parts::rpc_context& in, const v1::UploadOwnCopies& x,
   const parts::answer<v1::UploadOwnCopies>& to) {
-  const auto uploader = in.node->locator->get<backup_uploader_actor>();
-  if (!uploader)
+  if (!in.get<backup_uploader_actor>())
     return to.fail(lacks_actors(in));
-  in.self->request(uploader, in.deadline, order_of(x))
-    .then(
-      [to](const upload_report& y) {
-        auto reply = v1::UploadOwnCopies::Reply{};
-        reply.set_has_ended(y.has_ended);
-        for (const auto& shard : y.stored)
-          reply.add_stored(shard);
-        reply.set_failure(y.failure);
-        reply.set_needs_new_cut(y.needs_new_cut);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<backup_uploader_actor>(to, order_of(x), [to](const upload_report& y) {
+    auto reply = v1::UploadOwnCopies::Reply{};
+    reply.set_has_ended(y.has_ended);
+    for (const auto& shard : y.stored)
+      reply.add_stored(shard);
+    reply.set_failure(y.failure);
+    reply.set_needs_new_cut(y.needs_new_cut);
+    to(std::move(reply));
+  });
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "router/backups/slot_restore.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "router/entities/receipts.hpp"
@@ -28,17 +29,9 @@ using storage::space;
 /// What a change takes in a record besides its key and value, roughly.
 constexpr auto effect_bytes = std::size_t{32};
 
-std::uint64_t read_big_endian(std::string_view x) {
-  auto result = std::uint64_t{0};
-  for (const auto byte : x)
-    result = result << 8 | static_cast<std::uint8_t>(byte);
-  return result;
-}
-
 std::string family_id(std::uint64_t number) {
-  auto result = std::string(family_id_bytes, '\0');
-  for (auto i = result.rbegin(); i != result.rend(); ++i, number >>= 8)
-    *i = static_cast<char>(static_cast<std::uint8_t>(number));
+  auto result = std::string{};
+  append_big_endian(result, number, family_id_bytes);
   return result;
 }
 
@@ -134,12 +127,12 @@ private:
   /// that small hashes become.
   void number_families() {
     if (const auto last = last_family_of(*what_->present))
-      last_family_ = read_big_endian(last->bytes);
+      last_family_ = load_big_endian(last->bytes);
     if (!last_family_of(*what_->backup) && what_->format >= redis::small_hashes_format)
       return;
     scan(*what_->backup, space::keys, [&](std::string_view, const row& value) {
       if (const auto id = storage::family_of(value); !id.empty())
-        restored_.push_back(read_big_endian(id));
+        restored_.push_back(load_big_endian(id));
       else if (becomes_family(space::keys, value))
         ++converted_count_;
     });
@@ -148,7 +141,7 @@ private:
 
   /// Returns none if no key of the backup owns the family.
   [[nodiscard]] std::optional<std::string> renumbered(std::string_view id) const {
-    const auto number = read_big_endian(id);
+    const auto number = load_big_endian(id);
     const auto found = std::ranges::lower_bound(restored_, number);
     if (found == restored_.end() || *found != number)
       return std::nullopt;
@@ -165,9 +158,9 @@ private:
       const auto id = storage::family_of(value);
       if (id.empty())
         return;
-      last_family_ = std::max(last_family_, read_big_endian(id));
+      last_family_ = std::max(last_family_, load_big_endian(id));
       if (!is_replaced(space::keys, key) && !is_in_backup(space::keys, key))
-        kept.push_back(read_big_endian(id));
+        kept.push_back(load_big_endian(id));
     });
     std::ranges::sort(kept);
     auto previous = std::optional<std::uint64_t>{};
@@ -175,7 +168,7 @@ private:
       if (key.size() <= family_id_bytes)
         return;
       const auto id = key.substr(0, family_id_bytes);
-      const auto number = read_big_endian(id);
+      const auto number = load_big_endian(id);
       // The restore of an earlier version may have set the row `last` back.
       last_family_ = std::max(last_family_, number);
       if (
@@ -266,7 +259,7 @@ private:
     if (!all || std::ranges::none_of(*all, lacks_sender))
       return std::string{key};
     // The former time keeps two lists of one receipt apart.
-    const auto due = read_big_endian(key.substr(storage::receipt_list_prefix.size(), 8));
+    const auto due = load_big_endian(key.substr(storage::receipt_list_prefix.size(), 8));
     return storage::receipt_list_key(
       what_->replies_expire_at_ms + due % 1'000, all->front().key);
   }

@@ -1,5 +1,6 @@
 #include "router/backups/store_work.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/backups/reasons.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
@@ -79,7 +80,7 @@ error check_cut_has_all_shards(
   const auto look = [&](std::string_view row_key, const storage::row&) {
     const auto key = storage::key_of_entry(row_key);
     const auto shard = key ? storage::shard_of_placement_key(*key) : std::nullopt;
-    if (shard && std::ranges::find(cut, *shard) == cut.end())
+    if (shard && !has_element(cut, *shard))
       result = fail(ec::wrong_state, fmt::format("shard {} is new", shard->value()));
     return !result;
   };

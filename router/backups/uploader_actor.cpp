@@ -28,7 +28,7 @@ storage::copy_source_actor copy_source_of(const parts::environment& node) {
 caf::result<own_backup_settings> backup_uploader_state::on(const backup_run_began& x) {
   perform(core_.run_began(x.run));
   auto promise = self_->make_response_promise<own_backup_settings>();
-  node_->locator->get<backup_worker>().run<shared_settings>(
+  node_->get<backup_worker>().run<shared_settings>(
     self_,
     [work = store_work{node_->config_of<backup_config>()}] { return work.settings(); },
     [promise](const expected<shared_settings>& found) mutable {
@@ -77,7 +77,7 @@ void backup_uploader_state::upload(const upload_order& order) {
   };
   const auto work = store_work{node_->config_of<backup_config>(), work_.token()};
   const auto found = [this, copy, order, work](const storage::located_copy& x) {
-    node_->locator->get<backup_worker>().run<upload_report>(
+    node_->get<backup_worker>().run<upload_report>(
       self_,
       [order, work, path = x.path] {
         return expected<upload_report>{work.upload(order, path)};
@@ -100,7 +100,7 @@ void backup_uploader_state::ended(const upload_queue::copy& of, upload_report re
   if (!result.failure.empty())
     result.failure = storable_text(fmt::format(
       "{} cannot upload shard {}: {}",
-      node_->locator->get<cluster::stored_identity>().name.value(), of.shard.value(),
+      node_->get<cluster::stored_identity>().name.value(), of.shard.value(),
       result.failure));
   perform(core_.ended(of, std::move(result)));
 }

@@ -1,4 +1,5 @@
 // Reads that slaves may answer. Part of `data_calls`.
+#include "actors/base/containers.hpp"
 #include "router/data/calls.hpp"
 
 #include <algorithm>
@@ -49,7 +50,7 @@ std::optional<node_id> data_calls::open_master(const pending& x) const {
   const auto is_closed = state != shards_.end() && state->second.opens_at;
   const auto result = target_of(x);
   const auto& tried = x.by_slaves->tried;
-  if (!result || is_closed || std::ranges::find(tried, *result) != tried.end())
+  if (!result || is_closed || has_element(tried, *result))
     return std::nullopt;
   return result;
 }

@@ -14,10 +14,7 @@ put_at_version(std::string key, std::string value, std::uint64_t version) {
 
 catalog_access::catalog_access(
   const parts::rpc_context& in, duration timeout, error unready)
-    : catalog_access{in.self, in.get<data_client_actor>(), timeout} {
-  if (!in.get<data_client_actor>())
-    unready_ = std::move(unready);
-}
+    : catalog_access{in.self, in.get<data_client_actor>(), timeout, std::move(unready)} {}
 
 catalog_access catalog_access::from_any_replica() const {
   auto result = *this;

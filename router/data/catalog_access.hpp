@@ -40,16 +40,17 @@ public:
   /// Returns the new value of an entry, or an error that ends the update.
   using change = std::function<expected<std::string>(const storage::catalog_entry&)>;
 
-  /// `timeout` applies to each request.
+  /// `timeout` applies to each request. If `client` is null, requests fail with `unready`, if given.
   template <class Self>
-  catalog_access(Self* self, const data_client_actor& client, duration timeout)
+  catalog_access(
+    Self* self, const data_client_actor& client, duration timeout, error unready = {})
       : read_{[self, client](data_read_request x, const rows_answered& done) {
           ask_data(self, client, std::move(x), done);
         }},
         write_{[self, client](data_write_request x, const rows_answered& done) {
           ask_data(self, client, std::move(x), done);
         }},
-        timeout_{timeout} {}
+        timeout_{timeout}, unready_{client ? error{} : std::move(unready)} {}
 
   /// Uses the node's data client. While there is none, requests fail at once with `unready`.
   catalog_access(
@@ -69,7 +70,7 @@ public:
   /// An entry that does not exist has the version 0 and an empty key and value.
   void get(std::string key, parts::receiver<storage::catalog_entry> done) const;
 
-  /// Reads all entries whose keys begin with `prefix`, in order, page by page.
+  /// Reads all entries whose keys begin with `prefix`, in order. Each page is a read of its own.
   void list(std::string prefix, parts::receiver<entries> done) const;
 
   /// Sends one put or delete. To delete an entry that does not exist is no error.

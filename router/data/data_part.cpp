@@ -22,17 +22,17 @@ std::uint64_t first_session_at(wall_point now) {
 struct data_tools {
   explicit data_tools(const parts::environment& in)
       : sessions{
-        in.locator->get<cluster::stored_identity>().id,
-        in.locator->get<cluster::stored_identity>().incarnation,
+        in.get<cluster::stored_identity>().id,
+        in.get<cluster::stored_identity>().incarnation,
         first_session_at(in.context.clock->wall_time())} {}
 
   void release() {
-    locator.clear();
+    snapshots.clear();
     for_router = {};
     for_clients = {};
   }
 
-  snapshot_cell locator;
+  snapshot_cell snapshots;
   session_table sessions;
   data_router_environment for_router;
   data_client_environment for_clients;
@@ -42,45 +42,40 @@ void prepare_data(parts::environment& in) {
   auto* tools = in.make<data_tools>(in);
   in.locator->put(tools);
   in.locator->put(&tools->sessions);
-  in.locator->put(&tools->locator);
-  in.locator->put(static_cast<const snapshot_cell*>(&tools->locator));
+  in.locator->put(&tools->snapshots);
+  in.locator->put(static_cast<const snapshot_cell*>(&tools->snapshots));
 }
 
-expected<actors::child_handle> start_router(parts::environment& in) {
-  auto* tools = in.locator->get<data_tools*>();
+data_router_actor start_router(parts::environment& in) {
+  auto* tools = in.get<data_tools*>();
   tools->for_router = {
     .context = &in.context,
-    .self = in.locator->get<cluster::stored_identity>().id,
-    .links = in.locator->get<cluster::links_actor>(),
-    .membership = in.locator->get<cluster::membership_actor>(),
-    .registry = in.locator->get<registry::registry_actor>(),
-    .shards = in.locator->get<storage::shards_actor>(),
-    .locator = &tools->locator,
+    .self = in.get<cluster::stored_identity>().id,
+    .links = in.get<cluster::links_actor>(),
+    .membership = in.get<cluster::membership_actor>(),
+    .registry = in.get<registry::registry_actor>(),
+    .shards = in.get<storage::shards_actor>(),
+    .locator = &tools->snapshots,
     .sessions = &tools->sessions,
     .config = {
       in.config_of<forwards_config>(),
       in.config_of<data_router_config>().closings_interval}};
-  const auto router = in.engine->spawn(make_data_router, &tools->for_router);
-  in.locator->put(router);
-  return actors::child_handle{router};
+  return in.engine->spawn(make_data_router, &tools->for_router);
 }
 
-expected<actors::child_handle> start_client(parts::environment& in) {
-  auto* tools = in.locator->get<data_tools*>();
+data_client_actor start_client(parts::environment& in) {
+  auto* tools = in.get<data_tools*>();
   tools->for_clients = {
-    &in.context, in.locator->get<data_router_actor>(), &tools->sessions,
+    &in.context, in.get<data_router_actor>(), &tools->sessions,
     in.config_of<data_calls_config>()};
   in.locator->put(static_cast<const data_client_environment*>(&tools->for_clients));
-  const auto client
-    = in.engine->spawn(make_data_client, &tools->for_clients, in.random.fork());
-  in.locator->put(client);
-  return actors::child_handle{client};
+  return in.engine->spawn(make_data_client, &tools->for_clients, in.random.fork());
 }
 
 std::vector<actors::child_spec> data_children(parts::environment& in) {
   return {
-    {"data", [&in](auto&) { return start_router(in); }},
-    {"data-client", [&in](auto&) { return start_client(in); }}};
+    in.child("data", [&in] { return start_router(in); }),
+    in.child("data-client", [&in] { return start_client(in); })};
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 #include "router/data/forwards.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "router/data/call.hpp"
 
 #include <algorithm>
@@ -23,8 +24,6 @@ const std::vector<config_key>& forwards_config::keys() {
       "smaller bounds memory.")};
   return result;
 }
-
-error forwards_config::validate() const { return check_ranges(keys(), *this); }
 
 std::optional<forwards::batch_id> forwards::add(
   const node_id& node, shard_id shard, std::shared_ptr<data_sink> sink,
@@ -135,7 +134,7 @@ std::vector<std::shared_ptr<data_sink>> forwards::lost(const node_id& node) {
       ++i;
       continue;
     }
-    if (std::ranges::find(result, i->second.sink) == result.end())
+    if (!has_element(result, i->second.sink))
       result.push_back(i->second.sink);
     i = erase(i);
   }

@@ -34,9 +34,6 @@ struct forwards_config {
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 class forwards {
@@ -50,7 +47,7 @@ public:
     std::vector<storage::data_answer> answers;
   };
 
-  /// @pre `config.validate()` is none.
+  /// @pre `validate_config(config)` is none.
   explicit forwards(const forwards_config& config) : config_{config} {}
 
   /// Records requests that are about to leave, and replaces their ids. Returns none, and

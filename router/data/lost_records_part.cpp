@@ -1,3 +1,4 @@
+#include "actors/base/encoding.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/part.hpp"
 #include "cluster/founding/identity_store.hpp"
@@ -26,32 +27,25 @@ constexpr auto rows_max = std::size_t{1'000};
 constexpr auto shown_value_bytes = std::size_t{100};
 
 std::vector<actors::child_spec> lost_records_children(parts::environment& in) {
-  const auto start = [&in](auto&) -> expected<actors::child_handle> {
-    const auto actor = in.spawn_blocking(
-      make_lost_records, &in.context, in.locator->get<disk*>(),
-      std::string{storage::shards_directory}, in.locator->get<data_client_actor>(),
-      in.locator->get<std::shared_ptr<storage::damage_alarm>>());
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {{"lost-records", start}};
+  return {in.child("lost-records", [&in] {
+    return in.spawn_blocking(
+      make_lost_records, &in.context, in.get<disk*>(),
+      std::string{storage::shards_directory}, in.get<data_client_actor>(),
+      in.get<std::shared_ptr<storage::damage_alarm>>());
+  })};
 }
 
 // -- what they contain
 
 /// Writes bytes that are not printable as \xNN.
 std::string printable(std::string_view x) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
   auto result = std::string{};
   for (const auto c : x) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte < 0x7f) {
+    if (byte >= 0x20 && byte < 0x7f)
       result += c;
-      continue;
-    }
-    result += "\\x";
-    result += digits[byte >> 4];
-    result += digits[byte & 15];
+    else
+      result += "\\x" + to_hex({&c, 1});
   }
   return result;
 }
@@ -107,29 +101,52 @@ void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& 
 
 // -- questions
 
+template <class Query, class Message, class Done>
+void ask_lost_records(
+  const parts::rpc_context& in, const parts::answer<Query>& to, Message x, Done done) {
+  if (!in.get<lost_records_actor>())
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+  in.request<lost_records_actor>(to, std::move(x), std::move(done));
+}
+
+/// Sends `query` to all nodes, and combines their replies with `add`. The result also names the
+/// nodes that are silent. `note` gets it before it is sent.
+template <class Query, class OwnQuery, class Add, class Note>
+void combine_nodes(
+  const parts::rpc_context& in, const parts::answer<Query>& to, const OwnQuery& query,
+  Add add, Note note) {
+  const auto all = std::make_shared<typename Query::Reply>();
+  cluster::ask_all<OwnQuery>(
+    in, query, in.deadline * 3 / 4,
+    [all, add](const std::string& node, const expected<typename OwnQuery::Reply>& y) {
+      if (y)
+        add(*all, *y);
+      else
+        all->add_silent_nodes(node);
+    },
+    [all, to, note](const error& why) {
+      if (why)
+        return to.fail(why);
+      note(*all);
+      to(std::move(*all));
+    });
+}
+
 template <class Query>
 void find_own_lost(
   const parts::rpc_context& in, const Query& x, bool with_rows,
   const parts::answer<Query>& to) {
-  const auto actor = in.node->locator->get<lost_records_actor>();
-  if (!actor) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
   auto wanted = list_lost{};
   if (x.has_shard())
     wanted.shard = shard_id{x.shard()};
   wanted.read_max = with_rows ? rows_max : 0;
-  const auto node = in.node->locator->get<cluster::stored_identity>().name.value();
-  in.self->request(actor, in.deadline, wanted)
-    .then(
-      [to, node](const lost_found& found) {
-        auto reply = typename Query::Reply{};
-        for (const auto& each : found.ranges)
-          fill_lost(each, node, *reply.add_ranges());
-        to(std::move(reply));
-      },
-      to.failed());
+  const auto node = in.get<cluster::stored_identity>().name.value();
+  ask_lost_records(in, to, wanted, [to, node](const lost_found& found) {
+    auto reply = typename Query::Reply{};
+    for (const auto& each : found.ranges)
+      fill_lost(each, node, *reply.add_ranges());
+    to(std::move(reply));
+  });
 }
 
 void list_own_lost(
@@ -151,21 +168,9 @@ void collect_lost(
   const parts::answer<Query>& to) {
   if (x.has_shard())
     query.set_shard(x.shard());
-  const auto all = std::make_shared<typename Query::Reply>();
-  cluster::ask_all<OwnQuery>(
-    in, query, in.deadline * 3 / 4,
-    [all](const std::string& node, const expected<typename OwnQuery::Reply>& y) {
-      if (y)
-        all->mutable_ranges()->MergeFrom(y->ranges());
-      else
-        all->add_silent_nodes(node);
-    },
-    [all, to](const error& why) {
-      if (why)
-        to.fail(why);
-      else
-        to(std::move(*all));
-    });
+  const auto add
+    = [](auto& all, const auto& y) { all.mutable_ranges()->MergeFrom(y.ranges()); };
+  combine_nodes(in, to, query, add, [](const auto&) {});
 }
 
 void list_all_lost(
@@ -185,79 +190,48 @@ void list_all_lost_ranges(
 void replay_own(
   const parts::rpc_context& in, const wire::ReplayOwnLost& x,
   const parts::answer<wire::ReplayOwnLost>& to) {
-  const auto actor = in.node->locator->get<lost_records_actor>();
-  if (!actor) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
-  in.self->request(actor, in.deadline, replay_lost{shard_id{x.shard()}})
-    .then(
-      [to](const lost_replayed& done) {
-        auto reply = wire::ReplayOwnLost::Reply{};
-        reply.set_written(done.written);
-        reply.set_changed(done.changed);
-        to(std::move(reply));
-      },
-      to.failed());
+  ask_lost_records(
+    in, to, replay_lost{shard_id{x.shard()}}, [to](const lost_replayed& done) {
+      auto reply = wire::ReplayOwnLost::Reply{};
+      reply.set_written(done.written);
+      reply.set_changed(done.changed);
+      to(std::move(reply));
+    });
 }
 
 void replay_all(
   const parts::rpc_context& in, const wire::ReplayLost& x,
   const parts::answer<wire::ReplayLost>& to) {
-  if (shard_id{x.shard()} == storage::catalog_shard) {
-    to.fail(fail(
+  if (shard_id{x.shard()} == storage::catalog_shard)
+    return to.fail(fail(
       ec::invalid_argument,
       "shard 0 is the catalog; the cluster itself has written its records, and has done so "
       "again where needed"));
-    return;
-  }
   auto query = wire::ReplayOwnLost{};
   query.set_shard(x.shard());
-  const auto all = std::make_shared<wire::ReplayLost::Reply>();
-  cluster::ask_all<wire::ReplayOwnLost>(
-    in, query, in.deadline * 3 / 4,
-    [all](const std::string& node, const expected<wire::ReplayOwnLost::Reply>& y) {
-      if (y) {
-        all->set_written(all->written() + y->written());
-        all->set_changed(all->changed() + y->changed());
-      } else {
-        all->add_silent_nodes(node);
-      }
-    },
-    [all, to, in, x](const error& why) {
-      if (why) {
-        to.fail(why);
-        return;
-      }
-      if (all->written() > 0)
-        parts::note(
-          in, {"placement",
-               "wrote " + std::to_string(all->written()) + " lost records of shard "
-                 + std::to_string(x.shard()) + " again",
-               parts::author_of(in, x.author())});
-      to(std::move(*all));
-    });
+  const auto add = [](auto& all, const auto& y) {
+    all.set_written(all.written() + y.written());
+    all.set_changed(all.changed() + y.changed());
+  };
+  combine_nodes(in, to, query, add, [in, x](const wire::ReplayLost::Reply& all) {
+    const auto text
+      = fmt::format("wrote {} lost records of shard {} again", all.written(), x.shard());
+    if (all.written() > 0)
+      parts::note(in, {"placement", text, parts::author_of(in, x.author())});
+  });
 }
 
 void dismiss_own(
   const parts::rpc_context& in, const wire::DismissOwnLost& x,
   const parts::answer<wire::DismissOwnLost>& to) {
-  const auto actor = in.node->locator->get<lost_records_actor>();
-  if (!actor) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
   auto order = dismiss_lost{};
   if (x.has_shard())
     order.shard = shard_id{x.shard()};
-  in.self->request(actor, in.deadline, order)
-    .then(
-      [to](std::uint64_t count) {
-        auto reply = wire::DismissOwnLost::Reply{};
-        reply.set_records(count);
-        to(reply);
-      },
-      to.failed());
+  ask_lost_records(in, to, order, [to](std::uint64_t count) {
+    auto reply = wire::DismissOwnLost::Reply{};
+    reply.set_records(count);
+    to(reply);
+  });
 }
 
 void dismiss_all(
@@ -266,27 +240,13 @@ void dismiss_all(
   auto query = wire::DismissOwnLost{};
   if (x.has_shard())
     query.set_shard(x.shard());
-  const auto all = std::make_shared<wire::DismissLost::Reply>();
-  cluster::ask_all<wire::DismissOwnLost>(
-    in, query, in.deadline * 3 / 4,
-    [all](const std::string& node, const expected<wire::DismissOwnLost::Reply>& y) {
-      if (y)
-        all->set_records(all->records() + y->records());
-      else
-        all->add_silent_nodes(node);
-    },
-    [all, to, in, x](const error& why) {
-      if (why) {
-        to.fail(why);
-        return;
-      }
-      if (all->records() > 0)
-        parts::note(
-          in,
-          {"placement", "dismissed " + std::to_string(all->records()) + " lost records",
-           parts::author_of(in, x.author())});
-      to(std::move(*all));
-    });
+  const auto add
+    = [](auto& all, const auto& y) { all.set_records(all.records() + y.records()); };
+  combine_nodes(in, to, query, add, [in, x](const wire::DismissLost::Reply& all) {
+    const auto text = fmt::format("dismissed {} lost records", all.records());
+    if (all.records() > 0)
+      parts::note(in, {"placement", text, parts::author_of(in, x.author())});
+  });
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 #include "router/data/map.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <set>
@@ -35,8 +36,7 @@ std::optional<shard_id> data_map::shard_of(slot in) const {
 }
 
 const shard_route* data_map::find(shard_id shard) const {
-  auto found = shards_.find(shard);
-  return found == shards_.end() ? nullptr : &found->second;
+  return find_or_null(shards_, shard);
 }
 
 std::optional<node_id> data_map::master_of(shard_id shard) const {

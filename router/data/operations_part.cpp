@@ -1,6 +1,7 @@
 #include "router/data/operations_part.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "router/data/operations.pb.h"
@@ -44,27 +45,18 @@ std::string line_of(const MoveRow& x, bool has_begun) {
 
 /// Shows `text`, then what moves and what is in the way.
 parts::shown view_plan(const std::string& text, const PlanQuery::Reply& x) {
-  auto table = parts::text_table{{{}}, {{{text}}}, {}};
+  auto table = parts::one_line(text);
   for (const auto& move : x.moving())
     table.rows.push_back({{line_of(move, true)}});
   for (const auto& move : x.next())
     table.rows.push_back({{line_of(move, false)}});
   for (const auto& obstacle : x.obstacles())
     table.rows.push_back({{obstacle, tone::warning}});
-  auto obstacles = std::string{};
-  for (const auto& obstacle : x.obstacles())
-    obstacles += (obstacles.empty() ? "" : ",") + parts::json_text(obstacle);
-  return {
-    R"({"moving":)" + parts::to_json_array(x.moving()) + R"(,"next":)"
-      + parts::to_json_array(x.next()) + R"(,"obstacles":[)" + obstacles + "]}",
-    std::move(table)};
-}
-
-std::string names_of(const order_result& x) {
-  auto result = std::string{};
-  for (const auto& name : x.nodes)
-    result += (result.empty() ? "" : ", ") + name;
-  return result + (x.nodes.size() == 1 ? " is" : " are");
+  auto json = parts::json_object(
+    {{"moving", parts::raw_json{parts::to_json_array(x.moving())}},
+     {"next", parts::raw_json{parts::to_json_array(x.next())}},
+     {"obstacles", parts::raw_json{parts::json_array(x.obstacles())}}});
+  return {std::move(json), std::move(table)};
 }
 
 /// The admin actor has checked the rights, and logged who asks.
@@ -96,7 +88,8 @@ void order(
   order_if_permitted(in, change, state, [=](const expected<order_result>& x) {
     if (!x)
       return to(x.error());
-    const auto text = names_of(*x) + " " + state;
+    const auto text
+      = join(x->nodes, ", ") + (x->nodes.size() == 1 ? " is " : " are ") + state;
     parts::note(in, {"placement", text, parts::author_of(in, call.user)});
     to(view_plan(text, x->plan));
   });

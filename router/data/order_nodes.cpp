@@ -1,10 +1,10 @@
 #include "router/data/order_nodes.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/part.hpp"
 #include "cluster/membership/member_choice.hpp"
 #include "cluster/membership/messages.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>
@@ -28,32 +28,12 @@ constexpr auto orders_deadline = duration{5s};
 // Somebody else may change the orders at the same time.
 constexpr auto attempts_max = 5;
 
-error no_catalog_yet() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status is ready");
-}
-
 /// The plan describes the cluster as if the order were in force, but it is not stored.
 error refusal_of_order(std::string hindrance) {
   constexpr auto as_planned = std::string_view{" is drained, but "};
   if (const auto at = hindrance.find(as_planned); at != std::string::npos)
     hindrance.replace(at, as_planned.size(), " cannot be drained, because ");
   return fail(ec::wrong_state, "nothing was changed: " + hindrance);
-}
-
-template <class Request>
-void ask_for_orders(
-  const parts::rpc_context& in, Request request,
-  std::function<void(expected<storage::catalog_reply>)> done) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  if (!client)
-    return done(no_catalog_yet());
-  router::ask_data(
-    in.self, client, std::move(request),
-    [done = std::move(done)](const expected<data_reply>& x) {
-      done(catalog_reply_of(x));
-    });
 }
 
 /// One change of the orders, from reading them to writing them.
@@ -64,9 +44,9 @@ public:
       : in_{std::move(in)}, change_{std::move(change)}, done_{std::move(done)} {}
 
   void begin() {
-    const auto membership = in_.node->locator->get<cluster::membership_actor>();
+    const auto membership = in_.get<cluster::membership_actor>();
     if (!membership)
-      return done_(no_catalog_yet());
+      return done_(parts::not_joined());
     in_.self->request(membership, in_.deadline, cluster::atom::members_v)
       .then(
         [self = shared_from_this()](std::vector<cluster::member>& all) {
@@ -85,7 +65,7 @@ private:
       chosen_ = std::move(*chosen);
     }
     for (const auto& x : chosen_)
-      if (std::ranges::count(result_.nodes, x.node.name.value()) == 0)
+      if (!has_element(result_.nodes, x.node.name.value()))
         result_.nodes.push_back(x.node.name.value());
     in_.ask(
       storage::v1::PlanQuery{},
@@ -98,9 +78,9 @@ private:
   }
 
   void read() {
-    ask_for_orders(
-      in_, read_catalog(storage::catalog_get{storage::node_orders_key}, orders_deadline),
-      [self = shared_from_this()](const expected<storage::catalog_reply>& x) {
+    catalog_access{in_, orders_deadline}.get(
+      storage::node_orders_key,
+      [self = shared_from_this()](const expected<storage::catalog_entry>& x) {
         if (x)
           self->change(*x);
         else
@@ -108,20 +88,16 @@ private:
       });
   }
 
-  void change(const storage::catalog_reply& x) {
+  void change(const storage::catalog_entry& x) {
     auto orders = storage::node_orders{};
-    auto put = storage::catalog_put{storage::node_orders_key, {}, storage::is_absent{}};
-    if (!x.entries.empty()) {
-      put.expected = storage::has_version{x.entries.front().version};
-      if (auto found = storage::decode_node_orders(as_bytes(x.entries.front().value)))
-        orders = std::move(*found);
-    }
+    if (auto found = storage::decode_node_orders(as_bytes(x.value)))
+      orders = std::move(*found);
     for (const auto& node : chosen_)
       change_.of_node(orders.of(node.node.id), node);
     if (change_.of_all)
       change_.of_all(orders);
     tidy(orders);
-    put.value = encode(orders);
+    const auto put = put_at_version(storage::node_orders_key, encode(orders), x.version);
     auto query = storage::v1::PlanQuery{};
     query.set_orders(put.value);
     in_.ask(query, [self = shared_from_this(), put](expected<orders_outcome> plan) {
@@ -149,15 +125,15 @@ private:
     result_.plan = std::move(plan);
     if (change_.needs_room && !result_.hindrances.empty())
       return done_(refusal_of_order(result_.hindrances.front()));
-    ask_for_orders(
-      in_, write_catalog(storage::node_orders_key, put, orders_deadline),
-      [self = shared_from_this()](const expected<storage::catalog_reply>& x) {
-        if (x)
+    catalog_access{in_, orders_deadline}.write(
+      storage::node_orders_key, put,
+      [self = shared_from_this()](const catalog_written& x) {
+        if (!x.why)
           self->done_(std::move(self->result_));
-        else if (x.error() == ec::wrong_state && --self->attempts_ > 0)
+        else if (x.why == ec::wrong_state && --self->attempts_ > 0)
           self->read();
         else
-          self->done_(x.error());
+          self->done_(x.why);
       });
   }
 

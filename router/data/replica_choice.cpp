@@ -1,5 +1,7 @@
 #include "router/data/replica_choice.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <vector>
@@ -33,10 +35,10 @@ std::optional<node_id> replica_choice::choose(
   auto usable = present_replicas(shard, map);
   std::erase_if(usable, [&](const node_id& x) {
     const auto found = records_.find({shard, x});
-    return std::ranges::find(tried, x) != tried.end()
+    return has_element(tried, x)
            || (found != records_.end() && now < found->second.usable_at);
   });
-  if (std::ranges::find(usable, home_) != usable.end())
+  if (has_element(usable, home_))
     return home_;
   // The other clients need the master.
   std::erase_if(
@@ -52,8 +54,7 @@ std::optional<node_id> replica_choice::choose_any(shard_id shard, const data_map
   const auto all = present_replicas(shard, map);
   if (all.empty())
     return std::nullopt;
-  return std::ranges::find(all, home_) != all.end() ? home_
-                                                    : all[random_.below(all.size())];
+  return has_element(all, home_) ? home_ : all[random_.below(all.size())];
 }
 
 duration replica_choice::time_of(shard_id shard, const node_id& node) const {

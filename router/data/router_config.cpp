@@ -16,7 +16,7 @@ const std::vector<config_key>& data_router_config::keys() {
 }
 
 error data_router_config::validate() const {
-  return first_error({forwards.validate(), check_ranges(keys(), *this)});
+  return first_error({validate_config(forwards), check_ranges(keys(), *this)});
 }
 
 } // namespace troupe::router

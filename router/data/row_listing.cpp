@@ -1,10 +1,11 @@
 #include "router/data/row_listing.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "router/data/messages.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -24,9 +25,7 @@ constexpr auto cursor_slot_at = std::size_t{9};
 constexpr auto cursor_key_at = std::size_t{13};
 
 std::string to_cursor(const std::string& prefix, slot in, std::string_view rest) {
-  auto place = fmt::format("{:04x}", in.value());
-  for (const auto c : rest)
-    place += fmt::format("{:02x}", static_cast<std::uint8_t>(c));
+  const auto place = fmt::format("{:04x}{}", in.value(), to_hex(rest));
   return fmt::format(
     "c{:08x}{}", crc32c(as_bytes(place), crc32c(as_bytes(prefix))), place);
 }
@@ -43,9 +42,7 @@ std::optional<scan_place> place_in(const row_listing& x) {
     return std::nullopt;
   // Other characters give a number whose cursor differs.
   const auto number = [&](std::size_t at, std::size_t digits) {
-    auto result = std::uint16_t{0};
-    std::from_chars(x.cursor.data() + at, x.cursor.data() + at + digits, result, 16);
-    return result;
+    return parse_number<std::uint16_t>(x.cursor.substr(at, digits), 16).value_or(0);
   };
   const auto in = slot{number(cursor_slot_at, 4)};
   auto rest = std::string{};

@@ -41,22 +41,17 @@ view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& ca
         row.set_slot(*only);
     }
   std::ranges::sort(rows, {}, &v1::SlotsRow::first);
-  auto text = parts::text_table{
-    {{only ? "KEY" : ""},
-     {only ? "SLOT" : "", true},
-     {"SLOTS"},
-     {"SHARD", true},
-     {"MASTER"}},
-    {},
-    only ? "no shard owns slot " + std::to_string(*only) : "no shard owns a slot yet"};
+  const auto number = only ? std::to_string(*only) : std::string{};
+  auto text = parts::empty_table(
+    only ? "no shard owns slot " + number : "no shard owns a slot yet");
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{key},
-       {only ? std::to_string(*only) : ""},
-       {std::to_string(row.first()) + "-" + std::to_string(row.last())},
-       {std::to_string(row.shard())},
-       row.has_master() ? parts::table_cell{row.master()}
-                        : parts::table_cell{"none", parts::tone::bad}});
+    text.add(
+      {{only ? "KEY" : "", key},
+       {only ? ">SLOT" : ">", number},
+       {"SLOTS", std::to_string(row.first()) + "-" + std::to_string(row.last())},
+       {"SHARD", row.shard()},
+       {"MASTER", row.has_master() ? parts::table_cell{row.master()}
+                                   : parts::table_cell{"none", parts::tone::bad}}});
   return {parts::to_json_array(rows), std::move(text)};
 }
 
@@ -77,7 +72,7 @@ std::string heading_of(const parts::invocation& call, bool has_moves) {
 template <class Reply>
 parts::shown view_moves(const Reply& x, const parts::invocation& call) {
   const auto& left = x.left();
-  auto text = parts::text_table{{{}}, {{{heading_of(call, !left.moves().empty())}}}, {}};
+  auto text = parts::one_line(heading_of(call, !left.moves().empty()));
   for (const auto& move : left.moves()) {
     const auto slots = storage::slot_range{
       slot{static_cast<std::uint16_t>(move.first())},

@@ -1,7 +1,6 @@
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/part.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/parts.hpp"
 #include "router/data/slot_mover_actor.hpp"
 #include "storage/catalog/placement_wire.hpp"
@@ -26,15 +25,13 @@ using storage::v1::SlotMovesQuery;
 
 expected<actors::child_handle> start_slot_mover(parts::environment& in) {
   const auto note = [locator = in.locator](const std::string& text) {
-    if (const auto write = locator->get<parts::journal_writer>())
-      write({.kind = "placement", .text = text, .author = {}});
+    parts::note(*locator, {.kind = "placement", .text = text, .author = {}});
   };
   return actors::child_handle{in.engine->spawn(
     make_slot_mover,
     slot_mover_environment{
-      in.locator->get<const data_client_environment*>(),
-      in.locator->get<registry::registry_actor>(), in.config_of<storage::mover_config>(),
-      note},
+      in.get<const data_client_environment*>(), in.get<registry::registry_actor>(),
+      in.config_of<storage::mover_config>(), note},
     in.random.fork())};
 }
 
@@ -44,30 +41,14 @@ std::vector<actors::child_spec> slots_children(parts::environment& in) {
 
 // -- the catalog
 
-error cannot_order_yet() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status is ready");
-}
-
-template <class Request>
-void ask_about_slots(
-  const parts::rpc_context& in, Request request,
-  parts::receiver<storage::catalog_reply> done) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  if (!client)
-    return done(cannot_order_yet());
-  ask_data(
-    in.self, client, std::move(request),
-    [done = std::move(done)](const expected<data_reply>& x) {
-      done(catalog_reply_of(x));
-    });
+catalog_access slots_catalog(const parts::rpc_context& in) {
+  return {in, in.deadline / 2};
 }
 
 void read_slot_entries(
   const parts::rpc_context& in, parts::receiver<storage::slot_entries> done) {
-  ask_about_slots(
-    in, read_catalog(list_slot_entries(), in.deadline / 2),
+  slots_catalog(in).read(
+    list_slot_entries(),
     [done = std::move(done)](const expected<storage::catalog_reply>& x) {
       done(x ? slot_entries_of(*x) : x.error());
     });
@@ -168,29 +149,24 @@ void write_wanted(
   *reply.mutable_left() = moves_left(now.plan, *wanted);
   if (x.dry_run())
     return to(std::move(reply));
-  auto put = storage::catalog_put{
-    storage::wanted_slots_key, encode(*wanted), storage::is_absent{}};
+  const auto put = put_at_version(
+    storage::wanted_slots_key, encode(*wanted), now.wanted ? now.wanted_version : 0);
   const auto was_moving = now.wanted && !transfers(now.plan.owners, *now.wanted).empty();
-  if (now.wanted)
-    put.expected = storage::has_version{now.wanted_version};
-  ask_about_slots(
-    in, write_catalog(storage::wanted_slots_key, put, in.deadline / 2),
-    [=](const expected<storage::catalog_reply>& y) {
-      if (!y)
-        return to.fail(y.error());
-      if (x.has_cancel() ? was_moving : !reply.left().moves().empty())
-        parts::note(
-          in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
-      if (!x.has_cancel() || !was_moving)
-        return to(reply);
-      // With a new version of the plan, the mover can neither begin nor commit what it has
-      // prepared. If the write fails, these few slots may still move.
-      const auto same = storage::catalog_put{
-        storage::slot_map_key, encode(now.plan), storage::has_version{now.version}};
-      ask_about_slots(
-        in, write_catalog(storage::slot_map_key, same, in.deadline / 2),
-        [to, reply](const auto&) { to(reply); });
-    });
+  slots_catalog(in).write(storage::wanted_slots_key, put, [=](const catalog_written& y) {
+    if (y.why)
+      return to.fail(y.why);
+    if (x.has_cancel() ? was_moving : !reply.left().moves().empty())
+      parts::note(
+        in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
+    if (!x.has_cancel() || !was_moving)
+      return to(reply);
+    // With a new version of the plan, the mover can neither begin nor commit what it has
+    // prepared. If the write fails, these few slots may still move.
+    const auto same = storage::catalog_put{
+      storage::slot_map_key, encode(now.plan), storage::has_version{now.version}};
+    slots_catalog(in).write(
+      storage::slot_map_key, same, [to, reply](const auto&) { to(reply); });
+  });
 }
 
 void order_slots(
@@ -200,16 +176,11 @@ void order_slots(
     if (!now)
       return to.fail(now.error());
     // This node's own map may lack a shard that was just added.
-    ask_about_slots(
-      in,
-      read_catalog(
-        storage::catalog_list{storage::placement_prefix, {}, 0}, in.deadline / 2),
-      [=](const expected<storage::catalog_reply>& placed) {
-        if (placed)
-          write_wanted(in, x, *now, shards_in(*placed), to);
-        else
-          to.fail(placed.error());
-      });
+    slots_catalog(in).read(
+      storage::catalog_list{storage::placement_prefix, {}, 0},
+      or_fail(to, [=](const storage::catalog_reply& placed) {
+        write_wanted(in, x, *now, shards_in(placed), to);
+      }));
   });
 }
 
@@ -218,14 +189,12 @@ void preview_slots(
   const parts::answer<PreviewSlots>& to) {
   auto order = x.order();
   order.set_dry_run(true); // Viewers may ask, so the request must not decide this.
-  const auto pass_on = [to](const expected<OrderSlots::Reply>& y) {
-    if (!y)
-      return to.fail(y.error());
+  const auto pass_on = [to](const OrderSlots::Reply& y) {
     auto reply = PreviewSlots::Reply{};
-    *reply.mutable_left() = y->left();
+    *reply.mutable_left() = y.left();
     to(std::move(reply));
   };
-  order_slots(in, order, parts::answer<OrderSlots>{pass_on});
+  order_slots(in, order, parts::answer<OrderSlots>{or_fail(to, pass_on)});
 }
 
 void write_new_shard(
@@ -233,11 +202,10 @@ void write_new_shard(
   const parts::answer<AddShard>& to) {
   const auto put = storage::catalog_put{
     storage::placement_key(where.shard), encode(where), storage::is_absent{}};
-  ask_about_slots(
-    in, write_catalog(storage::placement_prefix, put, in.deadline / 2),
-    [=, shard = where.shard](const expected<storage::catalog_reply>& y) {
-      if (!y)
-        return to.fail(y.error());
+  slots_catalog(in).write(
+    storage::placement_prefix, put, [=, shard = where.shard](const catalog_written& y) {
+      if (y.why)
+        return to.fail(y.why);
       parts::note(
         in, {"placement", "shard " + to_string(shard) + " is added",
              parts::author_of(in, x.author())});
@@ -249,13 +217,9 @@ void write_new_shard(
 
 void add_shard(
   const parts::rpc_context& in, const AddShard& x, const parts::answer<AddShard>& to) {
-  const auto placer = in.node->locator->get<storage::placer_actor>();
-  if (!placer)
-    return to.fail(cannot_order_yet());
-  in.self->request(placer, in.deadline, storage::plan_shard{})
-    .then(
-      [=](const storage::placement& where) { write_new_shard(in, x, where, to); },
-      to.failed());
+  in.request<storage::placer_actor>(
+    to, storage::plan_shard{},
+    [=](const storage::placement& where) { write_new_shard(in, x, where, to); });
 }
 
 std::vector<parts::rpc> slots_rpcs() {

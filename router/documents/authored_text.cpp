@@ -10,7 +10,7 @@ constexpr auto author_mark = std::string_view{"#by "};
 
 } // namespace
 
-std::string join(const authored_text& x) {
+std::string with_author_line(const authored_text& x) {
   auto author = x.author;
   std::erase_if(author, [](unsigned char c) { return c < ' '; });
   return author.empty() ? x.text : std::string{author_mark} + author + '\n' + x.text;

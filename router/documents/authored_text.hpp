@@ -17,7 +17,7 @@ struct authored_text {
   std::string text;
 };
 
-[[nodiscard]] std::string join(const authored_text& x);
+[[nodiscard]] std::string with_author_line(const authored_text& x);
 [[nodiscard]] authored_text split_author(std::string_view joined);
 
 } // namespace troupe::router

@@ -35,12 +35,12 @@ error misuse(std::string what) { return fail(ec::invalid_argument, std::move(wha
 
 parts::shown done(const std::string& what, std::uint64_t version) {
   return {
-    R"({"version":)" + std::to_string(version) + "}",
-    {{{}}, {{{what + " version " + std::to_string(version)}}}, {}}};
+    parts::json_object({{"version", version}}),
+    parts::one_line(what + " version " + std::to_string(version))};
 }
 
 parts::shown view_diff(std::string_view before, std::string_view after) {
-  auto json = std::string{"["};
+  auto lines = std::vector<std::string>{};
   auto text = parts::text_table{{{}}, {}, "no difference"};
   for (const auto& x : diff_of(before, after)) {
     using kind = diff_line::kind;
@@ -48,15 +48,15 @@ parts::shown view_diff(std::string_view before, std::string_view after) {
     const auto colour = x.what == kind::same    ? tone::faint
                         : x.what == kind::added ? tone::good
                                                 : tone::bad;
-    json += (json.size() > 1 ? "," : "") + parts::json_text(mark + x.text);
+    lines.push_back(mark + x.text);
     text.rows.push_back({{mark + x.text, colour}});
   }
-  return {json + "]", std::move(text)};
+  return {parts::json_array(lines), std::move(text)};
 }
 
 /// The function that removes what the asker must not see, or null.
 auto secrets_filter(const catalog_document& of, const parts::rpc_context& in) {
-  const auto documents = in.node->locator->get<parts::document_list>();
+  const auto documents = in.get<parts::document_list>();
   const auto found = std::ranges::find(documents.all, of.name, &parts::document::name);
   return in.is_viewer && found != documents.all.end() ? found->without_secrets : nullptr;
 }
@@ -117,7 +117,7 @@ std::string with_neutral_places(const catalog_document& of, std::string_view mes
   for (auto& x : lines)
     if (x.starts_with(own) && x.find_first_of("123456789") == own.size())
       x.replace(0, of.name.size(), "line");
-  return fmt::format("{}", fmt::join(lines, "\n"));
+  return join(lines, "\n");
 }
 
 error with_neutral_places(const catalog_document& of, const error& why) {
@@ -163,7 +163,7 @@ error with_file(
     to(std::move(why)); // A returned error would count as a misuse.
     return {};
   }
-  if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos)
+  if (has_substring(text, "\r") && !has_substring(text, "\n"))
     return misuse("line:1:1: the lines end with CR alone; save the file with LF or CRLF");
   if (x.has_flag(force_flag) || !says_nothing(text)) {
     then(text, std::nullopt);
@@ -205,7 +205,7 @@ error run_check(
   const receiver& to) {
   using reply = apps::v1::CheckDocument::Reply;
   const auto view = [](const reply&) {
-    return parts::shown{R"("OK")", {{{}}, {{{"no mistakes"}}}, {}}};
+    return parts::shown{R"("OK")", parts::one_line("no mistakes")};
   };
   return with_file(
     of, in, x, to,
@@ -328,22 +328,25 @@ error run_history(
   const catalog_document& of, const parts::rpc_context& in, const parts::invocation&,
   const receiver& to) {
   const auto view = [](const versions& all) {
-    auto table = parts::text_table{
-      {{"VERSION", true}, {"CHANGED LINES", true}, {"BY"}, {}}, {}, {}};
-    auto json = std::string{"["};
+    auto table = parts::empty_table();
+    auto json = std::vector<parts::raw_json>{};
     for (auto i = 0; i < all.versions_size(); ++i) {
       const auto& x = all.versions(i);
       const auto& before = i + 1 < all.versions_size() ? all.versions(i + 1).text() : "";
-      const auto changed = std::to_string(diff_of(before, x.text(), 0).size());
-      const auto version = std::to_string(x.version());
+      const auto changed = diff_of(before, x.text(), 0).size();
       const auto is_used = all.has_used() && all.used() == x.version();
-      table.rows.push_back(
-        {{version}, {changed}, {x.author()}, {is_used ? "used by this node" : ""}});
-      json += fmt::format(
-        R"({}{{"version":{},"changed_lines":{},"author":{},"used":{}}})",
-        i > 0 ? "," : "", version, changed, parts::json_text(x.author()), is_used);
+      table.add(
+        {{"VERSION", x.version()},
+         {"CHANGED LINES", changed},
+         {"BY", x.author()},
+         {"", is_used ? "used by this node" : ""}});
+      json.push_back({parts::json_object(
+        {{"version", x.version()},
+         {"changed_lines", changed},
+         {"author", x.author()},
+         {"used", is_used}})});
     }
-    return parts::shown{json + "]", std::move(table)};
+    return parts::shown{parts::json_array(json), std::move(table)};
   };
   with_versions(of, in, to, [in, to, view](const versions& all) {
     actors::in_worker<parts::shown>(
@@ -393,13 +396,10 @@ error check_document_size(
 }
 
 parts::shown warning_of(const std::vector<std::string>& warnings, parts::shown x) {
-  auto list = std::string{};
-  for (const auto& each : warnings) {
+  for (const auto& each : warnings)
     x.text.rows.push_back({{each, tone::bad}});
-    list += (list.empty() ? "" : ",") + parts::json_text(each);
-  }
   if (!warnings.empty() && x.json.ends_with('}'))
-    x.json.insert(x.json.size() - 1, fmt::format(R"(,"warnings":[{}])", list));
+    x.json.insert(x.json.size() - 1, R"(,"warnings":)" + parts::json_array(warnings));
   return x;
 }
 

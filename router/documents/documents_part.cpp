@@ -1,8 +1,10 @@
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "actors/parts/awaited_rules.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/founding/identity_store.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/entry_kinds.hpp"
 #include "router/documents/admin.pb.h"
 #include "router/documents/authored_text.hpp"
@@ -34,7 +36,7 @@ constexpr std::uint32_t versions_max = 20;
 /// Finds a document that people can set.
 std::optional<parts::document>
 find_document(const parts::rpc_context& in, const std::string& name) {
-  const auto documents = in.node->locator->get<parts::document_list>();
+  const auto documents = in.get<parts::document_list>();
   for (const auto& x : documents.all)
     if (x.name == name && x.check)
       return x;
@@ -50,7 +52,7 @@ void reply_with_used(
   const parts::rpc_context& in, const std::string& name,
   apps::v1::DocumentQuery::Reply reply,
   const parts::answer<apps::v1::DocumentQuery>& to) {
-  const auto follower = in.node->locator->get<documents_actor>();
+  const auto follower = in.get<documents_actor>();
   const auto what = find_document(in, name);
   if (!follower || (what && !shows_use_here(*what, *in.node->locator)))
     return to(std::move(reply));
@@ -77,11 +79,9 @@ void reply_without_secrets(
       }
       return result;
     },
-    [in, name = std::string{what.name}, to](expected<apps::v1::DocumentQuery::Reply> x) {
-      if (!x)
-        return to.fail(x.error());
-      reply_with_used(in, name, std::move(*x), to);
-    });
+    or_fail(to, [in, name = std::string{what.name}, to](auto x) {
+      reply_with_used(in, name, std::move(x), to);
+    }));
 }
 
 void document_versions(
@@ -120,23 +120,18 @@ void write_document(
   const parts::answer<apps::v1::SetDocument>& to) {
   const auto author = in.who.empty() ? x.author() : in.who; // A name that is proven.
   if (!x.author().empty())
-    text = join({author, text});
-  auto put = storage::catalog_put{x.name(), std::move(text), {}};
-  if (x.has_expected() && x.expected() == 0)
-    put.expected = storage::is_absent{};
-  else if (x.has_expected())
-    put.expected = storage::has_version{x.expected()};
-  put_document(
-    in, std::move(put),
-    [in, to, author, what, warnings](const expected<std::uint64_t>& version) {
-      if (!version)
-        return to.fail(version.error());
-      record_document(in, what, author);
-      auto result = apps::v1::SetDocument::Reply{};
-      result.set_version(*version);
-      result.mutable_warnings()->Add(warnings.begin(), warnings.end());
-      to(std::move(result));
-    });
+    text = with_author_line({author, text});
+  auto put = put_at_version(x.name(), std::move(text), x.expected());
+  if (!x.has_expected())
+    put.expected = storage::is_anything{};
+  const auto written = [=](std::uint64_t version) {
+    record_document(in, what, author);
+    auto result = apps::v1::SetDocument::Reply{};
+    result.set_version(version);
+    result.mutable_warnings()->Add(warnings.begin(), warnings.end());
+    to(std::move(result));
+  };
+  put_document(in, std::move(put), or_fail(to, written));
 }
 
 /// Calls `then` with the document if this node could use the text. Otherwise answers why not.
@@ -183,11 +178,9 @@ void set_document(
       actors::in_worker<std::string>(
         in.self, in.node->context, actors::work_kind::documents,
         [form = what.form, text = x.text()] { return form->to_store(text); },
-        [in, what, x, warnings, to](const expected<std::string>& stored) {
-          if (!stored)
-            return to.fail(stored.error());
-          write_document(in, what, x, *stored, warnings, to);
-        });
+        or_fail(to, [in, what, x, warnings, to](const std::string& stored) {
+          write_document(in, what, x, stored, warnings, to);
+        }));
     });
   };
   if_usable(in, x, to, write, x.is_rollback());
@@ -217,12 +210,11 @@ void check_document(
 void prepare_documents(parts::environment& in) {
   if (in.loops == nullptr) // Simulated nodes have no ports.
     return;
-  const auto documents = in.locator->get<parts::document_list>();
+  const auto documents = in.get<parts::document_list>();
   for (const auto& x : documents.all)
     TROUPE_ASSERT(kind_of_entry(x.name) != nullptr);
   const auto own = std::make_shared<node_copy>();
-  const auto bytes
-    = read_file(*in.locator->get<disk*>(), catalog_copy_path, policy_bytes_max);
+  const auto bytes = read_file(*in.get<disk*>(), catalog_copy_path, policy_bytes_max);
   if (auto stored = bytes ? catalog_copy::decode(as_text(*bytes)) : bytes.error())
     own->copy = std::move(*stored);
   else if (stored.error() != ec::not_found)
@@ -232,7 +224,7 @@ void prepare_documents(parts::environment& in) {
       "why", stored.error());
   in.locator->put(own);
   // A new node has no former rules, and refuses keys and calls until it has some.
-  if (in.locator->get<cluster::stored_identity>().agreed)
+  if (in.get<cluster::stored_identity>().agreed)
     in.locator->put(parts::awaited_rules{std::make_shared<std::atomic<bool>>(false)});
 }
 
@@ -242,7 +234,7 @@ void begin_as_founder(const parts::locator& locator) {
   const auto self = locator.get<cluster::stored_identity>();
   if (
     !own || self.incarnation != incarnation{}.next()
-    || std::ranges::count(locator.get<cluster::charter>().founders, self.id) == 0)
+    || !has_element(locator.get<cluster::charter>().founders, self.id))
     return;
   own->copy.catalog_read({}, 0);
   own->may_be_used = true;
@@ -250,12 +242,9 @@ void begin_as_founder(const parts::locator& locator) {
 
 std::vector<actors::child_spec> documents_children(parts::environment& in) {
   begin_as_founder(*in.locator);
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(make_documents, &in.context, in.locator);
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {{"documents", start}};
+  return {in.child("documents", [&in] {
+    return in.engine->spawn(make_documents, &in.context, in.locator);
+  })};
 }
 
 std::vector<parts::rpc> document_rpcs() {

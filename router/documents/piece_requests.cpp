@@ -1,10 +1,10 @@
 #include "router/documents/piece_requests.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "actors/parts/part.hpp"
 #include "cluster/membership/admin.pb.h"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/documents/pieces.hpp"
 #include "storage/catalog/evaluator.hpp"
 
@@ -29,22 +29,11 @@ using document_revisions = std::vector<storage::catalog_revision>;
 // Long enough for an election.
 constexpr auto catalog_deadline = duration{std::chrono::seconds{5}};
 
-template <class Request>
-void ask_catalog(const parts::rpc_context& in, Request x, const rows_answered& done) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  if (!client)
-    return done(fail(
-      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
-                       "status is ready"));
-  router::ask_data(in.self, client, std::move(x), done);
-}
-
 void read_from_catalog(
   const parts::rpc_context& in, const storage::catalog_command& x,
   const std::function<void(const error&)>& failed,
   const std::function<void(const catalog_reply&)>& then) {
-  ask_catalog(in, read_catalog(x, catalog_deadline), [=](const expected<data_reply>& y) {
-    const auto reply = catalog_reply_of(y);
+  catalog_access{in, catalog_deadline}.read(x, [=](const expected<catalog_reply>& reply) {
     return reply ? then(*reply) : failed(reply.error());
   });
 }
@@ -65,9 +54,7 @@ void check_releases(
     auto query = MemberFactsQuery{};
     auto names = std::map<std::string, std::string>{}; // A replaced node has several ids.
     for (const auto& x : all->members())
-      if (
-        x.state() != "left"
-        && std::count(x.roles().begin(), x.roles().end(), "access") > 0) {
+      if (x.state() != "left" && has_element(x.roles(), "access")) {
         query.add_ids(x.id());
         names[x.id()] = x.name();
       }
@@ -117,9 +104,9 @@ private:
     return {piece_prefix(head_.key), {}};
   }
 
-  void write(const storage::catalog_command& x, const rows_answered& then) const {
-    ask_catalog(
-      in_, write_catalog(declared_entry::of_other_part(), x, catalog_deadline), then);
+  void write(
+    const storage::catalog_command& x, const catalog_access::write_callback& then) const {
+    catalog_access{in_, catalog_deadline}.write(declared_entry::of_other_part(), x, then);
   }
 
   void read_version() {
@@ -153,25 +140,22 @@ private:
     if (index == own_.pieces.size())
       return put_head();
     write(
-      own_.pieces[index],
-      [index, self = shared_from_this()](const expected<data_reply>& x) {
-        const auto reply = catalog_reply_of(x);
-        if (x && !reply && reply.error() == ec::wrong_state)
+      own_.pieces[index], [index, self = shared_from_this()](const catalog_written& x) {
+        if (x.status == storage::catalog_status::conflict)
           return self->give_up(
             fail(ec::wrong_state, "somebody else is setting this file; try again"));
-        return reply ? self->put_piece(index + 1) : self->give_up(reply.error());
+        return x.why ? self->give_up(x.why) : self->put_piece(index + 1);
       });
   }
 
   void put_head() {
-    write(head_, [this, self = shared_from_this()](const expected<data_reply>& x) {
-      const auto reply = catalog_reply_of(x);
-      if (reply)
-        remove(former_, x->at.seq.value());
-      else if (x && !own_.pieces.empty())
-        give_up(reply.error());
+    write(head_, [this, self = shared_from_this()](const catalog_written& x) {
+      if (!x.why)
+        remove(former_, x.version);
+      else if (x.status && !own_.pieces.empty())
+        give_up(x.why);
       else
-        done_(reply.error()); // The head may be written all the same, so its pieces stay.
+        done_(x.why); // The head may be written all the same, so its pieces stay.
     });
   }
 
@@ -194,10 +178,9 @@ private:
       return done_(result);
     const auto last = storage::catalog_delete{pieces.back().key, pieces.back().version};
     pieces.pop_back();
-    write(
-      last, [pieces, result, self = shared_from_this()](const expected<data_reply>& x) {
-        return x ? self->remove(pieces, result) : self->done_(result);
-      });
+    write(last, [pieces, result, self = shared_from_this()](const catalog_written& x) {
+      return x.status ? self->remove(pieces, result) : self->done_(result);
+    });
   }
 
   parts::rpc_context in_;

@@ -1,6 +1,7 @@
 #include "router/issuers/fetcher_io.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -19,10 +20,8 @@ constexpr auto stored_keys_bytes_max = 64 * key_set_bytes_max;
 constexpr auto logged_ids_bytes_max = std::size_t{512};
 
 std::string ids_of(const std::vector<cluster::public_key>& keys) {
-  auto result = std::string{};
-  for (const auto& x : keys)
-    result.append(result.empty() ? "" : ",").append(x.id());
-  return result.substr(0, logged_ids_bytes_max);
+  const auto ids = join(keys, ",", [](const auto& x) { return x.id(); });
+  return ids.substr(0, logged_ids_bytes_max);
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/own_name.hpp"
 #include "cluster/keys/issuer_file.hpp"
@@ -19,12 +20,12 @@ namespace troupe::router {
 namespace {
 
 void prepare_fetcher(parts::environment& in) {
-  auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
+  auto gate = in.get<std::shared_ptr<cluster::client_gate>>();
   if (!gate || in.loops == nullptr) // Simulated nodes reach no provider.
     return;
   in.make<key_fetcher>(fetcher_environment{
-    &in.context, std::move(gate), in.locator->get<disk*>(), parts::alerts_of(*in.locator),
-    in.locator->get<parts::own_name>().text, in.config_of<cluster::token_config>()});
+    &in.context, std::move(gate), in.get<disk*>(), parts::alerts_of(*in.locator),
+    in.get<parts::own_name>().text, in.config_of<cluster::token_config>()});
 }
 
 /// Returns a line for each source that gives no keys before `end`.
@@ -101,7 +102,7 @@ error check_issuers_ca(const config_set& config) {
     return fail(ec::invalid_config, sentence_of(text.error()));
   if (const auto why = refuse_utf16(*text, path))
     return fail(ec::invalid_config, "tokens.ca_file: " + sentence_of(why));
-  if (text->find("CERTIFICATE-----") == std::string::npos)
+  if (!has_substring(*text, "CERTIFICATE-----"))
     return fail(
       ec::invalid_config, "tokens.ca_file: " + path + " has no certificate in PEM");
   return {};

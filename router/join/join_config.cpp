@@ -15,6 +15,4 @@ const std::vector<config_key>& join_config::keys() {
   return result;
 }
 
-error join_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router

@@ -13,7 +13,6 @@ struct join_config {
   std::string seeds_dir;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/membership/parts.hpp"
@@ -32,16 +33,16 @@ void add_kept_seeds(parts::environment& in) {
   const auto kept = read_seed_folder(folder);
   if (kept && kept->empty())
     return;
-  auto founding = in.locator->get<cluster::founding_config>();
-  auto seeds = in.locator->get<cluster::seed_list>();
+  auto founding = in.get<cluster::founding_config>();
+  auto seeds = in.get<cluster::seed_list>();
   // The cluster that this node would create alone exists already, or that cannot be ruled out.
   if (founding.founders.size() == 1)
     founding.founders.clear();
-  const auto own = in.locator->get<cluster::member>().endpoints.link;
+  const auto own = in.get<cluster::member>().endpoints.link;
   if (!kept)
     in.context.log.error("the seeds cannot be read", "why", kept.error());
   for (const auto& x : kept ? *kept : std::vector<std::string>{})
-    if (x != own && std::ranges::count(seeds.addresses, x) == 0) {
+    if (x != own && !has_element(seeds.addresses, x)) {
       seeds.addresses.push_back(x);
       founding.seeds.push_back(x);
     }
@@ -57,9 +58,8 @@ std::vector<actors::child_spec> join_children(parts::environment& in) {
     return expected<actors::child_handle>{in.spawn_blocking(
       make_seed_writer, &in.context,
       std::shared_ptr<disk>{std::make_shared<actors::posix_disk>(folder)},
-      in.locator->get<cluster::member>().node.id,
-      in.locator->get<cluster::charter>().cluster,
-      in.locator->get<cluster::membership_actor>())};
+      in.get<cluster::member>().node.id, in.get<cluster::charter>().cluster,
+      in.get<cluster::membership_actor>())};
   };
   return {{"seed-writer", start}};
 }

@@ -1,23 +1,20 @@
 #include "router/join/token_line.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
+
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 
 namespace troupe::router {
 
 std::string as_shell_word(std::string_view text) {
-  const auto is_plain = [](char x) {
-    return std::isalnum(static_cast<unsigned char>(x)) != 0
-           || std::string_view{"/:._-+@"}.find(x) != std::string_view::npos;
-  };
+  const auto is_plain
+    = [](char x) { return is_alnum(x) || has_element(std::string_view{"/:._-+@"}, x); };
   if (!text.empty() && std::ranges::all_of(text, is_plain))
     return std::string{text};
-  auto result = std::string{"'"};
-  for (const auto x : text)
-    result += x == '\'' ? std::string{"'\\''"} : std::string(1, x);
-  return result + "'";
+  return "'" + replace_all(text, "'", "'\\''") + "'";
 }
 
 std::string

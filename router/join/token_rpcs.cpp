@@ -5,8 +5,7 @@
 #include "cluster/keys/own_keys.hpp"
 #include "cluster/link/handshake.hpp"
 #include "cluster/membership/messages.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/join/admin.pb.h"
 #include "router/join/seed_folder.hpp"
 #include "router/join/token_line.hpp"
@@ -32,9 +31,9 @@ using book_change = std::function<error(token_registry&)>;
 using book_changed = std::function<void(const error&)>;
 
 error check_can_answer(const parts::rpc_context& in) {
-  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
+  if (in.get<cluster::tls_keys*>() == nullptr)
     return fail(ec::wrong_state, "the nodes use no key, so a new node needs only --join");
-  if (!in.node->locator->get<data_client_actor>())
+  if (!in.get<data_client_actor>())
     return fail(ec::busy, "this node has not joined its cluster yet");
   return {};
 }
@@ -42,33 +41,19 @@ error check_can_answer(const parts::rpc_context& in) {
 /// Fails with ec::busy if somebody else changes the book meanwhile.
 void change_book(
   const parts::rpc_context& in, const book_change& change, const book_changed& done) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  const auto entry = std::string{token_registry::entry};
-  const auto deadline = in.deadline / 3; // The asker shall hear why a step has failed.
-  const auto written = [done](const expected<data_reply>& x) {
-    const auto reply = catalog_reply_of(x);
-    if (!reply && reply.error() == ec::wrong_state)
-      return done(fail(ec::busy, sentence_of(reply.error())));
-    done(reply ? error{} : reply.error());
-  };
-  const auto write = [=](const expected<data_reply>& x) {
-    const auto found = catalog_reply_of(x);
-    if (!found)
-      return done(found.error());
-    auto put = storage::catalog_put{entry, {}, storage::is_absent{}};
-    if (!found->entries.empty()) {
-      put.value = found->entries[0].value;
-      put.expected = storage::has_version{found->entries[0].version};
-    }
-    auto book = token_registry::parse(put.value);
+  const auto edit = [change](const storage::catalog_entry& x) -> expected<std::string> {
+    auto book = token_registry::parse(x.value);
     if (auto why = change(book))
-      return done(why);
-    put.value = book.text();
-    router::ask_data(
-      in.self, client, write_catalog(token_registry::entry, put, deadline), written);
+      return why;
+    return book.text();
   };
-  router::ask_data(
-    in.self, client, read_catalog(storage::catalog_get{entry}, deadline), write);
+  const auto written = [done](const catalog_written& x) {
+    const auto is_conflict = x.status == storage::catalog_status::conflict;
+    done(is_conflict ? fail(ec::busy, sentence_of(x.why)) : x.why);
+  };
+  // A third of the time, so that the caller hears why a step has failed.
+  catalog_access{in, in.deadline / 3}.update(
+    token_registry::entry, std::string{token_registry::entry}, 1, edit, written);
 }
 
 expected<apps::v1::JoinToken>
@@ -120,7 +105,7 @@ void make_tokens(
       return to.fail(token.error());
     *reply.add_tokens() = std::move(*token);
   }
-  const auto now = in.node->locator->get<cluster::tls_keys*>()->now_seconds();
+  const auto now = in.get<cluster::tls_keys*>()->now_seconds();
   const auto add = [reply, now](token_registry& book) {
     for (const auto& token : reply.tokens())
       if (auto why = book.add(token.name(), token.expires(), now))
@@ -161,13 +146,13 @@ void redeem_among(
   const parts::rpc_context& in, const join_applicant& applicant,
   const std::vector<cluster::member>& members,
   const parts::answer<apps::v1::RedeemJoinToken>& to) {
-  const auto& own = in.node->locator->get<cluster::member>();
+  const auto& own = in.get<cluster::member>();
   auto named = std::vector{named_member{own.node.name.value(), own.endpoints.link, true}};
   for (const auto& x : members)
     named.push_back({x.node.name.value(), x.endpoints.link, present(x.state)});
   const auto name = std::make_shared<std::string>();
   const auto use = [=](token_registry& book) {
-    const auto now = in.node->locator->get<cluster::tls_keys*>()->now_seconds();
+    const auto now = in.get<cluster::tls_keys*>()->now_seconds();
     const auto given = book.use(in.who, applicant, named, now);
     if (!given)
       return given.error();
@@ -204,15 +189,11 @@ void redeem(
     return to.fail(fail(ec::invalid_argument, "the claim of the machine is too short"));
   const auto applicant = join_applicant{
     cluster::fingerprint_of(x.claim()), x.name(), x.name_is_chosen(), x.link()};
-  in.self
-    ->request(
-      in.node->locator->get<cluster::membership_actor>(), in.deadline,
-      cluster::atom::members_v)
-    .then(
-      [in, applicant, to](const std::vector<cluster::member>& members) {
-        redeem_among(in, applicant, members, to);
-      },
-      to.failed());
+  in.request<cluster::membership_actor>(
+    to, cluster::atom::members_v,
+    [in, applicant, to](const std::vector<cluster::member>& members) {
+      redeem_among(in, applicant, members, to);
+    });
 }
 
 expected<apps::v1::MakeJoinTokens> ask_tokens(const parts::invocation& x) {
@@ -235,10 +216,9 @@ expected<apps::v1::MakeJoinTokens> ask_tokens(const parts::invocation& x) {
 
 parts::shown
 view_tokens(const apps::v1::MakeJoinTokens::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{};
-  text.columns.emplace_back();
+  auto text = parts::empty_table();
   for (const auto& token : x.tokens())
-    text.rows.push_back({parts::table_cell{token.line()}});
+    text.add({{"", token.line()}});
   return {parts::to_json_array(x.tokens()), std::move(text)};
 }
 
