@@ -1,6 +1,5 @@
 troupe_library(NAME router_access
   COLD
-    access_commands.cpp
     admin.proto
     keys_actor.cpp
     keys_part.cpp

@@ -4,7 +4,6 @@
 #include "cluster/keys/issuer_file.hpp"
 #include "cluster/keys/kept_keys.hpp"
 #include "cluster/keys/own_keys.hpp"
-#include "router/access/access_commands.hpp"
 
 #include <utility>
 

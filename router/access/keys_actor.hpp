@@ -6,10 +6,12 @@
 #include "actors/access/rights.hpp"
 #include "actors/base/disk.hpp"
 #include "actors/engine/behavior.hpp"
+#include "actors/parts/command.hpp"
 #include "actors/parts/document.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "cluster/keys/own_keys.hpp"
 #include "cluster/keys/tls_channel.hpp"
+#include "router/documents/document_commands.hpp"
 
 #include <memory>
 #include <string>
@@ -18,6 +20,12 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router {
+
+inline constexpr auto rights_document = catalog_document{
+  actors::rights_list::document, "rights of single people and programs",
+  "'rights set NAME RIGHT=PATTERNS' adds one"};
+inline constexpr auto issuers_document = catalog_document{
+  "issuers", "issuers of tokens", "'issuers set FILE' writes them", true};
 
 /// Of the entry in the catalog, and of the file in the node's data directory.
 inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};

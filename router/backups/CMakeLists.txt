@@ -15,7 +15,6 @@ troupe_library(NAME router_backups LEVEL 1
     restore_rpcs.cpp
     run_wire.cpp
     same_settings.cpp
-    schedule_commands.cpp
     schedule_rpcs.cpp
     store_work.cpp
     upload_queue.cpp

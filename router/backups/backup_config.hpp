@@ -3,7 +3,7 @@
 
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
-#include "storage/objects/store_settings.hpp"
+#include "storage/objects/object_store.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 #include "actors/base/error.hpp"
 #include "actors/parts/alerts.hpp"
-#include "router/backups/schedule_state.hpp"
+#include "router/backups/entries.hpp"
 #include "router/jobs/schedule.hpp"
 
 #include <chrono>

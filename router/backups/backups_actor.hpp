@@ -5,7 +5,7 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/alerts.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/backups/schedule_state.hpp"
+#include "router/backups/entries.hpp"
 
 #include <chrono>
 #include <cstdint>

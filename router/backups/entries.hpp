@@ -2,14 +2,69 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "router/backups/schedule_state.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::router {
+
+/// What the catalog remembers of scheduled backups. Only a coordinator writes it, and only if it has
+/// read the version that it replaces. Times are milliseconds since 1970.
+struct kept_backup {
+  std::string id{};
+  std::uint64_t time_ms = 0; ///< Of its cut.
+  std::uint64_t bytes = 0;
+  std::uint64_t uploaded_bytes = 0;
+  std::uint64_t duration_ms = 0; ///< 0: unknown.
+
+  friend bool operator==(const kept_backup&, const kept_backup&) = default;
+};
+
+struct running_backup {
+  std::string id{}; ///< Empty until the store has a mark of it.
+  std::string node{};
+  std::uint64_t started_ms = 0;
+  std::string author{};   ///< Empty: the schedule.
+  bool is_stored = false; ///< Only the pruning is left.
+
+  friend bool operator==(const running_backup&, const running_backup&) = default;
+};
+
+struct backup_failure {
+  std::uint64_t time_ms = 0;
+  std::string why{};
+  std::uint32_t count = 0; ///< Of failed runs since the last complete one.
+  std::string id{};        ///< Of the last run that has left a mark in the store.
+
+  friend bool operator==(const backup_failure&, const backup_failure&) = default;
+};
+
+struct schedule_state {
+  std::uint64_t since_ms = 0;  ///< When the cluster first had the settings.
+  std::uint64_t served_ms = 0; ///< Due times up to here need no run.
+  std::optional<running_backup> running{};
+  std::optional<backup_failure> failure{};
+  std::string prune_failure{};        ///< Why the last pruning has failed.
+  std::vector<kept_backup> backups{}; ///< The newest first.
+  std::vector<std::string> damaged{}; ///< The ids of kept backups, the oldest first.
+
+  /// The id of a run whose commit no coordinator has begun, so the next run may continue it.
+  std::string resumable{};
+
+  /// The options of a `backup_request`. They apply to each run until one succeeds.
+  bool is_full = false;
+  bool keeps_all = false;
+
+  friend bool operator==(const schedule_state&, const schedule_state&) = default;
+};
+
+struct versioned_schedule {
+  schedule_state state{};
+  std::uint64_t version = 0; ///< 0: the catalog has no entry.
+};
 
 inline constexpr auto backup_entry_key = "backup";
 inline constexpr auto restore_entry_key = "restore";

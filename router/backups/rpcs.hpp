@@ -20,7 +20,6 @@ struct restore_client {
 [[nodiscard]] std::vector<parts::rpc> cut_rpcs();
 [[nodiscard]] std::vector<parts::rpc> restore_rpcs();
 [[nodiscard]] std::vector<parts::rpc> schedule_rpcs();
-[[nodiscard]] std::vector<parts::command> schedule_commands();
 
 /// Of the cluster key in use. Empty: there is none.
 [[nodiscard]] std::string cluster_key_id(const parts::environment& node);

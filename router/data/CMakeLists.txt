@@ -3,19 +3,14 @@ troupe_library(NAME router_data
     snapshot_cell.cpp
     call.cpp
     calls.cpp
-    calls_config.cpp
-    calls_slaves.cpp
     catalog_request.cpp
     data_client_actor.cpp
     data_router_actor.cpp
-    entity_master.cpp
     forwards.cpp
     map.cpp
     map_builder.cpp
     replica_choice.cpp
-    router_config.cpp
     row_listing.cpp
-    session_closings.cpp
     sessions.cpp
   COLD
     catalog_access.cpp
@@ -28,6 +23,5 @@ troupe_library(NAME router_data
     order_nodes.cpp
     slot_mover_actor.cpp
     slots.proto
-    slots_command_part.cpp
     slots_part.cpp
   DEPS troupe::storage_slots troupe::storage_shards)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/ids.hpp"
 #include "actors/base/strong.hpp"
 #include "actors/base/time.hpp"
 #include "router/data/seen_records.hpp"
@@ -98,5 +99,13 @@ outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
 /// Memory that a call or a request takes, to within some hundred bytes.
 [[nodiscard]] std::size_t bytes_of(const data_call& x);
 [[nodiscard]] std::size_t bytes_of(const storage::data_request& x);
+
+/// Receives the answers of replicas, and the loss of forwarded requests. Called from any
+/// thread; must not block.
+class data_sink : public storage::answer_sink {
+public:
+  /// The fate of all requests that were forwarded to this node for this sink is unknown.
+  virtual void lost(const node_id& node) = 0;
+};
 
 } // namespace troupe::router

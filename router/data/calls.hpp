@@ -8,7 +8,7 @@
 /// executed. Calls to a shard without a master are held until there is one.
 ///
 /// Reads that slaves may answer go to one of them. A replica that is too far behind refuses
-/// them; then others are asked, and the master last (`calls_slaves.cpp`).
+/// them; then others are asked, and the master last (`calls.cpp`).
 ///
 /// Pure: the caller performs the output. Each thread of a port and each actor owns one.
 /// Not thread-safe.

@@ -1,6 +1,7 @@
 #include "router/data/data_router_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/config.hpp"
 #include "router/data/call.hpp"
 
 #include <algorithm>
@@ -73,6 +74,19 @@ duration longest_wait(const std::vector<storage::data_request>& x) {
 }
 
 } // namespace
+
+const std::vector<config_key>& data_router_config::keys() {
+  static const auto result = std::vector{config_section<data_router_config>{"data"}(
+    "closings_interval", &data_router_config::closings_interval, {10ms, 1h},
+    "Interval at which shards are told about closed client connections, so that they can "
+    "free what they keep for retries. Shorter frees memory sooner, and costs a record in "
+    "each shard while clients come and go.")};
+  return result;
+}
+
+error data_router_config::validate() const {
+  return first_error({validate_config(forwards), check_ranges(keys(), *this)});
+}
 
 data_router_metrics::data_router_metrics(metrics_registry& registry)
     : forwarded{registry.make_counter(

@@ -11,6 +11,8 @@
 /// the replies kept for them.
 #pragma once
 
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/engine/behavior.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
@@ -18,11 +20,10 @@
 #include "router/data/forwards.hpp"
 #include "router/data/map_builder.hpp"
 #include "router/data/messages.hpp"
-#include "router/data/router_config.hpp"
-#include "router/data/session_closings.hpp"
 #include "router/data/sessions.hpp"
 #include "router/data/snapshot_cell.hpp"
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,6 +36,19 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router {
+
+/// Settings of the data router. `keys()` describes them.
+struct data_router_config {
+  forwards_config forwards;
+
+  std::chrono::milliseconds closings_interval{1'000};
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
 
 using data_router_actor = caf::typed_actor<
   // From its subscriptions to the registry; returns the number of the push.

@@ -13,7 +13,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/time.hpp"
-#include "router/data/sink.hpp"
+#include "router/data/call.hpp"
 
 #include <cstddef>
 #include <cstdint>

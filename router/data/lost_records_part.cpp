@@ -5,7 +5,7 @@
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/data/lost_records_actor.hpp"
 #include "router/data/parts.hpp"
-#include "storage/model/removals.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/shards/admin.pb.h"
 #include "storage/shards/messages.hpp"
 

@@ -1,8 +1,8 @@
 #include "router/data/lost_replay.hpp"
 
+#include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
-#include "storage/model/removals.hpp"
 
 #include <algorithm>
 #include <utility>

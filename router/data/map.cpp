@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
+#include "storage/model/key_slot.hpp"
 
 #include <algorithm>
 #include <set>
@@ -50,6 +51,17 @@ std::vector<storage::slot_range> data_map::slots_of(shard_id shard) const {
     if (range.shard == shard)
       result.push_back(range.slots);
   return result;
+}
+
+std::string
+entity_master(const data_map& map, std::string_view key, std::size_t provider_count) {
+  const auto shard_count = map.owner_count();
+  const auto shard = map.shard_of(storage::key_slot(key));
+  const auto master = shard ? map.master_of(*shard) : std::nullopt;
+  if (!master || provider_count > shard_count)
+    return {};
+  const auto node = map.nodes().find(*master);
+  return node == map.nodes().end() ? std::string{} : node->second.name.value();
 }
 
 } // namespace troupe::router

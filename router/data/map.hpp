@@ -17,6 +17,8 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
@@ -101,5 +103,11 @@ private:
 };
 
 using data_map_ptr = std::shared_ptr<const data_map>;
+
+/// Returns the name of the master of the shard that has the state of the entity. Returns an
+/// empty name if it is unknown, and also if the service has more providers than there are
+/// shards: otherwise some providers would have no entities.
+[[nodiscard]] std::string
+entity_master(const data_map& map, std::string_view key, std::size_t provider_count);
 
 } // namespace troupe::router

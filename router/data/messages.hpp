@@ -2,9 +2,9 @@
 #pragma once
 
 #include "registry/messages.hpp"
+#include "router/data/call.hpp"
 #include "router/data/map.hpp"
 #include "router/data/seen_records.hpp"
-#include "router/data/sink.hpp"
 #include "storage/replica/messages.hpp"
 
 #include <cstdint>

@@ -1,11 +1,10 @@
-#include "router/data/operations_part.hpp"
-
 #include "actors/base/config.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "router/data/operations.pb.h"
 #include "router/data/order_nodes.hpp"
+#include "router/data/parts.hpp"
 #include "storage/model/record.hpp"
 
 #include <algorithm>

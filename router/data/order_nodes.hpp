@@ -3,7 +3,7 @@
 
 #include "actors/parts/rpc.hpp"
 #include "cluster/model/member.hpp"
-#include "storage/catalog/node_orders.hpp"
+#include "storage/catalog/placement.hpp"
 #include "storage/shards/admin.pb.h"
 
 #include <functional>

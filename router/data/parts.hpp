@@ -11,9 +11,11 @@ namespace troupe::router {
 
 /// Moves slots between shards, and adds shards.
 [[nodiscard]] parts::part slots_part();
-[[nodiscard]] parts::command slots_command();
 
 /// Lists the lost records of shards, and writes their content again.
 [[nodiscard]] parts::part lost_records_part();
+
+/// Growing, shrinking and repairing the cluster: which nodes may hold replicas.
+[[nodiscard]] parts::part operations_part();
 
 } // namespace troupe::router

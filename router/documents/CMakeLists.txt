@@ -5,7 +5,6 @@ troupe_library(NAME router_documents
     authored_text.cpp
     catalog_copy.cpp
     document_commands.cpp
-    document_journal.cpp
     documents_actor.cpp
     documents_part.cpp
     piece_requests.cpp

@@ -18,4 +18,12 @@ void issuer_warnings(
   const parts::rpc_context& in, const std::string& text,
   const std::function<void(std::vector<std::string>)>& done);
 
+/// Revoked keys, rights, and issuers of tokens. Checks nobody if the nodes use no keys.
+/// Requires a `key_file_path` in the locator.
+[[nodiscard]] parts::part keys_part();
+
+/// Tokens for new machines, and the seeds in `join.seeds_dir`. Adds these seeds to the
+/// `founding_config` and the `seed_list` in the locator.
+[[nodiscard]] parts::part join_part();
+
 } // namespace troupe::router

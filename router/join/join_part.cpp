@@ -1,22 +1,83 @@
+#include "actors/base/bytes.hpp"
 #include "actors/base/containers.hpp"
+#include "actors/base/disk.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/os/posix_disk.hpp"
 #include "cluster/founding/founding.hpp"
+#include "cluster/membership/messages.hpp"
 #include "cluster/membership/parts.hpp"
-#include "router/join/join_config.hpp"
-#include "router/join/parts.hpp"
+#include "router/issuers/parts.hpp"
 #include "router/join/seed_folder.hpp"
-#include "router/join/seed_writer_actor.hpp"
 #include "router/join/token_rpcs.hpp"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <caf/actor_cast.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
 namespace troupe::router {
 
 namespace {
+
+// Keeps the files of `seed_folder.hpp` up to date. Blocks on the disk.
+//
+// Unlike the seed keeper of membership, it writes at once, because the first address decides
+// whether this node may create a cluster. A failure does not end the node.
+
+struct known_seeds {
+  std::map<node_id, std::string> running; // The link addresses of other members.
+  std::string written;
+
+  [[nodiscard]] std::string text() const {
+    auto addresses = std::vector<std::string>{};
+    for (const auto& each : running)
+      if (addresses.size() < kept_seeds_max)
+        addresses.push_back(each.second);
+    return seed_file_text(addresses);
+  }
+};
+
+/// Spawn function.
+/// @pre `context` outlives the actor.
+cluster::member_listener::behavior_type make_seed_writer(
+  cluster::member_listener::pointer self, const actors::actor_context* context,
+  const std::shared_ptr<disk>& folder, const node_id& own, const cluster_id& of,
+  const cluster::membership_actor& membership) {
+  actors::install_defaults(self, context);
+  if (
+    auto why
+    = replace_file(*folder, cluster_id_file_name, as_bytes(to_string(of) + "\n")))
+    context->log.warn(
+      "the id of the cluster cannot be stored in join.seeds_dir", "why", render(why));
+  self->send(
+    membership,
+    cluster::subscribe_members{caf::actor_cast<cluster::member_listener>(self)});
+  const auto known = std::make_shared<known_seeds>();
+  return {[=](const cluster::member_news& x) {
+    if (x.about.node.id == own)
+      return;
+    if (!present(x.about.state)) {
+      // It may return, so it stays in the file until another change.
+      known->running.erase(x.about.node.id);
+      return;
+    }
+    known->running.insert_or_assign(x.about.node.id, x.about.endpoints.link);
+    const auto text = known->text();
+    if (text == known->written)
+      return;
+    if (auto why = replace_file(*folder, seed_file_name, as_bytes(text)))
+      context->log.warn(
+        "the addresses of members cannot be stored in join.seeds_dir", "why",
+        render(why));
+    else
+      known->written = text;
+  }};
+}
 
 error check_seed_folder(const config_set& config) {
   const auto& folder = config.of<join_config>().seeds_dir;

@@ -1,6 +1,7 @@
 #include "router/join/seed_folder.hpp"
 
 #include "actors/base/address.hpp"
+#include "actors/base/config.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/os/read_text.hpp"
 
@@ -10,6 +11,17 @@
 #include <system_error>
 
 namespace troupe::router {
+
+const std::vector<config_key>& join_config::keys() {
+  constexpr auto key = config_section<join_config>{"join"};
+  static const auto result = std::vector{key(
+    "seeds_dir", &join_config::seeds_dir,
+    "A folder outside the data directory, in which the node keeps the id of its cluster and the "
+    "addresses of other members. If it has lost its data, it joins through them, or refuses to "
+    "start, and does not create a second cluster. 'troupe init' and 'troupe join' set it. Empty "
+    "means none.")};
+  return result;
+}
 
 expected<std::vector<std::string>> read_seed_folder(const std::string& folder) {
   auto failure = std::error_code{};

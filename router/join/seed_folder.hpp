@@ -2,6 +2,7 @@
 /// data directory.
 #pragma once
 
+#include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
 
 #include <cstddef>
@@ -9,6 +10,13 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// The settings of the section `join`.
+struct join_config {
+  std::string seeds_dir;
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
 
 inline constexpr auto seed_file_name = "SEEDS";
 inline constexpr auto cluster_id_file_name = "CLUSTER_ID";

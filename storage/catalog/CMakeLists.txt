@@ -13,7 +13,6 @@ troupe_library(NAME storage_catalog
   COLD
     catalog.proto
     catalog_feed_actor.cpp
-    first_placement.cpp
     genesis.cpp
     placement_texts.cpp
     placement_wire.cpp

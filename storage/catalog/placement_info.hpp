@@ -10,8 +10,6 @@
 #include "cluster/membership/member_table.hpp"
 #include "cluster/model/member_meta.hpp"
 #include "registry/subscriptions.hpp"
-#include "storage/catalog/node_names.hpp"
-#include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/placement_plan.hpp"
 

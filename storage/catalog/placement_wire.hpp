@@ -5,8 +5,6 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/error.hpp"
-#include "storage/catalog/node_names.hpp"
-#include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/slot_plan.hpp"
 

@@ -1,7 +1,7 @@
 #include "storage/catalog/placer.hpp"
 
 #include "actors/base/text.hpp"
-#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>

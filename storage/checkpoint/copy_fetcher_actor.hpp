@@ -15,9 +15,8 @@
 #include "actors/engine/wake_timer.hpp"
 #include "storage/checkpoint/copy_transfer.hpp"
 #include "storage/checkpoint/incoming_copy.hpp"
-#include "storage/checkpoint/messages.hpp"
 #include "storage/model/disk_room.hpp"
-#include "storage/model/store_opener.hpp"
+#include "storage/model/store.hpp"
 #include "storage/replica/messages.hpp"
 
 #include <cstdint>

@@ -12,7 +12,6 @@
 #include "actors/base/disk.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
-#include "storage/checkpoint/messages.hpp"
 #include "storage/model/copy_protocol.hpp"
 #include "storage/replica/messages.hpp"
 

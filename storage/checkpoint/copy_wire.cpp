@@ -2,8 +2,8 @@
 
 #include "actors/base/text.hpp"
 #include "actors/remote/codec_wire.hpp"
-#include "storage/checkpoint/messages.hpp"
 #include "storage/model/record_wire.hpp"
+#include "storage/replica/messages.hpp"
 
 #include <algorithm>
 #include <set>

@@ -2,7 +2,6 @@ troupe_library(NAME storage_clocks
   SOURCES guarded_clock.cpp
   COLD
     clocks.proto
-    clocks_config.cpp
     clocks_part.cpp
     clocks_wire.cpp
     comparison.cpp

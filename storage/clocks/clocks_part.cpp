@@ -1,10 +1,11 @@
+#include "actors/base/config_key.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/membership/parts.hpp"
 #include "cluster/membership/seed_store_actor.hpp"
-#include "storage/clocks/clocks_config.hpp"
 #include "storage/clocks/comparison_actor.hpp"
-#include "storage/clocks/parts.hpp"
+#include "storage/shards/parts.hpp"
 
+#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,34 @@
 namespace troupe::clocks {
 
 namespace {
+
+// The section [clocks] of the settings.
+
+struct clocks_config {
+  std::chrono::milliseconds offset_max{5'000};
+  std::chrono::milliseconds compare_interval{10'000};
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
+
+const std::vector<config_key>& clocks_config::keys() {
+  using namespace std::chrono_literals;
+  using c = clocks_config;
+  constexpr auto key = config_section<c>{"clocks"};
+  static const auto result = std::vector{
+    key(
+      "offset_max", &c::offset_max, {1s, 8760h},
+      "A node whose wall clock differs from that of the majority by more than this raises "
+      "an alert, and leaves its masterships to others. Keys can expire and jobs can start "
+      "this much too early. Smaller needs clocks that are synchronised better. Set the "
+      "same value on all nodes."),
+    key(
+      "compare_interval", &c::compare_interval, {1s, 1h},
+      "Time between two comparisons of the wall clock with those of four other nodes. "
+      "Shorter finds a clock that drifts sooner. A clock that jumps is compared within a "
+      "second, whatever this says.")};
+  return result;
+}
 
 bool expects_peers(const parts::locator& values) {
   return !values.get<cluster::seed_list>().addresses.empty()

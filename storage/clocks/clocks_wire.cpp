@@ -1,6 +1,6 @@
 #include "actors/remote/codec_wire.hpp"
 #include "storage/clocks/clocks.pb.h"
-#include "storage/clocks/messages.hpp"
+#include "storage/clocks/comparison_actor.hpp"
 
 #include <cstdint>
 

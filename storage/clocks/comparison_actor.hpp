@@ -5,11 +5,11 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "actors/parts/alerts.hpp"
+#include "actors/remote/codec.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
 #include "storage/clocks/comparison.hpp"
 #include "storage/clocks/guarded_clock.hpp"
-#include "storage/clocks/messages.hpp"
 #include "storage/shards/reluctance.hpp"
 
 #include <cstdint>
@@ -17,10 +17,26 @@
 #include <optional>
 #include <string>
 
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/stateful_actor.hpp>
+#include <caf/typed_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::clocks {
+
+/// The name under which other nodes address the actor.
+inline constexpr auto comparison_name = "clocks";
+
+using comparison_actor = caf::typed_actor<
+  // From the same actor on another node.
+  caf::reacts_to<cluster::peer_identity, clock_query>,
+  caf::reacts_to<cluster::peer_identity, clock_answer>,
+  // From membership.
+  caf::reacts_to<cluster::member_news>,
+  // Private: the actor's own timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+void register_codecs(actors::message_codecs& codecs);
 
 /// `context` and `clock` must outlive the actor.
 struct comparison_environment {
@@ -68,3 +84,6 @@ comparison_actor::behavior_type make_comparison(
   comparison_environment environment);
 
 } // namespace troupe::clocks
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::clocks::clock_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::clocks::clock_answer)

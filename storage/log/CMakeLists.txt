@@ -4,14 +4,9 @@ troupe_library(NAME storage_log
     index.cpp
     lost_records.cpp
     node_log.cpp
-    node_log_damage.cpp
-    node_log_space.cpp
-    node_log_start.cpp
-    open_segment.cpp
     recovery.cpp
     replica_files.cpp
     segment.cpp
-    stretch_check.cpp
     stretch_read.cpp
     synced_mark.cpp
   DEPS troupe::storage_store)

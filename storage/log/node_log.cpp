@@ -1,10 +1,13 @@
 #include "storage/log/node_log.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "storage/log/stretch_read.hpp"
 #include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
+#include <limits>
+#include <set>
 #include <utility>
 
 namespace troupe::storage {
@@ -31,6 +34,22 @@ record_run next_run(std::span<const record_ptr> records, std::size_t bytes_max) 
   }
   return result;
 }
+
+/// Returns the last of the records that follow `from` without a gap.
+position end_without_gap(const log_index& records, position from) {
+  while (const auto* next = records.find(from.seq.next())) {
+    if (next->at < from.at) // It was cut off by a state that is missing.
+      break;
+    from = {next->at, next->last};
+  }
+  return from;
+}
+
+/// The records of a segment that are needed.
+struct segment_needs {
+  std::uint64_t bytes = 0;
+  std::uint64_t read_bytes = 0; ///< To copy them.
+};
 
 } // namespace
 
@@ -311,6 +330,386 @@ node_log::plan_read(const log_key& of, lsn first, std::size_t bytes_max) const {
     result.push_back(*x);
   }
   return result;
+}
+
+// -- opens a log: finds its end, and makes everything before it durable
+
+expected<node_log_ptr>
+node_log::open(disk& files, std::string directory, const node_log_config& config) {
+  auto result = node_log_ptr{new node_log{files, std::move(directory), config}};
+  if (auto failure = result->recover())
+    return failure;
+  return result;
+}
+
+error node_log::recover() {
+  const auto numbers = segments_on_disk();
+  if (!numbers)
+    return numbers.error();
+  auto found = log_recovery{};
+  auto cut = short_segments{};
+  for (auto number : *numbers) {
+    const auto end = recover_segment(number, found, cut);
+    if (!end)
+      return end.error();
+    old_.push_back({number, *end});
+  }
+  if (auto failure = find_lost_end(found, std::move(cut)))
+    return failure;
+  const auto first = log_place{old_.front().number, 0, segment_header_bytes};
+  if (auto failure = open_end(found.last_place().value_or(first)))
+    return failure;
+  adopt(found);
+  put_states();
+  return sync();
+}
+
+expected<std::vector<segment_number>> node_log::segments_on_disk() {
+  if (auto failure = files_->make_directory(directory_))
+    return failure;
+  if (auto failure = files_->sync_directory(parent_of(directory_)))
+    return failure;
+  auto result = list_segments(*files_, directory_);
+  if (!result || !result->empty())
+    return result;
+  const auto first = segment_number{1};
+  if (auto failure = perform(*files_, directory_, {first, {}}, config_.segment_bytes))
+    return failure;
+  result->push_back(first);
+  return result;
+}
+
+expected<std::uint64_t> node_log::recover_segment(
+  segment_number number, log_recovery& found, short_segments& cut) const {
+  const auto path = path_of(number);
+  const auto bytes = read_file(*files_, path, std::numeric_limits<std::size_t>::max());
+  if (!bytes)
+    return bytes.error();
+  if (auto failure = check_segment_header(*bytes, path))
+    return failure;
+  auto result = std::uint64_t{segment_header_bytes};
+  auto last = std::uint64_t{0};
+  found.begin(number);
+  const auto frames
+    = byte_view{*bytes}.subspan(std::min(segment_header_bytes, bytes->size()));
+  scan_frames(frames, segment_header_bytes, number, [&](const found_frame& x) {
+    found.take(x);
+    result = x.end();
+    last = x.header.number;
+  });
+  if (const auto length = stated_length(*bytes); bytes->size() < length) {
+    // Also without a frame: the next start would take the frames to come for a shortened log.
+    cut.lengths.emplace(number, length);
+    // Without a frame, a crash may have interrupted the making of the file. If the next header
+    // would still be in the file, only unused space is missing.
+    if (last > 0 && result + frame_header_bytes > bytes->size())
+      cut.synced = std::max(cut.synced, last + 1);
+  }
+  return result;
+}
+
+// A crash and a disk that loses the end of the log leave the same frames. The mark, the lengths
+// of the segments and their number tell the two apart.
+error node_log::find_lost_end(log_recovery& found, short_segments cut) {
+  // A segment is made only after the one before it has frames on disk.
+  if (const auto& last = found.last_place(); last && old_.back().number > last->in.next())
+    cut.synced = std::max(cut.synced, found.next_number());
+  if (auto failure = mark_.load())
+    return failure;
+  lost_end_ = found.finish(std::max(cut.synced, mark_.number()));
+  // First the mark, because the start repairs the other evidence.
+  if (lost_end_)
+    if (auto failure = mark_.raise_durably(cut.synced))
+      return failure;
+  for (const auto& [number, length] : cut.lengths) {
+    auto file = files_->open(path_of(number));
+    if (!file)
+      return std::move(file.error());
+    if (auto failure = (*file)->truncate(length))
+      return failure;
+  }
+  return {};
+}
+
+// Nothing behind the end was ever synced. It is removed, because a later start could take
+// it for a part of the log.
+error node_log::open_end(const log_place& last) {
+  while (old_.back().number > last.in) {
+    if (auto failure = files_->remove(path_of(old_.back().number)))
+      return failure;
+    old_.pop_back();
+  }
+  if (auto failure = files_->sync_directory(directory_))
+    return failure;
+  // If only the process had died, the cache of the operating system may have data that is
+  // not on disk. So all segments are synced.
+  for (const auto& x : old_) {
+    auto file = files_->open(path_of(x.number));
+    if (!file)
+      return std::move(file.error());
+    if (x.number == last.in && x.bytes > last.end) {
+      const auto zeros = byte_buffer(static_cast<std::size_t>(x.bytes - last.end));
+      if (auto failure = (*file)->write(last.end, zeros))
+        return failure;
+    }
+    if (auto failure = (*file)->sync())
+      return failure;
+    if (x.number != last.in)
+      continue;
+    auto newest = open_segment::at(x.number, std::move(*file), last.end);
+    if (!newest)
+      return std::move(newest.error());
+    open_.push_back(std::move(*newest));
+  }
+  old_.pop_back();
+  return {};
+}
+
+void node_log::adopt(const log_recovery& found) {
+  for (const auto& [key, x] : found.logs()) {
+    if (x.damaged())
+      damaged_.emplace(key, x);
+    else
+      adopt_remains(key, x);
+  }
+  next_number_ = std::max<std::uint64_t>(found.next_number(), 1);
+  synced_ = next_number_ - 1;
+}
+
+void node_log::adopt_remains(const log_key& of, const found_log& x) {
+  auto& log = logs_[of];
+  log.records = x.records;
+  log.hard = log.durable_hard = x.hard;
+  log.durable = x.records.end().seq;
+  log.store = x.store;
+  log.crc = x.crc;
+}
+
+// -- what the log does with replicas whose frames are missing or damaged
+
+const found_log* node_log::remains(const log_key& of) const {
+  return find_or_null(damaged_, of);
+}
+
+bool node_log::shorten_to(const log_key& of, const position& stored) {
+  const auto* x = remains(of);
+  // Otherwise a vote or the end of the log may be missing.
+  if (x == nullptr || x->frames != found_log::condition::whole)
+    return false;
+  const auto end = x->records.end();
+  if (stored.seq < x->records.base().seq || end_without_gap(x->records, stored) != end)
+    return false;
+  adopt_remains(of, *x);
+  forget_damaged(of);
+  limit(of, stored, end);
+  return true;
+}
+
+expected<position> node_log::salvage(
+  const log_key& of, const position& stored, store_number store,
+  const record_sink& behind_gap) {
+  if (const auto* x = remains(of))
+    adopt_remains(of, *x);
+  forget_damaged(of);
+  auto& log = logs_[of];
+  const auto end = end_without_gap(log.records, stored);
+  auto latest = std::max(log.hard.at, end.at);
+  for (const auto& x : log.records.stretches()) {
+    if (x.last <= end.seq)
+      continue;
+    const auto records = read_stretch(of, x, std::max(x.first, end.seq.next()));
+    if (auto failure = records ? behind_gap(*records) : records.error())
+      return failure;
+    latest = std::max(latest, x.at);
+  }
+  // The numbers of lost records are given to others, which must have another epoch.
+  log.hard = {latest.next(), std::nullopt};
+  log.store = store;
+  limit(of, stored, end);
+  return end;
+}
+
+void node_log::forget_damaged(const log_key& of) {
+  if (damaged_.erase(of) > 0)
+    files_changed_ = true;
+}
+
+/// Lets the log begin behind the damage in a stretch, if the store has those records.
+bool node_log::drop_unreadable(const log_key& of, const stretch& from, const error& why) {
+  auto& log = logs_.at(of);
+  const auto last = std::min(log.stored, from.last);
+  if (
+    why != ec::corrupt || last < from.first
+    || (last < from.last && !read_stretch(of, from, last.next())))
+    return false;
+  limit(of, log.records.position_of(last), log.records.end());
+  shortened_.push_back(of);
+  harmless_.emplace(of, why);
+  return true;
+}
+
+std::set<segment_number> node_log::segments_of_damaged() const {
+  auto result = std::set<segment_number>{};
+  for (const auto& [key, log] : damaged_)
+    for (const auto& x : log.records.stretches())
+      result.insert(x.where.in);
+  return result;
+}
+
+// -- frees old segments, and prepares new ones
+
+error node_log::clean() {
+  if (cleaning_) {
+    for (auto& [key, log] : logs_)
+      for (const auto& x : log.records.stretches())
+        if (x.where.in == old_.front().number && x.last > log.released) {
+          auto why = move_records(key, log, stretch{x});
+          if (why == ec::not_found) // They were damaged, and are dropped.
+            return {};
+          if (why != ec::corrupt)
+            return why;
+          // Nobody needs what is left of them. The other replicas continue.
+          release(key, log.records.end().seq);
+          unreadable_.emplace(key, std::move(why));
+          return {};
+        }
+    cleaning_ = false;
+    needs_changed_ = true;
+  }
+  if (std::exchange(needs_changed_, false))
+    survey();
+  return {};
+}
+
+/// Finds out which old segments contain records that are needed.
+void node_log::survey() {
+  if (old_.empty())
+    return;
+  auto needed = std::map<segment_number, segment_needs>{};
+  for (const auto& [key, log] : logs_) {
+    auto in = needed.end(); // Most stretches are in the same segment as the one before.
+    for (const auto& x : log.records.stretches()) {
+      if (x.last <= log.released)
+        continue;
+      if (in == needed.end() || in->first != x.where.in)
+        in = needed.try_emplace(x.where.in).first;
+      in->second.bytes += x.live_bytes;
+      in->second.read_bytes += x.where.bytes();
+    }
+  }
+  auto first = old_.begin();
+  for (; first != old_.end() && !needed.contains(first->number); ++first) {
+    drop_records_in(first->number);
+    files_changed_ = true;
+  }
+  auto old_bytes = std::uint64_t{0};
+  auto needed_bytes = std::uint64_t{0};
+  for (auto x = first; x != old_.end(); ++x) {
+    old_bytes += x->bytes;
+    needed_bytes += needed[x->number].bytes;
+  }
+  // A replica with many records is busy, and will release them without any copy.
+  const auto is_cheap = needed[old_.front().number].read_bytes <= std::max<std::uint64_t>(
+                          config_.frame_bytes, config_.segment_bytes / 32);
+  cleaning_ = first == old_.begin() && old_.size() > 1 && 2 * needed_bytes < old_bytes
+              && (is_cheap || old_bytes >= config_.keep_bytes / 2);
+}
+
+/// Moves the beginning of each log behind its records in a segment. They were released.
+void node_log::drop_records_in(segment_number number) {
+  for (auto& [key, log] : logs_) {
+    auto last = log.records.base().seq;
+    for (const auto& x : log.records.stretches())
+      if (x.where.in == number)
+        last = std::max(last, x.last);
+    if (last == log.records.base().seq)
+      continue;
+    limit(key, log.records.position_of(last), log.records.end());
+    shortened_.push_back(key);
+  }
+}
+
+error node_log::move_records(const log_key& of, replica_log& log, const stretch& from) {
+  if (auto failure = from.where.in < open_.front().number() ? error{} : write())
+    return failure;
+  const auto found = read_stretch(of, from, from.first);
+  if (!found && drop_unreadable(of, from, found.error()))
+    return fail(ec::not_found, sentence_of(found.error()));
+  if (!found)
+    return found.error();
+  const auto records = std::span{*found};
+  begin_segment_if_full(config_.frame_bytes);
+  const auto where = put_records(of, log, frame_kind::moved, records);
+  log.records.move(records.front()->at, records.back()->at.seq, where);
+  return {};
+}
+
+std::optional<segment_job> node_log::next_job() {
+  if (working_ || !std::exchange(files_changed_, false))
+    return std::nullopt;
+  TROUPE_ASSERT(synced());
+  auto used = std::set<segment_number>{};
+  for (const auto& [key, log] : logs_)
+    for (const auto& x : log.records.stretches())
+      used.insert(used.end(), x.where.in);
+  // What is left of a damaged replica may be the only copy. Its segments stay in the log for
+  // `salvage` until the log is too long. Then they get another name.
+  auto job = segment_job{};
+  job.bypasses_cache = bypasses_cache_;
+  const auto damaged = segments_of_damaged();
+  // Without a whole replica, the log does not grow.
+  const auto is_too_long = [this] {
+    return !logs_.empty() && old_.size() * config_.segment_bytes > config_.keep_bytes;
+  };
+  while (!old_.empty() && !used.contains(old_.front().number)) {
+    const auto is_kept = damaged.contains(old_.front().number);
+    if (is_kept && !is_too_long())
+      break;
+    (is_kept ? job.keep : unused_).push_back(old_.front().number);
+    old_.pop_front();
+    cleaning_ = false;
+    needs_changed_ = true;
+  }
+
+  if (!spare_)
+    job.make = open_.back().number().next();
+  // One is kept for the next segment. The oldest ones must go first, because the log has
+  // no gaps.
+  const auto surplus = unused_.empty() ? 0 : unused_.size() - 1;
+  const auto count
+    = std::min(unused_.size(), std::max<std::size_t>(surplus, job.make ? 1 : 0));
+  const auto end = unused_.begin() + static_cast<std::ptrdiff_t>(count);
+  job.remove.assign(unused_.begin(), end);
+  unused_.erase(unused_.begin(), end);
+  working_ = job.make || !job.remove.empty() || !job.keep.empty();
+  return working_ ? std::optional{std::move(job)} : std::nullopt;
+}
+
+error node_log::finish(const segment_job& job) {
+  working_ = false;
+  files_changed_ = true;
+  if (!job.make)
+    return {};
+  auto file = files_->open(path_of(*job.make));
+  if (!file)
+    return std::move(file.error());
+  auto made = open_segment::at(*job.make, std::move(*file), segment_header_bytes);
+  if (!made)
+    return std::move(made.error());
+  if (bypasses_cache_)
+    made->file().bypass_cache();
+  spare_ = std::move(*made);
+  return {};
+}
+
+error node_log::finish_jobs() {
+  while (auto job = next_job()) {
+    if (auto failure = perform(*files_, directory_, *job, config_.segment_bytes))
+      return failure;
+    if (auto failure = finish(*job))
+      return failure;
+  }
+  return {};
 }
 
 } // namespace troupe::storage

@@ -23,7 +23,6 @@
 
 #include "actors/base/disk.hpp"
 #include "storage/log/index.hpp"
-#include "storage/log/open_segment.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/log/segment.hpp"
 #include "storage/log/synced_mark.hpp"

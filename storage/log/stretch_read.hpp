@@ -25,4 +25,10 @@ namespace troupe::storage {
   disk& files, const std::string& directory, const log_key& of,
   std::span<const stretch> from, lsn first, std::size_t bytes_max);
 
+/// Returns whether all records of `of` in a stretch of the segment `path` are there and have
+/// the right checksums. If not, the segment may also have been reused meanwhile: only the log
+/// itself can tell.
+[[nodiscard]] bool
+is_whole(disk& files, const std::string& path, const log_key& of, const stretch& from);
+
 } // namespace troupe::storage

@@ -1,6 +1,6 @@
 troupe_library(NAME storage_model
   SOURCES
-    answer.cpp
+    requests.cpp
     block.cpp
     data.proto
     dedup.cpp
@@ -11,12 +11,10 @@ troupe_library(NAME storage_model
     patch.cpp
     receipt_keys.cpp
     record.cpp
-    record_buffer.cpp
     record_bytes.cpp
     record_view.cpp
     record_wire.cpp
     row_fetch.cpp
-    row_iterator.cpp
     row_scan.cpp
     shard_config.cpp
     slot_ownership.cpp

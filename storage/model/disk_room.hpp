@@ -6,7 +6,6 @@
 
 #include "actors/base/disk.hpp"
 #include "actors/base/time.hpp"
-#include "storage/model/disk_level.hpp"
 #include "storage/model/store.hpp"
 
 #include <array>
@@ -20,6 +19,15 @@
 #include <vector>
 
 namespace troupe::storage {
+
+// How full the disk of a node is, as far as its replicas have to know.
+
+/// The numbers are in messages.
+enum class disk_level : std::uint8_t {
+  ample = 0,
+  low = 1, ///< Below the reserve: the replica does not count for writes that add data.
+  exhausted = 2, ///< The reserve is nearly used up: it stores only records that delete.
+};
 
 /// How a node uses a disk of a given size.
 struct disk_plan {

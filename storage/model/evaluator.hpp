@@ -6,9 +6,11 @@
 /// day give the same changes.
 #pragma once
 
+#include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
 #include "storage/model/record.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <exception>
 #include <forward_list>
@@ -218,5 +220,72 @@ struct conditional_write {
 
 [[nodiscard]] evaluation
 evaluate(const conditional_write& what, slot in, const row_view& rows);
+
+// Lets a command announce rows that it is about to use.
+//
+// A read of a row in memory mostly waits until the row reaches the processor's cache. For rows
+// that are announced together, these waits overlap.
+
+/// More rows would displace each other from the processor's cache before they are used.
+inline constexpr std::size_t announced_rows_max = 64;
+
+/// A `row_view` whose rows are in a hash table also implements this.
+class row_prefetcher {
+public:
+  row_prefetcher() = default;
+  row_prefetcher(const row_prefetcher&) = delete;
+  row_prefetcher& operator=(const row_prefetcher&) = delete;
+  virtual ~row_prefetcher() = default;
+
+  /// Announces the rows whose keys are `prefix` and one of the first `announced_rows_max`
+  /// suffixes. It is not a read: it loads nothing, and changes no result.
+  virtual void prefetch(
+    slot_space in, std::string_view prefix,
+    std::span<const std::string_view> suffixes) const = 0;
+};
+
+// Lets an evaluator put some commands before others, such as the pop of a client that has waited
+// for an element. Only the order of evaluation changes, so the log knows nothing of it.
+
+/// An `evaluator` may also implement this. Called in the thread of the replica; must not block.
+class precedence {
+public:
+  precedence() = default;
+  precedence(const precedence&) = delete;
+  precedence& operator=(const precedence&) = delete;
+  virtual ~precedence() = default;
+
+  /// Receives the notes of each record that the master appends.
+  virtual void appended(slot in, std::string_view notes) const = 0;
+
+  /// Whether the master must hold the command and its lane back, and ask again soon.
+  /// @param is_behind_others other lanes of the slot are held, and came earlier
+  /// @param waited how long the command has been held
+  [[nodiscard]] virtual bool must_wait(
+    const command& what, slot in, bool is_behind_others, duration waited) const = 0;
+};
+
+// Removals: writes that take data away, and so go on when disks are full.
+//
+// Many of them also write rows, such as the pages of a list, so a slave cannot recognize them by
+// their changes. While a disk is short, the master therefore adds a mark as the last change. It
+// deletes a row that never exists, so it needs no format level.
+
+/// The key is shorter than the id of a family.
+[[nodiscard]] inline effect removal_mark() {
+  return {"less", std::nullopt, space::fields};
+}
+
+/// An `evaluator` whose commands can remove a part of a value also implements this.
+class removal_judge {
+public:
+  removal_judge() = default;
+  removal_judge(const removal_judge&) = delete;
+  removal_judge& operator=(const removal_judge&) = delete;
+  virtual ~removal_judge() = default;
+
+  /// Whether the command only removes data, or is a step of consuming a queue.
+  [[nodiscard]] virtual bool is_removal(const command& what) const = 0;
+};
 
 } // namespace troupe::storage

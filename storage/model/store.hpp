@@ -11,6 +11,7 @@
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
+#include "storage/model/hard_state.hpp"
 #include "storage/model/receipt_keys.hpp"
 #include "storage/model/slot_ownership.hpp"
 
@@ -194,5 +195,14 @@ public:
 private:
   const store* from_;
 };
+
+/// Opens a store in a replica's directory. 0 is the first one: it is created if it never
+/// existed.
+using store_opener = std::function<expected<std::shared_ptr<store>>(
+  const std::string& directory, store_number number)>;
+
+/// Reads all of a copy of a store (`store::copy_to`) in `directory`, and returns its position.
+/// Fails with `ec::corrupt` if it is damaged. Changes nothing.
+using copy_checker = std::function<expected<position>(const std::string& directory)>;
 
 } // namespace troupe::storage

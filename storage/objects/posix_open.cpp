@@ -1,8 +1,8 @@
 // Gives the stores what they need from the process: variables, files and time.
 #include "actors/base/saved_text.hpp"
+#include "storage/objects/object_store.hpp"
 #include "storage/objects/posix_folder_store.hpp"
 #include "storage/objects/s3_store.hpp"
-#include "storage/objects/store_settings.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -5,7 +5,7 @@
 /// parameters are sorted and have an equals sign.
 #pragma once
 
-#include "storage/objects/store_settings.hpp"
+#include "storage/objects/object_store.hpp"
 
 #include <functional>
 #include <map>

@@ -1,6 +1,6 @@
 troupe_library(NAME storage_replica
   SOURCES
-    beat_bundles.cpp
+    bundles.cpp
     beats.cpp
     commit.cpp
     direct_reads.cpp
@@ -21,12 +21,10 @@ troupe_library(NAME storage_replica
     reads.cpp
     replica.cpp
     replica.proto
-    replica_invariants.cpp
     replica_wire.cpp
     reply_rows.cpp
     rests.cpp
     resync.cpp
-    row_block.cpp
     row_index.cpp
     row_loads.cpp
     row_table.cpp
@@ -34,12 +32,10 @@ troupe_library(NAME storage_replica
     shipment_bytes.cpp
     shipping.cpp
     slave_reads.cpp
-    slot_exports.cpp
     slot_locks.cpp
     slot_moves.cpp
     spare_slaves.cpp
     state.cpp
     status.cpp
-    stream_bundles.cpp
     writes.cpp
   DEPS troupe::cluster_link troupe::storage_model tsl::robin_map)

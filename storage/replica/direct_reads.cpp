@@ -1,7 +1,6 @@
 #include "storage/replica/direct_reads.hpp"
 
 #include "actors/base/metrics.hpp"
-#include "storage/replica/read_permit.hpp"
 #include "storage/replica/row_index.hpp"
 
 namespace troupe::storage {

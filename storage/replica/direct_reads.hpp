@@ -13,18 +13,44 @@
 /// Source: docs/internals/decisions/0010-row-table.md.
 #pragma once
 
-#include "storage/model/row_prefetcher.hpp"
+#include "storage/model/evaluator.hpp"
+#include "storage/model/slot_ownership.hpp"
 #include "storage/replica/grace_periods.hpp"
 #include "storage/replica/reader.hpp"
 #include "storage/replica/time_budget.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
 
 namespace troupe::storage {
+
+// What other threads know of a master that serves reads (`direct_reads.hpp`).
+
+class row_index;
+
+/// Only the atomics change. For any other change, the permit is replaced.
+struct read_permit {
+  std::shared_ptr<const row_index> rows{};
+  epoch at{};
+  shard_id shard{};
+  slot_ownership slots{};
+  std::optional<slot_range> moving{}; ///< Of a step that is appended and not applied.
+  actors::wall_trust trust_min{};
+  counter* reads = nullptr; ///< May be null.
+  duration budget{};        ///< For the reads of a batch.
+
+  std::atomic<time_point> lease_end{time_point::min()};
+  std::atomic<lsn> commit{};
+
+  [[nodiscard]] bool serves(slot x) const {
+    return slots.serves(x) && !(moving && moving->contains(x));
+  }
+};
 
 class row_block;
 class row_index;

@@ -1,6 +1,6 @@
 #include "storage/replica/full_disk.hpp"
 
-#include "storage/model/removals.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/replica/following.hpp"
 
 #include <algorithm>

@@ -18,7 +18,7 @@ namespace troupe::storage {
 /// are marked as a removal.
 [[nodiscard]] bool only_deletes(const std::vector<effect>& changes);
 
-/// Adds the mark of `storage/model/removals.hpp` if the command is a removal, or if the rows get
+/// Adds the mark of `storage/model/evaluator.hpp` if the command is a removal, or if the rows get
 /// smaller. Both pointers may be null.
 void mark_if_removal(
   std::vector<effect>& changes, const evaluator* commands, const command* what, slot in,

@@ -2,8 +2,8 @@
 /// mastership ends.
 #pragma once
 
-#include "storage/model/disk_level.hpp"
-#include "storage/model/record_buffer.hpp"
+#include "storage/model/disk_room.hpp"
+#include "storage/model/record_bytes.hpp"
 #include "storage/model/requests.hpp"
 #include "storage/replica/pending_requests.hpp"
 #include "storage/replica/row_table.hpp"

@@ -6,13 +6,13 @@
 #include "actors/engine/messages.hpp"
 #include "actors/remote/remote.hpp"
 #include "cluster/link/messages.hpp"
+#include "storage/model/copy_protocol.hpp"
 #include "storage/model/data.hpp"
-#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/bundles.hpp"
 #include "storage/replica/output.hpp"
 #include "storage/replica/protocol.hpp"
 #include "storage/replica/reader.hpp"
 #include "storage/replica/status.hpp"
-#include "storage/replica/stream_bundles.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -298,3 +298,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::digest_rows)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::rows_digest)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::cut_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::cut_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_answer)

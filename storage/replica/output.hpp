@@ -1,8 +1,8 @@
 /// What the core of a replica wants its host to do.
 #pragma once
 
-#include "storage/model/answer.hpp"
 #include "storage/model/hard_state.hpp"
+#include "storage/model/requests.hpp"
 #include "storage/model/store.hpp"
 #include "storage/replica/protocol.hpp"
 

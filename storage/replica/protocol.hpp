@@ -5,7 +5,7 @@
 /// receiver differ.
 #pragma once
 
-#include "storage/model/disk_level.hpp"
+#include "storage/model/disk_room.hpp"
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/record.hpp"
 

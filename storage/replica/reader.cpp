@@ -1,8 +1,8 @@
 #include "storage/replica/reader.hpp"
 
 #include "storage/replica/beats.hpp"
+#include "storage/replica/direct_reads.hpp"
 #include "storage/replica/grace_periods.hpp"
-#include "storage/replica/read_permit.hpp"
 #include "storage/replica/row_index.hpp"
 #include "storage/replica/state.hpp"
 

@@ -13,7 +13,7 @@
 #pragma once
 
 #include "storage/replica/long_job.hpp"
-#include "storage/replica/recovered.hpp"
+#include "storage/replica/replica_config.hpp"
 #include "storage/replica/state.hpp"
 
 #include <optional>

@@ -3,11 +3,17 @@
 #pragma once
 
 #include "storage/model/dedup.hpp"
+#include "storage/model/epoch_history.hpp"
 #include "storage/model/hard_state.hpp"
+#include "storage/model/record.hpp"
 #include "storage/model/shard_config.hpp"
+#include "storage/model/store.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -103,6 +109,18 @@ struct replica_config {
   std::size_t reading_bytes_max = std::size_t{64} << 20;
 
   dedup_limits dedup;
+};
+
+/// What is on disk when a replica starts.
+struct recovered {
+  hard_state hard;
+  epoch_history history;
+  lsn durable;
+  std::vector<record_ptr> tail; ///< All records behind `applied.at`.
+  applied_state applied;
+
+  /// Why the files are damaged, if they are. All other fields are ignored then.
+  std::optional<std::string> damage;
 };
 
 } // namespace troupe::storage

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/bundles.hpp"
 #include "storage/replica/protocol.hpp"
 
 #include <string>

@@ -1,6 +1,6 @@
 #include "storage/replica/reply_rows.hpp"
 
-#include "storage/model/removals.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "storage/replica/slot_locks.hpp"
 #include "storage/replica/slot_moves.hpp"

@@ -12,7 +12,7 @@
 /// of `replica_state`.
 #pragma once
 
-#include "storage/model/row_prefetcher.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/replica/state.hpp"
 
 #include <chrono>

@@ -14,7 +14,7 @@
 
 #include "storage/model/evaluator.hpp"
 #include "storage/model/record_view.hpp"
-#include "storage/replica/row_block.hpp"
+#include "storage/replica/row_index.hpp"
 
 #include <bitset>
 #include <cstddef>

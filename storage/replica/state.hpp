@@ -6,8 +6,8 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "storage/model/precedence.hpp"
-#include "storage/model/replica_role.hpp"
+#include "storage/model/evaluator.hpp"
+#include "storage/model/shard_config.hpp"
 #include "storage/replica/freshness.hpp"
 #include "storage/replica/log_tail.hpp"
 #include "storage/replica/mastership.hpp"

@@ -5,7 +5,6 @@
 #include "storage/model/copy_protocol.hpp"
 #include "storage/model/hard_state.hpp"
 #include "storage/model/record.hpp"
-#include "storage/model/replica_role.hpp"
 #include "storage/model/shard_config.hpp"
 
 #include <optional>

@@ -6,13 +6,10 @@ troupe_library(NAME storage_repository LEVEL 1
   COLD
     backup_key.cpp
     cipher.cpp
-    envelope.cpp
     list_json.cpp
     posix_key_file.cpp
-    pruning.cpp
     repository.cpp
     series.cpp
-    verification.cpp
   DEPS
     troupe::storage_catalog troupe::storage_objects troupe::storage_store
     nlohmann_json::nlohmann_json OpenSSL::Crypto Zstd::zstd)

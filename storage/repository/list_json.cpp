@@ -3,7 +3,6 @@
 #include "actors/base/text_gate.hpp"
 #include "storage/objects/sha256.hpp"
 #include "storage/repository/backup_list.hpp"
-#include "storage/repository/shard_index.hpp"
 
 #include <algorithm>
 #include <stdexcept>

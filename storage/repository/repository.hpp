@@ -11,7 +11,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "storage/objects/store_settings.hpp"
+#include "storage/objects/object_store.hpp"
 #include "storage/repository/backup_key.hpp"
 #include "storage/repository/backup_list.hpp"
 

@@ -2,7 +2,7 @@
 #include "storage/catalog/placement.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/repository/shard_rows.hpp"
-#include "storage/store/rocksdb_error.hpp"
+#include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/store_wire.hpp"
 
 #include <memory>

@@ -1,8 +1,8 @@
 /// The backups of one cluster with one key: a folder of the store, which no other series touches.
 #pragma once
 
+#include "storage/repository/backup_list.hpp"
 #include "storage/repository/repository.hpp"
-#include "storage/repository/shard_index.hpp"
 
 #include <chrono>
 #include <compare>

@@ -4,8 +4,8 @@
 /// in the order of keys, so the memory does not depend on the number of rows.
 #pragma once
 
+#include "storage/repository/backup_list.hpp"
 #include "storage/repository/repository.hpp"
-#include "storage/repository/shard_index.hpp"
 
 #include <cstddef>
 #include <functional>

@@ -6,43 +6,30 @@ troupe_library(NAME storage_shards
     data_bytes.cpp
     data_wire.cpp
     log_io.cpp
-    log_replicas_actor.cpp
     log_round.cpp
-    log_rounds_actor.cpp
     log_workers_actor.cpp
-    load_bundler_actor.cpp
     log_writer_actor.cpp
     open_replica.cpp
     outbox_actor.cpp
     outbox_pages.cpp
     replica_actor.cpp
     replica_askers_actor.cpp
-    replica_backups_actor.cpp
     replica_clients_actor.cpp
     replica_copies_actor.cpp
     replica_metrics.cpp
-    replica_peers_actor.cpp
-    replication_waits.cpp
     restore_gate.cpp
     round_pacer.cpp
     row_loader_actor.cpp
     waiting_answers.cpp
   COLD
     admin.proto
-    damage.cpp
     damage_alarm.cpp
-    handover.cpp
-    listing.cpp
     mend_replica.cpp
     placement_part.cpp
-    registry.cpp
-    rejoin_part.cpp
     replica_reconciler.cpp
     replicas.cpp
     scrubber_actor.cpp
-    shard_compact_part.cpp
-    shard_digest_part.cpp
-    shard_lost_part.cpp
+    shard_actions_part.cpp
     shard_rows_wire.cpp
     shards_actor.cpp
     shards_part.cpp

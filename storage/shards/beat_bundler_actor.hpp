@@ -8,7 +8,7 @@
 
 #include "actors/engine/behavior.hpp"
 #include "cluster/link/messages.hpp"
-#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/bundles.hpp"
 #include "storage/replica/messages.hpp"
 
 #include <map>

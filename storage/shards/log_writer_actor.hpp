@@ -79,6 +79,22 @@ struct log_writer_environment {
   bool threads = false;                  ///< Whether to spawn the workers as detached.
 };
 
+struct log_writer_metrics {
+  explicit log_writer_metrics(metrics_registry& registry)
+      : rounds{registry.make_counter(
+        "troupe_storage_log_rounds_total",
+        "Rounds of the log writer. Each writes the records of all shards with one sync.")},
+        syncs{
+          registry.make_counter("troupe_storage_log_syncs_total", "Syncs of the log.")},
+        sync_time{registry.make_histogram(
+          "troupe_storage_log_sync_seconds",
+          "Time until a round's records were durable.")} {}
+
+  counter& rounds;
+  counter& syncs;
+  histogram& sync_time;
+};
+
 class log_rounds;
 
 /// The members are in the source, because many files include this header.

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "storage/log/replica_files.hpp"
-#include "storage/model/store_opener.hpp"
+#include "storage/model/store.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,6 +1,7 @@
 /// The actor that owns the replicas of a node, as its users see it.
 #pragma once
 
+#include "actors/base/ids.hpp"
 #include "cluster/membership/messages.hpp"
 #include "registry/messages.hpp"
 #include "storage/catalog/placement.hpp"
@@ -9,6 +10,7 @@
 #include "storage/shards/outbox_actor.hpp"
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -60,6 +62,13 @@ using shards_actor = caf::typed_actor<
   caf::reacts_to<caf::tick_atom>,
   // Private: deletes the files of removed replicas.
   caf::reacts_to<atom::sweep>>;
+
+// How large the databases of this node's replicas are.
+
+/// Measuring waits for the disk, so `monitor/health` does it, and publishes this in the locator.
+struct shard_sizes {
+  std::map<shard_id, std::uint64_t> bytes;
+};
 
 } // namespace troupe::storage
 

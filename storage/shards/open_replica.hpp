@@ -3,8 +3,7 @@
 
 #include "storage/log/replica_files.hpp"
 #include "storage/model/store.hpp"
-#include "storage/model/store_opener.hpp"
-#include "storage/replica/recovered.hpp"
+#include "storage/replica/replica_config.hpp"
 
 #include <functional>
 #include <memory>

@@ -4,7 +4,7 @@
 #include "actors/parts/part.hpp"
 #include "storage/shards/open_replica.hpp"
 #include "storage/shards/replica_observer.hpp"
-#include "storage/store/memory_plan.hpp"
+#include "storage/store/store_config.hpp"
 
 namespace troupe::storage {
 
@@ -24,4 +24,16 @@ struct shards_tools {
 /// Decides where the replicas are. Needs the shards; publishes `placer_actor`.
 [[nodiscard]] parts::part placement_part();
 
+/// Watches the disk, and frees space when it is short. Publishes `disk_room*`. Refills the
+/// `ballast*` in the locator, if there is one.
+[[nodiscard]] parts::part space_part();
+
 } // namespace troupe::storage
+
+namespace troupe::clocks {
+
+/// Compares wall clocks. Needs the `guarded_clock*` that all parts read in the locator. Must
+/// start before the shards.
+[[nodiscard]] parts::part clocks_part();
+
+} // namespace troupe::clocks

@@ -33,7 +33,6 @@
 #include "storage/shards/replica_askers_actor.hpp"
 #include "storage/shards/replica_metrics.hpp"
 #include "storage/shards/replica_observer.hpp"
-#include "storage/shards/replication_waits.hpp"
 #include "storage/shards/restore_gate.hpp"
 #include "storage/shards/row_loader_actor.hpp"
 #include "storage/shards/scrubber_actor.hpp"

@@ -1,15 +1,19 @@
 #include "storage/shards/row_loader_actor.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/engine/turn_end.hpp"
 #include "storage/replica/slave_reads.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <iterator>
+#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
+
+#include <caf/actor_cast.hpp>
 
 namespace troupe::storage {
 
@@ -108,6 +112,27 @@ make_row_loader(row_loader_actor::pointer self, const actors::actor_context* con
           x.to, read_answered{
                   read_as_of(x.asked, x.commands, *x.rows), x.asked.scan != nullptr});
       });
+    }};
+}
+
+load_bundler_actor::behavior_type make_load_bundler(
+  load_bundler_actor::stateful_pointer<load_bundler_state> self,
+  const actors::actor_context* context, const std::vector<row_loader_actor>& loaders) {
+  actors::install_defaults(self, context);
+  const auto helpers
+    = std::make_shared<const std::vector<load_taker>>(loaders.begin(), loaders.end());
+  return {
+    [self](load_job& x) {
+      if (self->state.jobs.empty())
+        actors::send_at_turn_end(
+          caf::actor_cast<caf::strong_actor_ptr>(self),
+          caf::make_message(caf::flush_atom_v));
+      self->state.jobs.push_back(std::move(x));
+    },
+    [self, loaders, helpers](caf::flush_atom) {
+      self->send(
+        loaders[self->state.bundle_count++ % loaders.size()],
+        load_bundle{std::exchange(self->state.jobs, {}), helpers});
     }};
 }
 

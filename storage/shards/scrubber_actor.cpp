@@ -2,7 +2,7 @@
 
 #include "storage/log/replica_files.hpp"
 #include "storage/log/segment.hpp"
-#include "storage/log/stretch_check.hpp"
+#include "storage/log/stretch_read.hpp"
 #include "storage/shards/background_actor.hpp"
 
 #include <algorithm>

@@ -7,7 +7,6 @@
 
 #include "actors/base/ids.hpp"
 #include "cluster/model/member.hpp"
-#include "storage/catalog/node_names.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/replica/status.hpp"
 #include "storage/shards/admin.pb.h"

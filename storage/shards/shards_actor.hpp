@@ -162,7 +162,7 @@ private:
   [[nodiscard]] bool ends_too_often(const error& why);
   void give_up(const std::string& what, error why);
 
-  // damage.cpp: damage that concerns all replicas.
+  // replicas.cpp: damage that concerns all replicas.
 
   /// Reports what the log has lost, and acts on the files ACCEPT_LOSS and OLD_COPY.
   [[nodiscard]] error look_at_damage(const node_log_ptr& log);
@@ -171,7 +171,7 @@ private:
   /// Quarantines all replicas, because one has less than it has acknowledged.
   void distrust_disk(const replica_status& witness);
 
-  // registry.cpp: what the registry says, and what it is told.
+  // shards_actor.cpp: what the registry says, and what it is told.
   void take_placement(const registry::view_entry& x);
   void take_role(const registry::view_entry& x);
   void announce(shard_id shard);

@@ -10,7 +10,7 @@
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
 #include "storage/model/shard_config.hpp"
-#include "storage/store/memory_plan.hpp"
+#include "storage/store/store_config.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -19,16 +19,33 @@
 /// reports the outcome of each exactly once. Source: docs/internals/decisions/0017.
 #pragma once
 
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "storage/catalog/slot_plan.hpp"
 #include "storage/model/slot_request.hpp"
-#include "storage/slots/mover_config.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace troupe::storage {
+
+/// The settings for moving slots. `keys()` describes them. The cluster uses the values of
+/// the node that hosts the catalog's master.
+struct mover_config {
+  std::uint32_t slots_at_once = 128;
+  byte_size page_bytes = kib(256);
+  byte_size rate = mib(32); ///< Per second.
+  std::chrono::milliseconds step_max{3'000};
+  std::chrono::milliseconds retry_after{500};
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
 
 /// What the catalog says about slots.
 struct slot_entries {

@@ -3,8 +3,8 @@
 #include "actors/parts/alerts.hpp"
 #include "actors/parts/own_name.hpp"
 #include "storage/model/disk_room.hpp"
+#include "storage/shards/parts.hpp"
 #include "storage/shards/reluctance.hpp"
-#include "storage/space/parts.hpp"
 #include "storage/space/posix_ballast.hpp"
 
 #include <algorithm>

@@ -2,23 +2,16 @@ troupe_library(NAME storage_store
   SOURCES
     change_buffer.cpp
     directory.cpp
-    memory_copies.cpp
-    memory_plan.cpp
     memory_store.cpp
     posix_table_file.cpp
-    rocksdb_apply.cpp
-    rocksdb_compaction.cpp
     rocksdb_copy.cpp
     rocksdb_engine.cpp
-    rocksdb_error.cpp
     rocksdb_expiry.cpp
     rocksdb_failure.cpp
     rocksdb_flush.cpp
-    rocksdb_ingestion.cpp
     rocksdb_merges.cpp
     rocksdb_page_cache.cpp
     rocksdb_rows.cpp
-    rocksdb_scrub.cpp
     rocksdb_store.cpp
     store_config.cpp
     store_wire.cpp

@@ -1,7 +1,7 @@
 #include "storage/store/rocksdb_copy.hpp"
 
 #include "storage/model/store_rows.hpp"
-#include "storage/store/rocksdb_error.hpp"
+#include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/rocksdb_store.hpp"
 #include "storage/store/store_wire.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "actors/os/posix_disk.hpp"
 #include "storage/store/directory.hpp"
-#include "storage/store/rocksdb_ingestion.hpp"
+#include "storage/store/rocksdb_flush.hpp"
 #include "storage/store/rocksdb_page_cache.hpp"
 #include "storage/store/rocksdb_store.hpp"
 

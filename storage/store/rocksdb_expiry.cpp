@@ -1,6 +1,6 @@
 #include "storage/store/rocksdb_expiry.hpp"
 
-#include "storage/model/row_iterator.hpp"
+#include "storage/model/row_scan.hpp"
 #include "storage/model/store_rows.hpp"
 
 #include <algorithm>

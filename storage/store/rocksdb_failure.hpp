@@ -18,6 +18,10 @@
 
 namespace troupe::storage {
 
+/// Returns none if `status` is ok. Damaged and missing files are `ec::corrupt`; errors of
+/// the operating system are `ec::system`. The message begins with `doing`.
+[[nodiscard]] error to_error(const rocksdb::Status& status, const std::string& doing);
+
 class rocksdb_failure final : public rocksdb::EventListener {
 public:
   /// `directory` is that of the replica. Damage is noted there.

@@ -2,7 +2,6 @@
 
 #include "storage/model/families.hpp"
 #include "storage/model/store_rows.hpp"
-#include "storage/store/rocksdb_ingestion.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -11,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <rocksdb/file_system.h>
 #include <rocksdb/iterator.h>
 #include <rocksdb/sst_file_writer.h>
 
@@ -249,6 +249,24 @@ private:
   std::set<std::string> ended_; // Rows of ended families and slots, still to delete.
 };
 
+// Of this thread, because others delete obsolete files meanwhile.
+thread_local bool is_ingesting = false;
+
+class ingestion_file_system final : public rocksdb::FileSystemWrapper {
+public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  [[nodiscard]] const char* Name() const override { return "troupe-ingestion"; }
+
+  rocksdb::IOStatus DeleteFile(
+    const std::string& path, const rocksdb::IOOptions& options,
+    rocksdb::IODebugContext* dbg) override {
+    if (is_ingesting && path.ends_with(".sst"))
+      return rocksdb::IOStatus::OK();
+    return target()->DeleteFile(path, options, dbg);
+  }
+};
+
 } // namespace
 
 expected<flushed_buffer>
@@ -256,6 +274,21 @@ flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& ex
   return unless_unreadable([&]() -> expected<flushed_buffer> {
     return table_writer{changes, to, expiring}.write();
   });
+}
+
+std::shared_ptr<rocksdb::Env> make_ingestion_env(rocksdb::Env& base) {
+  return rocksdb::NewCompositeEnv(
+    std::make_shared<ingestion_file_system>(base.GetFileSystem()));
+}
+
+rocksdb::Status ingest_file(rocksdb::DB& into, const std::string& path) {
+  auto how = rocksdb::IngestExternalFileOptions{};
+  how.move_files = true;
+  how.write_global_seqno = false; // A file never changes.
+  is_ingesting = true;
+  auto result = into.IngestExternalFile({path}, how);
+  is_ingesting = false;
+  return result;
 }
 
 } // namespace troupe::storage

@@ -10,8 +10,12 @@
 #include "storage/store/rocksdb_rows.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
 
 namespace troupe::storage {
 
@@ -27,5 +31,17 @@ struct flushed_buffer {
 /// changes the database.
 [[nodiscard]] expected<flushed_buffer>
 flush_buffer(const change_buffer& changes, const rocksdb_rows& to, space_set& expiring);
+
+// Adds a table file to a database, so that the database can be opened whichever step fails.
+//
+// If the sync of its manifest fails, RocksDB deletes the new file, although the manifest may
+// name it at the next start. So the file is kept. That start deletes it unless it is named.
+
+/// Returns an environment for `ingest_file`, which is like `base` otherwise.
+[[nodiscard]] std::shared_ptr<rocksdb::Env> make_ingestion_env(rocksdb::Env& base);
+
+/// Moves the file into the database, durably.
+/// @pre the database has the file system of `make_ingestion_env`.
+[[nodiscard]] rocksdb::Status ingest_file(rocksdb::DB& into, const std::string& path);
 
 } // namespace troupe::storage

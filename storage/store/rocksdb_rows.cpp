@@ -1,7 +1,7 @@
 #include "storage/store/rocksdb_rows.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "storage/model/row_iterator.hpp"
+#include "storage/model/row_scan.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/rocksdb_page_cache.hpp"
 

@@ -1,16 +1,28 @@
 #include "storage/store/rocksdb_store.hpp"
 
+#include "actors/base/assert.hpp"
 #include "actors/base/posix_thread.hpp"
-#include "storage/store/rocksdb_error.hpp"
+#include "storage/model/patch.hpp"
+#include "storage/model/record_view.hpp"
+#include "storage/model/store_rows.hpp"
+#include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/rocksdb_flush.hpp"
 #include "storage/store/rocksdb_merges.hpp"
 #include "storage/store/store_wire.hpp"
 
+#include <algorithm>
+#include <array>
+#include <cerrno>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
+#include <fmt/format.h>
 #include <rocksdb/iterator.h>
 #include <rocksdb/metadata.h>
+#include <rocksdb/sst_file_reader.h>
+#include <rocksdb/table.h>
+#include <rocksdb/table_properties.h>
 
 namespace troupe::storage {
 
@@ -23,6 +35,36 @@ public:
     run_in_background();
   }
 };
+
+// Less is not worth a compaction.
+constexpr auto garbage_bytes_min = std::uint64_t{256} << 10;
+
+/// Options without a cache: a check must not push out what clients read.
+rocksdb::Options options_for(rocksdb::Env* env, bool directly) {
+  auto table = rocksdb::BlockBasedTableOptions{};
+  table.no_block_cache = true;
+  auto result = rocksdb::Options{};
+  result.env = env;
+  result.use_direct_reads = directly;
+  result.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return result;
+}
+
+rocksdb::Status check(const std::string& path, const rocksdb::Options& options) {
+  auto reader = rocksdb::SstFileReader{options};
+  if (auto status = reader.Open(path); !status.ok())
+    return status;
+  return reader.VerifyChecksum(rocksdb::ReadOptions{});
+}
+
+/// Whether the process lacked descriptors or memory, which says nothing about the file.
+/// RocksDB keeps only the text of `errno`.
+bool lacks_resources(const rocksdb::Status& x) {
+  const auto text = x.ToString();
+  return std::ranges::any_of(std::array{EMFILE, ENFILE, ENOMEM}, [&](int number) {
+    return text.ends_with(std::generic_category().message(number));
+  });
+}
 
 } // namespace
 
@@ -281,6 +323,217 @@ error rocksdb_store::make_room() {
     return {};
   auto flushed = flush_alone();
   return flushed ? error{} : std::move(flushed.error());
+}
+
+// -- puts the changes of records into the open buffer. Part of `rocksdb_store`
+
+error rocksdb_store::apply(const apply_batch& batch) {
+  if (auto failure = make_room())
+    return failure;
+  const auto lock = std::scoped_lock{change_mutex_};
+  if (auto failure = failure_->first())
+    return failure;
+  // After an error, nobody sees the changes: they are never published or flushed.
+  return unless_unreadable([&] {
+    for (const auto& x : batch.records)
+      take(*x);
+    take_group();
+    std::string{}.swap(patched_.bytes); // The row may have been large.
+    take(batch.dedup);
+    put_own(own_key(own_row::applied), encode_applied({applied_, epochs_.size()}));
+    publish();
+    return error{};
+  });
+}
+
+void rocksdb_store::take(const record& x) {
+  TROUPE_ASSERT(x.at.seq == applied_.seq.next());
+  applied_ = x.at;
+  if (epochs_.empty() || epochs_.back().at < x.at.at) {
+    epochs_.push_back({x.at.at, x.at.seq});
+    put_own(own_key(own_row::epochs), encode_epochs(epochs_));
+  }
+  if (!x.is_write()) {
+    take_group();
+    if (const auto* config = x.get_if<shard_config>()) {
+      config_ = *config;
+      put_own(own_key(own_row::config), encode_config(config_));
+    } else if (slots_.apply(x)) {
+      put_own(own_key(own_row::slots), encode_slots(slots_));
+    }
+    if (const auto* dropped = dropped_by(x))
+      open_->drop(*dropped);
+  }
+  for_each_change(x, [this](slot in, const effect_view& change) {
+    const auto i = group_.count++;
+    write_row_key({in, change.space}, change.key, group_.texts.at(i));
+    group_.keys.at(i) = group_.texts.at(i);
+    group_.changes.at(i) = change;
+    if (group_.count == change_group::count_max)
+      take_group();
+  });
+}
+
+void rocksdb_store::take_group() {
+  const auto keys = std::span{group_.keys}.first(std::exchange(group_.count, 0));
+  open_->prefetch(keys);
+  for (std::size_t i = 0; i < keys.size(); ++i)
+    take(keys[i], group_.changes.at(i));
+}
+
+void rocksdb_store::take(const hashed_key& key, const effect_view& x) {
+  if (!x.has_value) {
+    open_->remove(key);
+    return;
+  }
+  const auto header = row_header(x.type, x.version, x.expire_at_ms);
+  const auto start = std::string_view{header.data(), header.size()};
+  if (x.patch)
+    open_->put(key, start, patched(key, x), x.expire_at_ms);
+  else
+    open_->put(key, start, x.bytes, x.expire_at_ms);
+  if (x.expire_at_ms != 0)
+    expiries_.buffered(x.expire_at_ms);
+}
+
+// Most patches are for rows of the open buffer. These need no allocation.
+std::string_view rocksdb_store::patched(const hashed_key& key, const effect_view& x) {
+  const auto buffered = open_->find(key, all_changes);
+  auto exists = buffered.bytes && read_row(*buffered.bytes, patched_);
+  if (!buffered.is_known) {
+    if (auto old = published_rows().get_row(key.text)) {
+      patched_ = *std::move(old);
+      exists = true;
+    }
+  }
+  if (!exists || !apply_patch(x, patched_))
+    published_rows().give_up(fail(
+      ec::corrupt, fmt::format(
+                     "a patch of version {} of a row does not fit the stored row",
+                     x.patch->base_version)));
+  return patched_.bytes;
+}
+
+void rocksdb_store::take(const dedup_changes& x) {
+  for (const auto& [client, row] : x.clients) {
+    if (row)
+      put_own(own_key(client), encode_client(*row));
+    else
+      open_->remove(own_key(client));
+  }
+  for (const auto& [node, row] : x.nodes)
+    put_own(own_key(node), encode_node(row));
+  if (x.limits)
+    put_own(own_key(own_row::replies), encode_limits(*x.limits));
+}
+
+void rocksdb_store::put_own(const std::string& key, const std::string& value) {
+  open_->put(key, {}, value);
+}
+
+void rocksdb_store::publish() {
+  open_->publish();
+  open_bytes_ = open_->bytes();
+  memory_.set(open_bytes_ + flushing_bytes_);
+}
+
+expected<expired_rows>
+rocksdb_store::find_expired(std::uint64_t wall_ms, std::size_t count_max) {
+  if (auto failure = make_room())
+    return failure;
+  const auto lock = std::scoped_lock{change_mutex_};
+  if (auto failure = failure_->first())
+    return failure;
+  return unless_unreadable([&]() -> expected<expired_rows> {
+    auto result
+      = expiries_.find(published_rows(), *open_, flushing_.get(), wall_ms, count_max);
+    result.as_of = applied_.seq;
+    publish();
+    return result;
+  });
+}
+
+// -- frees the space of deleted rows. Part of `rocksdb_store`
+
+// The threshold is a third, so a compaction writes at most twice as much as it frees.
+bool rocksdb_store::has_much_garbage() const {
+  auto tables = rocksdb::TablePropertiesCollection{};
+  if (!rows_->GetPropertiesOfAllTables(&tables).ok())
+    return false;
+  auto all = rocksdb::TableProperties{};
+  for (const auto& [name, x] : tables)
+    all.Add(*x);
+  // What a range has deleted before the store was opened is not known.
+  const auto is_first = !has_looked_for_garbage_.exchange(true);
+  const auto bytes = all.raw_key_size + all.raw_value_size;
+  if (bytes < garbage_bytes_min || all.num_deletions == 0)
+    return false;
+  return 3 * all.num_deletions >= all.num_entries - all.num_deletions
+         || 3 * deleted_bytes_ >= bytes || (is_first && all.num_range_deletions > 0);
+}
+
+// RocksDB deletes the inputs of a compaction at its end, unless a read or an ingestion uses them
+// at that moment. Then they stay until the next compaction, which an idle store never has.
+// Allowing deletions again is the only call that makes RocksDB look for such files.
+void rocksdb_store::delete_replaced_files() {
+  if (rows_->DisableFileDeletions().ok())
+    rows_->EnableFileDeletions(false).PermitUncheckedError();
+}
+
+// A flush may be waiting for the room that this frees. So this never waits for one on a disk below
+// its reserve, where the applier flushes every second anyway.
+expected<std::string> rocksdb_store::compact(const std::string& from) {
+  const auto compacting = std::scoped_lock{compaction_mutex_};
+  if (auto failure = failure_->first())
+    return failure;
+  run_in_background();
+  auto free_bytes = std::uint64_t{0}; // If it stays unknown, the pieces are the smallest.
+  env_->GetFreeSpace(rows_->GetName(), &free_bytes).PermitUncheckedError();
+  if (from.empty()) {
+    const auto reserve_bytes = 4 * rows_->GetOptions().max_bytes_for_level_base;
+    if (!std::exchange(lacked_room_, false) && free_bytes >= reserve_bytes)
+      if (auto flushed = flush(); !flushed)
+        return std::move(flushed.error());
+    deleted_bytes_ = 0;
+  }
+  auto merged = merge_pieces(*rows_, from, free_bytes);
+  if (auto failure = failure_->note(merged.status, "compacting"))
+    return failure;
+  // Otherwise the flush does this.
+  if (const auto alone = std::unique_lock{flush_mutex_, std::try_to_lock}) {
+    if (!failure_->first())
+      delete_replaced_files();
+    open_all_files();
+  }
+  lacked_room_ = lacked_room_ || merged.lacked_room;
+  if (merged.next.empty() && lacked_room_)
+    return fail(ec::busy, directory_ + ": the disk has no room to merge some files");
+  return std::move(merged.next);
+}
+
+// -- checks the files of a database for damage while it is in use. Part of `rocksdb_store`
+
+std::vector<store_file> rocksdb_store::files() const {
+  auto found = std::vector<rocksdb::LiveFileMetaData>{};
+  rows_->GetLiveFilesMetaData(&found);
+  auto result = std::vector<store_file>{};
+  for (const auto& x : found)
+    result.push_back({x.db_path + x.name, x.size});
+  return result;
+}
+
+error rocksdb_store::check_file(const store_file& x) const {
+  // Past the cache of the operating system, which may have what the disk has lost. Not all
+  // file systems can do that.
+  auto status = check(x.path, options_for(rows_->GetEnv(), true));
+  if (!status.ok() && !status.IsCorruption())
+    status = check(x.path, options_for(rows_->GetEnv(), false));
+  if (status.ok() || std::ranges::count(files(), x) == 0)
+    return {}; // RocksDB has merged and removed the file.
+  // A sector that cannot be read is damage as well.
+  return fail(
+    lacks_resources(status) ? ec::system : ec::corrupt,
+    x.path + ": " + status.ToString());
 }
 
 } // namespace troupe::storage

@@ -13,25 +13,95 @@
 #include "actors/base/error.hpp"
 #include "storage/model/store.hpp"
 #include "storage/model/store_rows.hpp"
-#include "storage/store/buffer_budget.hpp"
-#include "storage/store/cache_odds.hpp"
 #include "storage/store/change_buffer.hpp"
 #include "storage/store/rocksdb_expiry.hpp"
 #include "storage/store/rocksdb_failure.hpp"
 #include "storage/store/rocksdb_rows.hpp"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <rocksdb/db.h>
 
 namespace troupe::storage {
+
+/// The memory that the buffers of all stores of a node share. Thread-safe.
+///
+/// The applier has stores flushed in the background before it matters. The budget is for the time
+/// when the disk does not keep up: a store then waits for a flush before it takes more.
+class buffer_budget {
+public:
+  explicit buffer_budget(std::size_t bytes_max) : bytes_max_{bytes_max} {}
+
+  [[nodiscard]] std::size_t used_bytes() const { return used_bytes_; }
+
+  /// The part of one store.
+  class share {
+  public:
+    explicit share(std::shared_ptr<buffer_budget> of) : of_{std::move(of)} {
+      ++of_->share_count_;
+    }
+    share(const share&) = delete;
+    share& operator=(const share&) = delete;
+    ~share() {
+      set(0);
+      --of_->share_count_;
+    }
+
+    void set(std::size_t bytes) { of_->used_bytes_ += bytes - bytes_.exchange(bytes); }
+
+    /// Whether the store must be flushed before it takes more. A quarter of the budget is left
+    /// to stores with few changes, because flushing these would free little.
+    [[nodiscard]] bool is_exceeded() const {
+      const auto quarter = of_->bytes_max_ / 4;
+      return of_->used_bytes_ >= 3 * quarter && bytes_ >= quarter / of_->share_count_;
+    }
+
+  private:
+    std::shared_ptr<buffer_budget> of_;
+    std::atomic<std::size_t> bytes_ = 0;
+  };
+
+private:
+  const std::size_t bytes_max_;
+  std::atomic<std::size_t> used_bytes_ = 0;
+  std::atomic<std::size_t> share_count_ = 0;
+};
+
+/// Tells whether a look into the caches is likely to spare a read from disk.
+///
+/// A look that fails costs nearly half as much as the read that follows it. So while more than
+/// three of four fail, only a sample is taken. Thread-safe; a lost update does no harm.
+class cache_odds {
+public:
+  [[nodiscard]] bool is_worth_a_look() {
+    return doubt_.load(std::memory_order_relaxed) < doubt_max - 2 * weight_of_success
+           || skipped_.fetch_add(1, std::memory_order_relaxed) % sample_interval == 0;
+  }
+
+  void looked(bool has_failed) {
+    const auto next
+      = doubt_.load(std::memory_order_relaxed) + (has_failed ? 1 : -weight_of_success);
+    doubt_.store(std::clamp(next, 0, doubt_max), std::memory_order_relaxed);
+  }
+
+private:
+  static constexpr int doubt_max = 64;
+  static constexpr int weight_of_success = 3;
+  static constexpr unsigned sample_interval = 16;
+
+  std::atomic<int> doubt_ = 0;
+  std::atomic<unsigned> skipped_ = 0;
+};
 
 class rocksdb_store final : public store {
 public:

@@ -4,14 +4,65 @@
 
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
-#include "storage/store/memory_plan.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 namespace troupe::storage {
+
+// The sizes of the caches and buffers of storage, as they follow from the memory of a node.
+
+/// The defaults are for programs that have no budget, such as the simulator.
+struct memory_plan {
+  std::size_t row_table_bytes = std::size_t{256} << 20;
+  std::size_t block_cache_bytes = std::size_t{64} << 20;
+  std::size_t write_buffer_bytes = std::size_t{32} << 20;
+  /// Committed records of all shards that their stores have not applied yet.
+  std::size_t backlog_bytes = std::numeric_limits<std::size_t>::max();
+};
+
+/// What a node needs beside its clients, caches and records.
+inline constexpr auto program_bytes = std::uint64_t{128} << 20;
+
+/// `client_bytes` is the part of the budget that clients may take.
+[[nodiscard]] memory_plan
+plan_memory(std::uint64_t budget_bytes, std::uint64_t client_bytes);
+
+/// The value of a setting that follows the plan. Its text is "auto".
+inline constexpr auto automatic_bytes = std::numeric_limits<std::size_t>::max();
+
+[[nodiscard]] inline std::size_t size_or(std::size_t setting, std::size_t planned) {
+  return setting == automatic_bytes ? planned : setting;
+}
+
+/// Returns the key of `member` so that it also takes "auto".
+template <class Config>
+[[nodiscard]] config_key
+or_automatic(std::size_t Config::*member, const config_key& sized) {
+  auto result = sized;
+  result.range = "auto, or " + sized.range;
+  result.read = [member, read = sized.read](config_set& all, std::string_view text) {
+    if (text != "auto") {
+      const auto why = read(all, text);
+      return why ? fail(code_of(why), sentence_of(why) + "; auto is allowed, too") : why;
+    }
+    all.of<Config>().*member = automatic_bytes;
+    return error{};
+  };
+  result.print = [member, print = sized.print](const config_set& all) {
+    return all.of<Config>().*member == automatic_bytes ? std::string{"auto"} : print(all);
+  };
+  result.check = [member, check = sized.check](const config_set& all) {
+    return all.of<Config>().*member == automatic_bytes ? error{} : check(all);
+  };
+  return result;
+}
 
 struct store_config {
   std::size_t block_cache_bytes = automatic_bytes;

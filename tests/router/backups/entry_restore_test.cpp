@@ -1,7 +1,6 @@
 #include "router/backups/entry_restore.hpp"
 #include "router/data/entry_kinds.hpp"
 #include "router/sql/protocol/roles_wire.hpp"
-#include "storage/catalog/node_names.hpp"
 #include "storage/catalog/placement.hpp"
 
 #include <cstddef>

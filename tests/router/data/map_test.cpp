@@ -1,4 +1,3 @@
-#include "router/data/entity_master.hpp"
 #include "router/data/map.hpp"
 #include "storage/model/key_slot.hpp"
 

@@ -1,4 +1,4 @@
-#include "router/data/session_closings.hpp"
+#include "router/data/sessions.hpp"
 #include "tests/router/data/data_fixture.hpp"
 
 #include <vector>

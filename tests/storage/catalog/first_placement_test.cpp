@@ -1,4 +1,4 @@
-#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/genesis.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,4 +1,4 @@
-#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placer.hpp"
 #include "tests/storage/catalog/placement_events.hpp"
 

@@ -1,4 +1,4 @@
-#include "storage/catalog/first_placement.hpp"
+#include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/slot_plan.hpp"
 #include "storage/model/slot_request.hpp"

@@ -1,4 +1,3 @@
-#include "storage/model/record_buffer.hpp"
 #include "storage/model/record_bytes.hpp"
 #include "storage/model/record_view.hpp"
 #include "tests/storage/model/records.hpp"

@@ -1,4 +1,3 @@
-#include "storage/model/row_iterator.hpp"
 #include "storage/model/row_scan.hpp"
 
 #include <map>

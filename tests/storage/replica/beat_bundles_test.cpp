@@ -1,4 +1,4 @@
-#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/bundles.hpp"
 #include "tests/storage/replica/data_samples.hpp"
 
 #include <chrono>

@@ -3,7 +3,7 @@
 
 #include "storage/log/replica_files.hpp"
 #include "storage/model/data.hpp"
-#include "storage/model/precedence.hpp"
+#include "storage/model/evaluator.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,6 +1,6 @@
 // What replicas take when disks are nearly full.
 
-#include "storage/model/removals.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/replica/full_disk.hpp"
 #include "tests/storage/replica/replica_fixture.hpp"
 

@@ -1,6 +1,6 @@
 #include "storage/model/record_bytes.hpp"
+#include "storage/replica/bundles.hpp"
 #include "storage/replica/shipment_bytes.hpp"
-#include "storage/replica/stream_bundles.hpp"
 #include "tests/storage/model/records.hpp"
 
 #include <limits>

@@ -3,7 +3,7 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/system_config.hpp"
 #include "actors/os/posix_disk.hpp"
-#include "storage/shards/log_rounds_actor.hpp"
+#include "storage/shards/log_writer_actor.hpp"
 #include "tests/storage/model/records.hpp"
 #include "tests/storage/replica/data_samples.hpp"
 #include "tests/storage/shards/actor_doubles.hpp"

@@ -1,5 +1,5 @@
 /// The row loader and the bundler of loads.
-#include "storage/shards/load_bundler_actor.hpp"
+#include "storage/shards/row_loader_actor.hpp"
 #include "tests/storage/shards/wrapped_store.hpp"
 #include "tests/support/test_context.hpp"
 

@@ -7,7 +7,6 @@
 #include "storage/shards/codecs_wire.hpp"
 #include "storage/shards/log_writer_actor.hpp"
 #include "storage/shards/replica_actor.hpp"
-#include "storage/store/memory_copies.hpp"
 #include "storage/store/memory_store.hpp"
 #include "tests/storage/replica/data_samples.hpp"
 #include "tests/support/test_context.hpp"

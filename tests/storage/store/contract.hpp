@@ -14,7 +14,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "storage/model/row_iterator.hpp"
+#include "storage/model/row_scan.hpp"
 #include "storage/model/store.hpp"
 #include "tests/storage/model/records.hpp"
 

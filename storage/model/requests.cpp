@@ -1,4 +1,4 @@
-#include "storage/model/answer.hpp"
+#include "storage/model/requests.hpp"
 
 namespace troupe::storage {
 

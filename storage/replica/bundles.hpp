@@ -8,7 +8,7 @@
 /// Nodes of an earlier version do not understand bundles. So a peer gets bundles only
 /// after it has sent one itself. To start this, each node sends its peers an empty
 /// bundle, and repeats it until the peer answers. Until then, messages are sent one by
-/// one. A second instance collects the messages of streams (`stream_bundles.hpp`).
+/// one. A second instance collects the messages of streams (`bundles.hpp`).
 ///
 /// Does no I/O and is not thread-safe. Cost: O(log peers) for each message.
 #pragma once
@@ -18,6 +18,7 @@
 #include "storage/replica/protocol.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <map>
 #include <vector>
 
@@ -74,5 +75,37 @@ private:
   std::map<node_id, peer_state> peers_;
   std::map<node_id, beat_bundle> waiting_;
 };
+
+// Records and their acknowledgements from the replicas of one node to those of another.
+//
+// All that a turn of the node's loop has for one node travels in one message. Peers agree on
+// that as they do for Beats (`bundles.hpp`).
+
+/// Has at least one `ship`, and takes the bulk lane. The messages are in their order.
+struct ship_bundle {
+  std::vector<message> messages;
+};
+
+/// Has only `ship_ack`s, and takes the control lane, so that no commit waits behind the data
+/// of others. An empty one shows that the sender understands both kinds of bundles.
+struct ack_bundle {
+  std::vector<message> messages;
+};
+
+/// Bytes of records in a bundle, unless a single `ship` has more.
+inline constexpr std::size_t ship_bundle_bytes_max = std::size_t{256} << 10;
+
+/// Whether `x` is a `ship` or a `ship_ack`.
+[[nodiscard]] bool is_of_stream(const message& x);
+
+/// What to send to one node.
+struct stream_bundles {
+  ack_bundle acks; ///< May be empty.
+  std::vector<ship_bundle> ships;
+};
+
+/// Acknowledgements join the records only if there are few of those.
+/// @pre all messages are of streams.
+[[nodiscard]] stream_bundles bundle_streams(std::vector<message> messages);
 
 } // namespace troupe::storage
