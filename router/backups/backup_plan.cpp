@@ -90,7 +90,7 @@ std::optional<wall_point> backup_plan::old_from(const schedule_state& x) const {
   return *due + std::clamp<duration>(period, 10min, 6h);
 }
 
-std::vector<parts::alert> backup_plan::troubles(
+std::vector<parts::alert> backup_plan::alerts(
   const schedule_state& x, const std::string& master, wall_point now) const {
   auto result = std::vector<parts::alert>{};
   if (const auto old = old_from(x); old && now >= *old)

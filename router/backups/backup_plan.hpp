@@ -41,7 +41,7 @@ struct backup_plan {
 
   /// `master` is the name of the node that should coordinate; empty if there is none.
   [[nodiscard]] std::vector<parts::alert>
-  troubles(const schedule_state& x, const std::string& master, wall_point now) const;
+  alerts(const schedule_state& x, const std::string& master, wall_point now) const;
 };
 
 } // namespace troupe::router

@@ -38,9 +38,9 @@ gauge& backup_failures_gauge(metrics_registry& metrics) {
 
 void backups_state::start(
   const actors::actor_context* context, const registry::registry_actor& entries,
-  std::shared_ptr<parts::alerts> troubles) {
+  std::shared_ptr<parts::alerts> alerts) {
   context_ = context;
-  troubles_ = std::move(troubles);
+  alerts_ = std::move(alerts);
   show_last_backup();
   static_cast<void>(backup_failures_gauge(*context->metrics)); // Creates it.
   for (const auto* key :
@@ -55,7 +55,7 @@ void backups_state::start(
 
 std::uint64_t backups_state::on(const registry::push& x) {
   if (x.wanted.name == drill_entry_key) {
-    show_drill(x, *troubles_);
+    show_drill(x, *alerts_);
     return x.number;
   }
   for (const auto& change : *x.changes) {
@@ -99,7 +99,7 @@ void backups_state::show_last_backup() const {
 
 void backups_state::restore_changed(std::string_view entry) {
   ++change_count_;
-  troubles_->end(unfinished_condition, unfinished_subject);
+  alerts_->end(unfinished_condition, unfinished_subject);
   if (const auto from = restore_under_way(entry)) {
     restored_from_ = parts::printable(*from);
     context_->clock->after(self_, restore_silence_max, caf::tick_atom_v, change_count_);
@@ -109,7 +109,7 @@ void backups_state::restore_changed(std::string_view entry) {
 void backups_state::tick(std::uint64_t change_count) {
   if (change_count != change_count_)
     return;
-  troubles_->raise(
+  alerts_->raise(
     {unfinished_condition, unfinished_subject,
      fmt::format(
        "The restore of {} has stopped before its end. Clients, jobs and messages wait. "
@@ -121,10 +121,10 @@ void backups_state::tick(std::uint64_t change_count) {
 backups_actor::behavior_type make_backups(
   backups_actor::stateful_pointer<backups_state> self,
   const actors::actor_context* context, const registry::registry_actor& entries,
-  std::shared_ptr<parts::alerts> troubles) {
+  std::shared_ptr<parts::alerts> alerts) {
   actors::install_defaults(self, context);
   auto* state = &self->state;
-  state->start(context, entries, std::move(troubles));
+  state->start(context, entries, std::move(alerts));
   return {
     [state](const registry::push& x) { return state->on(x); },
     [state](caf::tick_atom, std::uint64_t change_count) { state->tick(change_count); }};

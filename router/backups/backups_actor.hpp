@@ -1,5 +1,5 @@
 /// Follows what the catalog says about backups: exports the figures of the last one, and raises
-/// the troubles `restore_unfinished` and `restore_drill`.
+/// the alerts `restore_unfinished` and `restore_drill`.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -38,7 +38,7 @@ public:
 
   void start(
     const actors::actor_context* context, const registry::registry_actor& entries,
-    std::shared_ptr<parts::alerts> troubles);
+    std::shared_ptr<parts::alerts> alerts);
   std::uint64_t on(const registry::push& x);
   void tick(std::uint64_t change_count);
 
@@ -48,7 +48,7 @@ private:
 
   pointer self_;
   const actors::actor_context* context_ = nullptr;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   kept_backup last_by_hand_;
   kept_backup last_scheduled_;
   std::uint64_t change_count_ = 0;
@@ -60,6 +60,6 @@ private:
 backups_actor::behavior_type make_backups(
   backups_actor::stateful_pointer<backups_state> self,
   const actors::actor_context* context, const registry::registry_actor& entries,
-  std::shared_ptr<parts::alerts> troubles);
+  std::shared_ptr<parts::alerts> alerts);
 
 } // namespace troupe::router

@@ -145,7 +145,7 @@ void backup_coordinator_state::perform(const core::output& out) {
       node_->context.log.info("backups have changed", "what", x.text);
     parts::note(*node_->locator, {"backup", x.text, x.author});
   }
-  show_troubles();
+  show_alerts();
   const auto present = at();
   auto wake_at = std::min(core_->wake_at(present), present.now + look_interval);
   if (const auto old = plan_.old_from(shown_); old && *old > present.wall)
@@ -153,20 +153,20 @@ void backup_coordinator_state::perform(const core::output& out) {
   alarm_.plan(self_, *node_->context.clock, wake_at);
 }
 
-void backup_coordinator_state::show_troubles() {
+void backup_coordinator_state::show_alerts() {
   const auto is_idle = master_ && at().now >= changed_at_ + master_timeout;
-  auto found = plan_.troubles(
+  auto found = plan_.alerts(
     shown_, is_idle && master_ != own_id_ ? name_of(*master_) : std::string{}, at().wall);
   backup_failures_gauge(*node_->context.metrics)
     .set(shown_.failure ? shown_.failure->count : 0);
-  const auto troubles = parts::alerts_of(*node_->locator);
+  const auto alerts = parts::alerts_of(*node_->locator);
   for (const auto& x : found)
-    troubles->raise(x);
+    alerts->raise(x);
   for (const auto& x : raised_)
     if (std::ranges::none_of(found, [&](const parts::alert& y) {
           return y.condition == x.condition && y.subject == x.subject;
         }))
-      troubles->end(x.condition, x.subject);
+      alerts->end(x.condition, x.subject);
   raised_ = std::move(found);
 }
 

@@ -1,4 +1,4 @@
-/// Runs a `backup_coordinator` on each node that has the setting `backup.to`, and raises the troubles
+/// Runs a `backup_coordinator` on each node that has the setting `backup.to`, and raises the alerts
 /// of its `backup_plan`. The core is idle unless the node has the master of the catalog.
 #pragma once
 
@@ -68,7 +68,7 @@ private:
     const node_id& peer, const parts::admin_request& x,
     const parts::receiver<std::string>& done);
   void later(std::function<void()> what);
-  void show_troubles();
+  void show_alerts();
 
   [[nodiscard]] store_work work() const;
   [[nodiscard]] data_snapshot_ptr snapshot() const;

@@ -55,7 +55,7 @@ data_router_actor start_router(parts::environment& in) {
     .membership = in.get<cluster::membership_actor>(),
     .registry = in.get<registry::registry_actor>(),
     .shards = in.get<storage::shards_actor>(),
-    .locator = &tools->snapshots,
+    .snapshots = &tools->snapshots,
     .sessions = &tools->sessions,
     .config = {
       in.config_of<forwards_config>(),

@@ -173,10 +173,10 @@ void data_router_state::publish() {
   if (published_ && map == published_->map && local_ == published_->local)
     return;
   auto version
-    = published_ ? published_->version : environment_->locator->read()->version;
+    = published_ ? published_->version : environment_->snapshots->read()->version;
   published_ = std::make_shared<data_snapshot>(
     data_snapshot{version + 1, environment_->self, std::move(map), local_, readers_});
-  environment_->locator->publish(published_);
+  environment_->snapshots->publish(published_);
   for (const auto& [address, listener] : listeners_)
     self_->send(listener, data_changed{published_});
 }

@@ -74,7 +74,7 @@ struct data_router_environment {
   cluster::membership_actor membership;
   registry::registry_actor registry;
   caf::typed_actor<caf::reacts_to<storage::subscribe_shards>> shards;
-  snapshot_cell* locator = nullptr;
+  snapshot_cell* snapshots = nullptr;
   session_table* sessions = nullptr;
   data_router_config config;
 };

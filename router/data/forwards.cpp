@@ -45,9 +45,9 @@ std::optional<forwards::batch_id> forwards::add(
   auto& made = batches_[id];
   made = {node, shard, std::move(sink), {}, {}, requests.size(), bytes, now};
   made.open.assign(requests.size(), true);
-  made.askers_ids.reserve(requests.size());
+  made.callers_ids.reserve(requests.size());
   for (auto& x : requests) {
-    made.askers_ids.push_back(std::exchange(x.id, ++last_));
+    made.callers_ids.push_back(std::exchange(x.id, ++last_));
     made.deadline = std::max(made.deadline, now + x.time_left);
   }
   load.requests += requests.size();
@@ -60,8 +60,8 @@ forwards::batches::iterator forwards::find(std::uint64_t request) {
   if (after == batches_.begin())
     return batches_.end();
   auto found = std::prev(after);
-  return request - found->first < found->second.askers_ids.size() ? found
-                                                                  : batches_.end();
+  return request - found->first < found->second.callers_ids.size() ? found
+                                                                   : batches_.end();
 }
 
 forwards::batches::iterator forwards::erase(batches::iterator x) {
@@ -88,9 +88,9 @@ forwards::refused(batch_id id, storage::answer_status why) {
     return std::nullopt;
   auto& x = found->second;
   auto result = reply{x.sink, x.shard, {}};
-  for (auto i = std::size_t{0}; i < x.askers_ids.size(); ++i)
+  for (auto i = std::size_t{0}; i < x.callers_ids.size(); ++i)
     if (x.open[i])
-      result.answers.push_back({x.askers_ids[i], why, {}, {}, {}});
+      result.answers.push_back({x.callers_ids[i], why, {}, {}, {}});
   erase(found);
   return result;
 }
@@ -115,7 +115,7 @@ forwards::answered(std::vector<storage::data_answer> answers) {
     auto i = answer.id - found->first;
     if (!x.open[i])
       continue;
-    answer.id = x.askers_ids[i];
+    answer.id = x.callers_ids[i];
     if (result.empty() || result.back().to != x.sink || result.back().shard != x.shard)
       result.push_back({x.sink, x.shard, {}});
     result.back().answers.push_back(std::move(answer));

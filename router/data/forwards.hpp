@@ -87,8 +87,8 @@ private:
     node_id node;
     shard_id shard;
     std::shared_ptr<data_sink> sink;
-    std::vector<std::uint64_t> askers_ids; // In the order of the requests.
-    std::vector<bool> open;                // Not answered yet.
+    std::vector<std::uint64_t> callers_ids; // In the order of the requests.
+    std::vector<bool> open;                 // Not answered yet.
     std::size_t open_count = 0;
     std::size_t transit_bytes = 0; // 0: the node has accepted it.
     time_point deadline;

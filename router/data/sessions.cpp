@@ -64,7 +64,7 @@ session_closings::due(const data_map& map, std::uint64_t version) const {
     auto heard = confirmed_.find(shard);
     if (
       route.master
-      && (heard == confirmed_.end() || heard->second != word{route.at, version}))
+      && (heard == confirmed_.end() || heard->second != statement{route.at, version}))
       result.push_back(shard);
   }
   return result;

@@ -117,20 +117,20 @@ public:
   void confirmed(shard_id shard, std::uint64_t number);
 
 private:
-  struct word {
+  struct statement {
     epoch at;
     std::uint64_t version = 0;
 
-    friend bool operator==(const word&, const word&) = default;
+    friend bool operator==(const statement&, const statement&) = default;
   };
-  struct telling {
+  struct sent_statement {
     std::uint64_t number = 0;
-    word what;
+    statement what;
   };
 
   std::uint64_t last_number_ = 0;
-  std::map<shard_id, telling> told_; // The latest statement to each shard.
-  std::map<shard_id, word> confirmed_;
+  std::map<shard_id, sent_statement> told_; // The latest statement to each shard.
+  std::map<shard_id, statement> confirmed_;
 };
 
 } // namespace troupe::router

@@ -137,7 +137,7 @@ void key_fetcher::report(const std::vector<fetch_plan::failure>& failures) {
     if (!alerted_.contains(name))
       in_.context->log.warn(
         "cannot fetch the keys of an issuer", "issuer", name, "why", x.problem);
-    in_.troubles->raise(
+    in_.alerts->raise(
       {.condition = keys_unavailable,
        .subject = name,
        .text = fmt::format(
@@ -148,7 +148,7 @@ void key_fetcher::report(const std::vector<fetch_plan::failure>& failures) {
   }
   for (const auto& name : alerted_)
     if (!standing.contains(name))
-      in_.troubles->end(keys_unavailable, name);
+      in_.alerts->end(keys_unavailable, name);
   alerted_ = std::move(standing);
 }
 

@@ -27,7 +27,7 @@ struct fetcher_environment {
   const actors::actor_context* context = nullptr;
   std::shared_ptr<cluster::client_gate> gate;
   disk* data = nullptr;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
   std::string node;
   cluster::token_config config;
 };

@@ -116,9 +116,9 @@ void issuer_warnings(
   const auto issuers = cluster::parse_issuer_file(text, "line");
   if (!issuers || sources_of(*issuers).empty())
     return done({});
-  auto question = v1::TryIssuers{};
-  question.set_text(text);
-  in.ask(question, [done](const expected<v1::TryIssuers::Reply>& x) {
+  auto query = v1::TryIssuers{};
+  query.set_text(text);
+  in.ask(query, [done](const expected<v1::TryIssuers::Reply>& x) {
     auto result = std::vector<std::string>{};
     if (x)
       result.assign(x->problems().begin(), x->problems().end());

@@ -27,8 +27,8 @@ namespace {
 constexpr auto token_name_digits = std::size_t{8};
 constexpr auto claim_bytes_min = std::size_t{16};
 
-using book_change = std::function<error(token_registry&)>;
-using book_changed = std::function<void(const error&)>;
+using tokens_change = std::function<error(token_registry&)>;
+using tokens_changed = std::function<void(const error&)>;
 
 error check_can_answer(const parts::rpc_context& in) {
   if (in.get<cluster::tls_keys*>() == nullptr)
@@ -38,14 +38,14 @@ error check_can_answer(const parts::rpc_context& in) {
   return {};
 }
 
-/// Fails with ec::busy if somebody else changes the book meanwhile.
-void change_book(
-  const parts::rpc_context& in, const book_change& change, const book_changed& done) {
+/// Fails with ec::busy if somebody else changes the tokens meanwhile.
+void change_tokens(
+  const parts::rpc_context& in, const tokens_change& change, const tokens_changed& done) {
   const auto edit = [change](const storage::catalog_entry& x) -> expected<std::string> {
-    auto book = token_registry::parse(x.value);
-    if (auto why = change(book))
+    auto tokens = token_registry::parse(x.value);
+    if (auto why = change(tokens))
       return why;
-    return book.text();
+    return tokens.text();
   };
   const auto written = [done](const catalog_written& x) {
     const auto is_conflict = x.status == storage::catalog_status::conflict;
@@ -106,13 +106,13 @@ void make_tokens(
     *reply.add_tokens() = std::move(*token);
   }
   const auto now = in.get<cluster::tls_keys*>()->now_seconds();
-  const auto add = [reply, now](token_registry& book) {
+  const auto add = [reply, now](token_registry& tokens) {
     for (const auto& token : reply.tokens())
-      if (auto why = book.add(token.name(), token.expires(), now))
+      if (auto why = tokens.add(token.name(), token.expires(), now))
         return why;
     return error{};
   };
-  change_book(in, add, [in, to, reply](const error& why) {
+  change_tokens(in, add, [in, to, reply](const error& why) {
     if (why)
       return to.fail(why);
     note_tokens(in, reply);
@@ -151,15 +151,15 @@ void redeem_among(
   for (const auto& x : members)
     named.push_back({x.node.name.value(), x.endpoints.link, present(x.state)});
   const auto name = std::make_shared<std::string>();
-  const auto use = [=](token_registry& book) {
+  const auto use = [=](token_registry& tokens) {
     const auto now = in.get<cluster::tls_keys*>()->now_seconds();
-    const auto given = book.use(in.who, applicant, named, now);
+    const auto given = tokens.use(in.who, applicant, named, now);
     if (!given)
       return given.error();
     *name = *given;
     return error{};
   };
-  change_book(in, use, [=](const error& why) {
+  change_tokens(in, use, [=](const error& why) {
     if (why == ec::unauthorized)
       in.node->context.log.warn("token refused", "link", applicant.link, "why", why);
     if (why)

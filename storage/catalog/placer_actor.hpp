@@ -116,9 +116,9 @@ public:
   void tick(std::uint64_t number);
 
 private:
-  template <class Question, class Answer>
+  template <class Query, class Answer>
   struct waiter {
-    Question what;
+    Query what;
     time_point until;
     caf::typed_response_promise<Answer> promise;
   };

@@ -13,7 +13,7 @@ copy_transfer::copy_transfer(
     : config_{config}, shard_{shard}, copy_{copy}, next_at_{now}, progress_at_{now},
       listed_at_{now} {}
 
-copy_query copy_transfer::question() const {
+copy_query copy_transfer::query() const {
   if (!is_listed())
     return {shard_, copy_, copy_wanted{}};
   return {shard_, copy_, piece_wanted{missing_.back(), offset_}};
@@ -28,7 +28,7 @@ copy_transfer::output copy_transfer::tick(time_point now) {
   const auto repeat_after = is_listed() ? config_.piece_after : config_.list_after;
   const auto due = asked_at_ ? *asked_at_ + repeat_after : next_at_;
   if (now >= due) {
-    out.ask = question();
+    out.ask = query();
     asked_at_ = now;
     out.wake_at = now + repeat_after;
   } else {
@@ -65,7 +65,7 @@ copy_transfer::output copy_transfer::listed(
 }
 
 copy_transfer::output copy_transfer::stored(const copy_piece& x, time_point now) {
-  // The time since the question counts: the rate is that of the whole transfer.
+  // The time since the query counts: the rate is that of the whole transfer.
   using seconds = std::chrono::duration<double>;
   const auto least = seconds{
     static_cast<double>(x.bytes.size()) / static_cast<double>(config_.bytes_per_second)};

@@ -1,7 +1,7 @@
 /// Decides how a copy of a store is received: what to ask for next, when to repeat a
-/// question, how fast to go, and when to give up.
+/// query, how fast to go, and when to give up.
 ///
-/// At most one question is open. While a large copy arrives, its source changes, and may
+/// At most one query is open. While a large copy arrives, its source changes, and may
 /// delete the records that follow the copy. So a transfer that took long is followed by a
 /// newer copy, of which only the files are sent that the first one does not have.
 ///
@@ -22,7 +22,7 @@ namespace troupe::storage {
 struct copy_transfer_config {
   std::uint64_t bytes_per_second = std::uint64_t{64} << 20;
 
-  /// When a question is repeated. Making a copy takes longer than reading a piece.
+  /// When a query is repeated. Making a copy takes longer than reading a piece.
   duration piece_after = std::chrono::seconds{1};
   duration list_after = std::chrono::seconds{5};
 
@@ -52,10 +52,10 @@ public:
   /// Sends what is due. Call it first of all, and then at `wake_at`.
   [[nodiscard]] output tick(time_point now);
 
-  /// Whether an answer belongs to the open question. Ignore all others.
+  /// Whether an answer belongs to the open query. Ignore all others.
   [[nodiscard]] bool awaits(const copy_answer& x) const;
 
-  // Answers to the open question.
+  // Answers to the open query.
 
   /// `missing` are the places of the files that must be sent.
   [[nodiscard]] output
@@ -76,7 +76,7 @@ private:
   void ask_for_copy();
   [[nodiscard]] output go_on(time_point now);
   [[nodiscard]] bool is_listed() const { return !list_.files.empty(); }
-  [[nodiscard]] copy_query question() const;
+  [[nodiscard]] copy_query query() const;
 
   copy_transfer_config config_;
   shard_id shard_;
@@ -87,8 +87,8 @@ private:
   std::uint64_t offset_ = 0;           // In the last one of `missing_`.
   copy_progress progress_;             // Of the present copy.
 
-  std::optional<time_point> asked_at_; // The open question.
-  time_point next_at_;                 // No question before this time.
+  std::optional<time_point> asked_at_; // The open query.
+  time_point next_at_;                 // No query before this time.
   time_point progress_at_;
   time_point listed_at_;
   int renewal_count_ = 0;

@@ -16,7 +16,7 @@ namespace {
 
 constexpr auto file_name_bytes_max = std::size_t{100};
 
-struct question_writer {
+struct query_writer {
   v1::CopyQuestion& out;
 
   void operator()(const copy_wanted&) const { out.mutable_make(); }
@@ -78,7 +78,7 @@ bool read(v1::CopyAnswer::List& in, copy_list& out) {
 void to_wire(const copy_query& x, v1::CopyQuestion& out) {
   out.set_shard(x.shard.value());
   out.set_copy(x.copy);
-  std::visit(question_writer{out}, x.what);
+  std::visit(query_writer{out}, x.what);
 }
 
 void to_wire(const copy_answer& x, v1::CopyAnswer& out) {
@@ -131,10 +131,10 @@ bool from_wire(v1::CopyAnswer& in, copy_answer& out) {
 }
 
 void register_copy_codecs(actors::message_codecs& codecs) {
-  using question_reader = bool (*)(v1::CopyQuestion&, copy_query&);
+  using query_reader = bool (*)(v1::CopyQuestion&, copy_query&);
   using answer_reader = bool (*)(v1::CopyAnswer&, copy_answer&);
   actors::add_codec<copy_query, v1::CopyQuestion>(
-    codecs, actors::lane::control, to_wire, question_reader{from_wire});
+    codecs, actors::lane::control, to_wire, query_reader{from_wire});
   actors::add_codec<copy_answer, v1::CopyAnswer>(
     codecs, actors::lane::bulk, to_wire, answer_reader{from_wire});
 }

@@ -58,7 +58,7 @@ std::vector<actors::child_spec> clocks_children(parts::environment& in) {
       .self = in.get<cluster::member>().node,
       .links = in.get<cluster::links_actor>(),
       .membership = in.get<cluster::membership_actor>(),
-      .troubles = parts::alerts_of(*in.locator),
+      .alerts = parts::alerts_of(*in.locator),
       .replicas = storage::reluctance_of(*in.locator),
       .settings
       = {config.offset_max, config.compare_interval, expects_peers(*in.locator)}};

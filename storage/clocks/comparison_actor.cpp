@@ -96,12 +96,12 @@ void comparison_state::tell_result() {
   in_.replicas->set(condition, result == verdict::differs);
   const auto& subject = in_.self.name.value();
   if (result == verdict::agrees) {
-    in_.troubles->end(condition, subject);
+    in_.alerts->end(condition, subject);
     in_.context->log.info("the wall clock agrees with the others again");
     return;
   }
   const auto text = failure_text();
-  in_.troubles->raise({condition, subject, text});
+  in_.alerts->raise({condition, subject, text});
   in_.context->log.error("the wall clock differs", "what", text);
 }
 

@@ -45,7 +45,7 @@ struct comparison_environment {
   cluster::node_identity self;
   cluster::links_actor links;
   cluster::membership_actor membership;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
   std::shared_ptr<storage::reluctance> replicas;
   comparison::settings settings;
 };

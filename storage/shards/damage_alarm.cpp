@@ -30,8 +30,8 @@ void damage_alarm::replica_is(shard_id shard, const std::optional<std::string>& 
   else if (damaged_.erase(shard) == 0)
     return;
   if (damaged_.empty())
-    return troubles_->end(replica_damaged, node_);
-  troubles_->raise(
+    return alerts_->end(replica_damaged, node_);
+  alerts_->raise(
     {replica_damaged, node_,
      fmt::format(
        "{} has damaged data of {} ({}). The cluster rebuilds it if a majority of the replicas is "
@@ -54,8 +54,8 @@ void damage_alarm::look_for_lost_records() {
       total += count;
     }
   if (counts.empty())
-    return troubles_->end(records_lost, node_);
-  troubles_->raise(
+    return alerts_->end(records_lost, node_);
+  alerts_->raise(
     {records_lost, node_,
      fmt::format(
        "{0} has moved {1} record{2} of {3} to lost+found. After a failover, that is usual for "

@@ -1,4 +1,4 @@
-/// Raises and ends the troubles `replica_damaged` and `records_lost` of a node.
+/// Raises and ends the alerts `replica_damaged` and `records_lost` of a node.
 ///
 /// Thread-safe.
 #pragma once
@@ -22,7 +22,7 @@ public:
   damage_alarm(
     std::shared_ptr<parts::alerts> to, std::string node, disk& files,
     std::string shards_folder)
-      : troubles_{std::move(to)}, node_{std::move(node)}, files_{&files},
+      : alerts_{std::move(to)}, node_{std::move(node)}, files_{&files},
         shards_folder_{std::move(shards_folder)} {}
 
   /// Why the node's replica of a shard is quarantined; none if it is not.
@@ -33,7 +33,7 @@ public:
   void look_for_lost_records();
 
 private:
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   std::string node_;
   disk* files_;
   std::string shards_folder_;

@@ -56,7 +56,7 @@ private:
   // Who has the log.
   [[nodiscard]] log_worker_actor spawn_worker(log_waiter who);
   void choose_io();
-  void when_free(std::function<void()> errand);
+  void when_free(std::function<void()> use_log);
   void lend(work what, sequel then);
   void go_on();
 
@@ -90,7 +90,7 @@ private:
   std::map<shard_id, std::shared_ptr<served_log>> logs_;
 
   bool is_busy_ = false; // The worker has the log, or a write is under way.
-  std::deque<std::function<void()>> errands_; // They wait for the log.
+  std::deque<std::function<void()>> log_users_; // They wait for the log.
   std::vector<log_task> waiting_;
   bool wants_round_ = false; // Also without a job.
   bool is_round_sent_ = false;
@@ -179,8 +179,8 @@ void log_rounds::settle(const error& why) {
 
 // -- who has the log
 
-void log_rounds::when_free(std::function<void()> errand) {
-  errands_.push_back(std::move(errand));
+void log_rounds::when_free(std::function<void()> use_log) {
+  log_users_.push_back(std::move(use_log));
   go_on();
 }
 
@@ -202,10 +202,10 @@ void log_rounds::on(const log_work_done& x) {
 }
 
 void log_rounds::go_on() {
-  while (!is_busy_ && !errands_.empty()) {
-    const auto errand = std::move(errands_.front());
-    errands_.pop_front();
-    errand();
+  while (!is_busy_ && !log_users_.empty()) {
+    const auto use_log = std::move(log_users_.front());
+    log_users_.pop_front();
+    use_log();
   }
   plan_round();
 }

@@ -35,7 +35,7 @@ class disk_watch {
 public:
   explicit disk_watch(parts::environment& in)
       : context_{in.context}, files_{*in.get<disk*>()}, room_{*in.get<disk_room*>()},
-        ballast_{in.get<ballast*>()}, troubles_{parts::alerts_of(*in.locator)},
+        ballast_{in.get<ballast*>()}, alerts_{parts::alerts_of(*in.locator)},
         reluctance_{reluctance_of(*in.locator)}, node_{in.get<parts::own_name>().text},
         size_{in.context.metrics->make_gauge(
           "troupe_limits_disk_bytes", "Size of the disk with the data directory.")},
@@ -75,10 +75,10 @@ public:
         "they can. Check the device, and whether its file system is frozen or full.",
         node_, to_text(duration{hangs_after}));
       context_.log.error("the disk hangs", "why", text);
-      troubles_->raise({disk_hangs, node_, text, true});
+      alerts_->raise({disk_hangs, node_, text, true});
     } else {
       context_.log.info("the disk works again");
-      troubles_->end(disk_hangs, node_);
+      alerts_->end(disk_hangs, node_);
     }
     return idle_disk_interval;
   }
@@ -107,7 +107,7 @@ private:
     reluctance_->set(disk_reserve, level != disk_level::ample);
     if (level == disk_level::ample) {
       context_.log.info("the disk has room again", "free_bytes", space.free_bytes);
-      troubles_->end(disk_reserve, node_);
+      alerts_->end(disk_reserve, node_);
       return;
     }
     const auto text = fmt::format(
@@ -119,14 +119,14 @@ private:
         : "Its replicas store nothing but deletes, and may fall behind.");
     context_.log.warn(
       "the disk is nearly full", "free_bytes", space.free_bytes, "why", text);
-    troubles_->raise({disk_reserve, node_, text, true});
+    alerts_->raise({disk_reserve, node_, text, true});
   }
 
   const actors::actor_context& context_;
   disk& files_;
   disk_room& room_;
   ballast* ballast_;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   std::shared_ptr<reluctance> reluctance_;
   std::string node_;
   gauge& size_;

@@ -17,7 +17,7 @@ struct planned_backups {
 
   [[nodiscard]] std::string conditions_at(duration time, const char* master = "") const {
     auto result = std::string{};
-    for (const auto& x : plan.troubles(state, master, midnight + time))
+    for (const auto& x : plan.alerts(state, master, midnight + time))
       result += x.condition + " of " + x.subject + ";";
     return result;
   }

@@ -40,8 +40,8 @@ TEST_CASE("data_router: it publishes the map, on the board and to listeners") {
   world.tell_map({{s1, {3, n2}}});
   CHECK(heard.back()->map->master_of(s1) == n2);
   CHECK(heard.back()->map->shard_of(slot{7}) == s1);
-  CHECK(world.locator.read() == heard.back());
-  CHECK(world.locator.read()->version == heard.back()->version);
+  CHECK(world.snapshots.read() == heard.back());
+  CHECK(world.snapshots.read()->version == heard.back()->version);
   for (auto i = std::size_t{1}; i < heard.size(); ++i)
     CHECK(heard[i]->version == heard[i - 1]->version + 1);
 }
@@ -54,15 +54,15 @@ TEST_CASE("data_router: a master that the node's own replica follows is known at
   status.follows = {epoch{4}, n3, incarnation{1}};
   world.system.self()->send(world.router, storage::replica_news{status});
   world.system.settle();
-  CHECK(world.locator.read()->map->master_of(s1) == n3);
+  CHECK(world.snapshots.read()->map->master_of(s1) == n3);
 }
 
 TEST_CASE("data_router: news that change nothing are not published") {
   auto world = data_world{};
   world.tell_map({{s1, {3, n2}}});
-  auto version = world.locator.read()->version;
+  auto version = world.snapshots.read()->version;
   world.tell_roles({{s1, {3, n2}}});
-  CHECK(world.locator.read()->version == version);
+  CHECK(world.snapshots.read()->version == version);
 }
 
 TEST_CASE("data_router: a board's watcher hears each snapshot, while it lives") {
@@ -72,13 +72,13 @@ TEST_CASE("data_router: a board's watcher hears each snapshot, while it lives") 
   };
   auto world = data_world{};
   auto one = std::make_shared<watcher>();
-  world.locator.watch(one);
+  world.snapshots.watch(one);
   world.tell_map({{s1, {3, n2}}});
   REQUIRE(!one->versions.empty());
-  CHECK(one->versions.back() == world.locator.read()->version);
+  CHECK(one->versions.back() == world.snapshots.read()->version);
   one.reset();
   world.tell_roles({{s1, {4, n3}}});
-  CHECK(world.locator.read()->map->master_of(s1) == n3);
+  CHECK(world.snapshots.read()->map->master_of(s1) == n3);
 }
 
 TEST_CASE("data_router: a request for another node goes there, and its answer comes "
@@ -255,7 +255,7 @@ TEST_CASE("data_router: replicas of this node are in the snapshot while they liv
   auto handle = caf::actor_cast<storage::replica_actor>(here);
   world.system.self()->send(world.router, storage::replica_opened{s1, handle});
   world.system.settle();
-  CHECK(world.locator.read()->local.at(s1) == handle);
+  CHECK(world.snapshots.read()->local.at(s1) == handle);
   auto sink = std::make_shared<recording_sink>();
   world.forward(n1, {1}, sink);
   REQUIRE(world.log_of(n1, s1).local.size() == 1);
@@ -263,7 +263,7 @@ TEST_CASE("data_router: replicas of this node are in the snapshot while they liv
   handle = nullptr;
   caf::anon_send_exit(here, caf::exit_reason::kill);
   world.system.settle();
-  CHECK(world.locator.read()->local.empty());
+  CHECK(world.snapshots.read()->local.empty());
   world.forward(n1, {2}, sink);
   REQUIRE(sink->answers.size() == 1);
   CHECK(sink->answers[0].second.status == answer_status::not_master);

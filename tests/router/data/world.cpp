@@ -62,7 +62,7 @@ data_world::data_world(router::data_router_config config, const make_links& link
   environment.membership = caf::actor_cast<cluster::membership_actor>(membership);
   environment.registry = caf::actor_cast<registry::registry_actor>(registry);
   environment.shards = shards;
-  environment.locator = &locator;
+  environment.snapshots = &snapshots;
   environment.sessions = &sessions;
   environment.config = config;
   router = system.spawn(router::make_data_router, &environment);

@@ -61,7 +61,7 @@ public:
 
   /// Ends the router while what it works with is there.
   ~data_world() {
-    locator.clear();
+    snapshots.clear();
     end(router);
   }
 
@@ -98,7 +98,7 @@ public:
 
   deterministic_system system;
   test_context context{system};
-  router::snapshot_cell locator;
+  router::snapshot_cell snapshots;
   router::session_table sessions{n1, incarnation{1}};
   std::size_t refers = 0;      ///< References that were asked for.
   std::vector<node_id> pinned; ///< Links.
