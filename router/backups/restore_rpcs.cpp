@@ -52,31 +52,28 @@ error_receiver unless_failed(const parts::answer<Query>& to, std::function<void(
   };
 }
 
-void ask_shard(
-  const parts::rpc_context& in, data_write_request x, const rows_answered& done) {
-  if (const auto client = in.get<restore_client>().actor)
-    ask_data(in.self, client, std::move(x), done);
-  else
-    done(not_ready_for_backups());
-}
-
 void write_all(
   const parts::rpc_context& in, std::vector<data_write_request> writes,
   const error_receiver& done) {
+  const auto client = in.get<restore_client>().actor;
+  if (!client && !writes.empty())
+    return done(not_ready_for_backups());
   const auto all
     = parts::gathering<error>::make(writes.size() + 1, [done](error& why) { done(why); });
   for (auto& x : writes) {
     const auto is_setting = x.shard == storage::catalog_shard;
     x.mode = storage::ack_mode::quorum;
     x.time_left = restore_deadline;
-    ask_shard(in, std::move(x), [all, is_setting](const expected<data_reply>& reply) {
-      if (!reply)
-        all->state = reply.error();
-      else if (is_setting)
-        if (const auto put = catalog_reply_of(reply); !put)
-          all->state = put.error();
-      all->one_less();
-    });
+    ask_data(
+      in.self, client, std::move(x),
+      [all, is_setting](const expected<data_reply>& reply) {
+        if (!reply)
+          all->state = reply.error();
+        else if (is_setting)
+          if (const auto put = catalog_reply_of(reply); !put)
+            all->state = put.error();
+        all->one_less();
+      });
   }
   all->one_less();
 }

@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -304,16 +305,12 @@ parts::shown view_add(const v1::AddShard::Reply& x, const parts::invocation&) {
   return {parts::to_json(x), parts::one_line(text)};
 }
 
-const std::vector<shard_action>& shard_actions() {
-  static const auto result = std::vector<shard_action>{
+std::vector<shard_action> shard_actions() {
+  auto result = std::vector<shard_action>{
     {"transfer", "shard transfer SHARD [NODE]",
      parts::showing(ask_transfer, view_transfer)},
-    {"add", "shard add", parts::showing(ask_add, view_add)},
-    rejoin_action(),
-    digest_action(),
-    compact_action(),
-    lost_action(),
-  };
+    {"add", "shard add", parts::showing(ask_add, view_add)}};
+  std::ranges::move(maintenance_actions(), std::back_inserter(result));
   return result;
 }
 
@@ -321,22 +318,21 @@ error run_shard_action(
   const parts::rpc_context& in, const parts::invocation& call,
   parts::receiver<parts::shown> done) {
   const auto name = call.first_argument();
-  for (const auto& x : shard_actions())
+  static const auto actions = shard_actions();
+  for (const auto& x : actions)
     if (x.name == name)
       return x.run(in, call, std::move(done));
-  const auto usages = join(shard_actions(), ", ", [](const auto& x) { return x.usage; });
+  const auto usages = join(actions, ", ", [](const auto& x) { return x.usage; });
   return fail(
     ec::invalid_argument, "unknown action '" + name + "'; there are: " + usages);
 }
 
 std::vector<parts::rpc> placement_rpcs() {
-  auto result = digest_rpcs();
-  for (auto& x : compact_rpcs())
-    result.push_back(std::move(x));
+  auto result = maintenance_rpcs();
   for (auto& x :
        {parts::for_viewers(parts::answering(plan)),
         parts::for_viewers(parts::answering(await)), parts::answering(transfer),
-        parts::among_nodes(parts::answering(transfer_own)), rejoin_query()})
+        parts::among_nodes(parts::answering(transfer_own))})
     result.push_back(x);
   return result;
 }

@@ -1,8 +1,4 @@
-// The command `shard digest`: compares the rows of the replicas of a shard.
-//
-// Two stores can only be compared if both have applied the same records. So each replica first
-// pauses applying and reports its last LSN. Then each applies up to the highest of these LSNs,
-// takes a snapshot and resumes.
+// The actions of the shell command `shard` that check and repair replicas, and their rpcs.
 #include "actors/base/config_value.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/text.hpp"
@@ -32,13 +28,23 @@ namespace {
 
 using parts::tone;
 
+replica_actor replica_on_node(const parts::rpc_context& in, std::uint32_t shard) {
+  return caf::actor_cast<replica_actor>(
+    in.node->names->find(shard_name(shard_id{shard})));
+}
+
+// -- `shard digest`: compares the rows of the replicas of a shard.
+//
+// Two stores can only be compared if both have applied the same records. So each replica first
+// pauses applying and reports its last LSN. Then each applies up to the highest of these LSNs,
+// takes a snapshot and resumes.
+
 constexpr auto hold_deadline = duration{std::chrono::seconds{1}};
 
 void own_digest(
   const parts::rpc_context& in, const v1::OwnDigestQuery& x,
   const parts::answer<v1::OwnDigestQuery>& to) {
-  const auto replica = caf::actor_cast<replica_actor>(
-    in.node->names->find(shard_name(shard_id{x.shard()})));
+  const auto replica = replica_on_node(in, x.shard());
   if (!replica)
     return to({});
   if (!x.has_at()) {
@@ -167,10 +173,10 @@ void compare(
   });
 }
 
-// -- the command
-
-expected<v1::DigestQuery> ask_digests(const parts::invocation& call) {
-  auto result = v1::DigestQuery{};
+/// Reads the optional argument SHARD.
+template <class Query>
+expected<Query> ask_about_shard(const parts::invocation& call) {
+  auto result = Query{};
   if (call.arguments.size() > 1) {
     const auto shard = shard_number(call.arguments[1]);
     if (!shard)
@@ -181,10 +187,7 @@ expected<v1::DigestQuery> ask_digests(const parts::invocation& call) {
 }
 
 parts::shown view_digests(const v1::DigestQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"SHARD", true}, {"RECORD", true}, {"REPLICAS"}, {"NODE"}, {"DIGEST"}},
-    {},
-    "no shards"};
+  auto text = parts::empty_table("no shards");
   for (const auto& shard : x.shards()) {
     auto first = std::vector<parts::table_cell>{
       {std::to_string(shard.shard())},
@@ -192,12 +195,16 @@ parts::shown view_digests(const v1::DigestQuery::Reply& x, const parts::invocati
       shard.equal() ? parts::table_cell{"equal", tone::good}
                     : parts::table_cell{"not equal", tone::bad}};
     for (const auto& replica : shard.replicas()) {
-      auto row = std::exchange(first, std::vector<parts::table_cell>(3));
-      row.push_back({replica.node()});
-      row.push_back(
-        replica.digest().empty() ? parts::table_cell{replica.why(), tone::warning}
-                                 : parts::table_cell{replica.digest()});
-      text.rows.push_back(std::move(row));
+      const auto head = std::exchange(first, std::vector<parts::table_cell>(3));
+      const auto digest = replica.digest().empty()
+                            ? parts::table_cell{replica.why(), tone::warning}
+                            : parts::table_cell{replica.digest()};
+      text.add(
+        {{">SHARD", head[0]},
+         {">RECORD", head[1]},
+         {"REPLICAS", head[2]},
+         {"NODE", replica.node()},
+         {"DIGEST", digest}});
     }
   }
   return {parts::to_json_array(x.shards()), std::move(text)};
@@ -216,8 +223,7 @@ void answer_rejoin(
     cluster::ask_member(in, x.node(), own, to);
     return;
   }
-  const auto replica = caf::actor_cast<replica_actor>(
-    in.node->names->find(shard_name(shard_id{x.shard()})));
+  const auto replica = replica_on_node(in, x.shard());
   if (!replica)
     return to.fail(fail(
       ec::not_found, "the node has no replica of shard " + std::to_string(x.shard())));
@@ -295,14 +301,7 @@ void compact_all(
 expected<v1::CompactShards> ask_compaction(const parts::invocation& call) {
   if (call.arguments.size() > 2)
     return fail(ec::invalid_argument, fmt::format("write '{}'", compact_usage));
-  auto result = v1::CompactShards{};
-  if (call.arguments.size() > 1) {
-    const auto shard = shard_number(call.arguments[1]);
-    if (!shard)
-      return shard.error();
-    result.set_shard(*shard);
-  }
-  return result;
+  return ask_about_shard<v1::CompactShards>(call);
 }
 
 parts::shown
@@ -429,11 +428,12 @@ error run_lost(
 
 } // namespace
 
-std::vector<parts::rpc> digest_rpcs() {
+std::vector<parts::rpc> maintenance_rpcs() {
   return {
     parts::for_viewers(parts::answering(compare)),
     // Only nodes may ask this, because the replica stops applying records meanwhile.
-    parts::among_nodes(parts::answering(own_digest))};
+    parts::among_nodes(parts::answering(own_digest)), parts::answering(compact_all),
+    parts::among_nodes(parts::answering(compact_own)), parts::answering(answer_rejoin)};
 }
 
 expected<std::uint32_t> shard_number(const std::string& text) {
@@ -442,27 +442,13 @@ expected<std::uint32_t> shard_number(const std::string& text) {
   return fail(ec::invalid_argument, "'" + text + "' is not the number of a shard");
 }
 
-shard_action digest_action() {
-  return {"digest", "shard digest [SHARD]", parts::showing(ask_digests, view_digests)};
-}
-
-shard_action rejoin_action() {
-  return {"rejoin", rejoin_usage, parts::showing(ask_rejoin, view_rejoin)};
-}
-
-parts::rpc rejoin_query() { return parts::answering(answer_rejoin); }
-
-shard_action compact_action() {
-  return {"compact", compact_usage, parts::showing(ask_compaction, view_compaction)};
-}
-
-std::vector<parts::rpc> compact_rpcs() {
+std::vector<shard_action> maintenance_actions() {
   return {
-    parts::answering(compact_all), parts::among_nodes(parts::answering(compact_own))};
-}
-
-shard_action lost_action() {
-  return {"lost", "shard lost [list | show | replay | dismiss] [SHARD]", run_lost};
+    {"rejoin", rejoin_usage, parts::showing(ask_rejoin, view_rejoin)},
+    {"digest", "shard digest [SHARD]",
+     parts::showing(ask_about_shard<v1::DigestQuery>, view_digests)},
+    {"compact", compact_usage, parts::showing(ask_compaction, view_compaction)},
+    {"lost", "shard lost [list | show | replay | dismiss] [SHARD]", run_lost}};
 }
 
 } // namespace troupe::storage
