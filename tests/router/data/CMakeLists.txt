@@ -4,6 +4,7 @@ troupe_test(RING unit
     calls_refusal_test.cpp
     calls_slaves_test.cpp
     calls_test.cpp
+    catalog_access_test.cpp
     forwards_test.cpp
     lost_replay_test.cpp
     map_builder_test.cpp
