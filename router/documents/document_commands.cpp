@@ -80,6 +80,13 @@ void with_versions(
   });
 }
 
+/// Runs `view` outside of the admin actor, because a large document takes long.
+template <class View>
+void show_by_worker(const parts::rpc_context& in, const receiver& to, View view) {
+  actors::in_worker<parts::shown>(
+    in.self, in.node->context, actors::kind_of_check(in.is_viewer), std::move(view), to);
+}
+
 /// Lets a worker show the present text, or the node's own if the catalog has none.
 void show_present(
   const catalog_document& of, const parts::rpc_context& in, const receiver& to,
@@ -87,9 +94,9 @@ void show_present(
   const auto show
     = [in, to,
        view](const std::string& text, decltype(parts::document::without_secrets) hide) {
-        actors::in_worker<parts::shown>(
-          in.self, in.node->context, actors::kind_of_check(in.is_viewer),
-          [view, text, hide] { return view(hide != nullptr ? hide(text) : text); }, to);
+        show_by_worker(in, to, [view, text, hide] {
+          return view(hide != nullptr ? hide(text) : text);
+        });
       };
   const auto failed = [of, in, to, show](const expected<parts::shown>& x) {
     const auto own = x.error() == ec::not_found && of.own_text != nullptr
@@ -236,13 +243,10 @@ error run_diff(
     return result;
   };
   const auto compare_last = [in, to, compare](const versions& all) {
-    actors::in_worker<parts::shown>(
-      in.self, in.node->context, actors::kind_of_check(in.is_viewer),
-      [all, compare] {
-        return compare(
-          all.versions_size() > 1 ? all.versions(1).text() : "", all.versions(0).text());
-      },
-      to);
+    show_by_worker(in, to, [all, compare] {
+      return compare(
+        all.versions_size() > 1 ? all.versions(1).text() : "", all.versions(0).text());
+    });
   };
   if (has_file)
     show_present(of, in, to, [=](const std::string& present) {
@@ -317,9 +321,7 @@ error run_show(
     const auto* found = find_version(all, x.value_of(version_flag));
     if (found == nullptr)
       return to(no_version(of));
-    actors::in_worker<parts::shown>(
-      in.self, in.node->context, actors::kind_of_check(in.is_viewer),
-      [view, text = found->text()] { return view(text); }, to);
+    show_by_worker(in, to, [view, text = found->text()] { return view(text); });
   });
   return {};
 }
@@ -349,9 +351,7 @@ error run_history(
     return parts::shown{parts::json_array(json), std::move(table)};
   };
   with_versions(of, in, to, [in, to, view](const versions& all) {
-    actors::in_worker<parts::shown>(
-      in.self, in.node->context, actors::kind_of_check(in.is_viewer),
-      [view, all] { return view(all); }, to);
+    show_by_worker(in, to, [view, all] { return view(all); });
   });
   return {};
 }

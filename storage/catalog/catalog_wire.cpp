@@ -81,15 +81,7 @@ void from_wire(v1::CatalogReply& in, catalog_reply& out) {
 
 /// Returns the rows that a command reads; none if it scans.
 struct rows_read {
-  std::vector<std::string> operator()(const catalog_put& x) const {
-    return {entry_row(x.key)};
-  }
-  std::vector<std::string> operator()(const catalog_delete& x) const {
-    return {entry_row(x.key)};
-  }
-  std::vector<std::string> operator()(const catalog_get& x) const {
-    return {entry_row(x.key)};
-  }
+  std::vector<std::string> operator()(const auto& x) const { return {entry_row(x.key)}; }
   std::vector<std::string> operator()(const catalog_list&) const { return {}; }
   std::vector<std::string> operator()(const catalog_history&) const { return {}; }
 };

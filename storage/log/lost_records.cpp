@@ -26,6 +26,11 @@ constexpr auto lost_file_bytes_max = std::size_t{16} << 20;
 
 std::string lost_path(const std::string& directory) { return directory + "/lost+found"; }
 
+std::string lost_path_of(const std::string& shards_folder, const log_key& of) {
+  return lost_path(
+    shards_folder + "/shard-" + to_string(of.shard) + "-" + to_string(of.replica));
+}
+
 std::string lost_name(const position& x, std::string_view ending) {
   return (to_string(x.at) + "-" + to_string(x.seq)).append(ending);
 }
@@ -50,24 +55,14 @@ std::optional<position> position_in(std::string_view name, std::string_view endi
   return read_pair(name, result.at, result.seq) ? std::optional{result} : std::nullopt;
 }
 
-expected<byte_buffer> read_sealed(disk& files, const std::string& path) {
-  const auto block = read_file(files, path, lost_file_bytes_max);
-  if (!block)
-    return block.error();
-  const auto bytes = unseal(*block);
-  if (!bytes)
-    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
-  return byte_buffer{bytes->begin(), bytes->end()};
-}
-
 expected<record_ptr> read_record(disk& files, const std::string& path) {
-  const auto bytes = read_sealed(files, path);
+  const auto bytes = read_sealed(files, path, lost_file_bytes_max);
   return bytes ? decode_record(*bytes) : expected<record_ptr>{bytes.error()};
 }
 
 /// The time in a note; 0 if it is unreadable.
 std::uint64_t time_in(disk& files, const std::string& path) {
-  const auto bytes = read_sealed(files, path);
+  const auto bytes = read_sealed(files, path, lost_file_bytes_max);
   return bytes && bytes->size() == sizeof(std::uint64_t) ? load_u64(bytes->data()) : 0;
 }
 
@@ -194,15 +189,6 @@ list_lost_records(disk& files, const std::string& shards_folder) {
   std::ranges::stable_sort(result, {}, &lost_range::cut_ms);
   return result;
 }
-
-namespace {
-
-std::string lost_path_of(const std::string& shards_folder, const log_key& of) {
-  return lost_path(
-    shards_folder + "/shard-" + to_string(of.shard) + "-" + to_string(of.replica));
-}
-
-} // namespace
 
 expected<std::vector<record_ptr>> read_lost_range(
   disk& files, const std::string& shards_folder, const lost_range& range, lsn first,

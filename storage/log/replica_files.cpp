@@ -16,25 +16,13 @@ namespace {
 constexpr auto small_file_bytes_max = std::size_t{1} << 20;
 constexpr auto lost_directory = "lost+found";
 
-std::string join(const std::string& directory, const std::string& name) {
+std::string path_in(const std::string& directory, const std::string& name) {
   return directory.empty() ? name : directory + "/" + name;
-}
-
-/// The bytes of a small file of one block. Damage and absence are told apart.
-expected<byte_buffer> read_block(
-  disk& files, const std::string& path, std::size_t bytes_max = small_file_bytes_max) {
-  auto block = read_file(files, path, bytes_max);
-  if (!block)
-    return block;
-  auto bytes = unseal(*block);
-  if (!bytes)
-    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
-  return byte_buffer{bytes->begin(), bytes->end()};
 }
 
 /// Outside the directory, so that it is not lost together with what it speaks of.
 std::string list_path(const std::string& shards_folder) {
-  return join(parent_of(shards_folder), "REPLICAS");
+  return path_in(parent_of(shards_folder), "REPLICAS");
 }
 
 error write_replicas(
@@ -91,10 +79,10 @@ error create_directory(
   for (const auto& leftover : {unfinished, directory})
     if (auto failure = files.remove(leftover))
       return failure;
-  for (const auto& made : {unfinished, join(unfinished, lost_directory)})
+  for (const auto& made : {unfinished, path_in(unfinished, lost_directory)})
     if (auto failure = files.make_directory(made))
       return failure;
-  if (auto failure = create_file(files, join(unfinished, "IDENT"), seal(encode(who))))
+  if (auto failure = create_file(files, path_in(unfinished, "IDENT"), seal(encode(who))))
     return failure;
   if (auto failure = files.sync_directory(unfinished))
     return failure;
@@ -123,13 +111,13 @@ replica_entry entry_of(const std::vector<replica_entry>& all, const identity& wh
 } // namespace
 
 std::string replica_directory(const std::string& shards_folder, const identity& who) {
-  return join(
+  return path_in(
     shards_folder, "shard-" + to_string(who.shard) + "-" + to_string(who.replica));
 }
 
 expected<std::vector<replica_entry>>
 list_replicas(disk& files, const std::string& shards_folder) {
-  auto bytes = read_block(files, list_path(shards_folder));
+  auto bytes = read_sealed(files, list_path(shards_folder), small_file_bytes_max);
   if (!bytes) {
     if (code_of(bytes.error()) == ec::not_found)
       return std::vector<replica_entry>{};
@@ -158,7 +146,7 @@ error create_replica(
     auto name = replica_directory({}, who);
     if (has_element(*names, name))
       return fail(
-        ec::corrupt, join(shards_folder, name)
+        ec::corrupt, path_in(shards_folder, name)
                        + " is there, but REPLICAS does not name it; it is not made anew");
   }
   if (entry.stage == replica_stage::removed)
@@ -212,14 +200,14 @@ error remove_directory(disk& files, const std::string& replica_directory) {
   const auto names = files.list(replica_directory);
   if (!names) // It is gone already.
     return names.error() == ec::not_found ? error{} : names.error();
-  const auto lost = files.list(join(replica_directory, lost_directory));
+  const auto lost = files.list(path_in(replica_directory, lost_directory));
   if (!lost || lost->empty())
     return files.remove(replica_directory);
   if (has_element(*lost, keep_store_name))
     return set_stores_aside(files, replica_directory);
   for (const auto& name : *names)
     if (name != lost_directory)
-      if (auto failure = files.remove(join(replica_directory, name)))
+      if (auto failure = files.remove(path_in(replica_directory, name)))
         return failure;
   return {};
 }
@@ -229,7 +217,7 @@ error restore_identity(
   const auto all = list_replicas(files, shards_folder);
   if (!all)
     return all.error();
-  const auto path = join(replica_directory(shards_folder, who), "IDENT");
+  const auto path = path_in(replica_directory(shards_folder, who), "IDENT");
   if (auto failure = replace_file(files, path, seal(encode(who))))
     return failure;
   return write_replicas(
@@ -250,7 +238,7 @@ list_replica_directories(disk& files, const std::string& shards_folder) {
 }
 
 error check_identity(disk& files, const std::string& directory, const identity& who) {
-  auto ident = read_block(files, join(directory, "IDENT"));
+  auto ident = read_sealed(files, path_in(directory, "IDENT"), small_file_bytes_max);
   if (!ident && code_of(ident.error()) == ec::not_found)
     return fail(
       ec::corrupt, directory
@@ -321,10 +309,10 @@ error replica_files::save_diverged(lsn common, wall_point now) {
   } while (why == ec::not_found && records().base().seq > base);
   if (why || common >= base)
     return why;
-  const auto lost = join(directory_, lost_directory);
+  const auto lost = path_in(directory_, lost_directory);
   if (auto failure = files_->make_directory(lost))
     return failure;
-  return replace_file(*files_, join(lost, keep_store_name), {});
+  return replace_file(*files_, path_in(lost, keep_store_name), {});
 }
 
 error replica_files::truncate_after(lsn last, wall_point now) {

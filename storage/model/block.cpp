@@ -30,4 +30,15 @@ expected<byte_view> unseal(byte_view block) {
   return bytes;
 }
 
+expected<byte_buffer>
+read_sealed(disk& files, const std::string& path, std::size_t bytes_max) {
+  const auto block = read_file(files, path, bytes_max);
+  if (!block)
+    return block.error();
+  const auto bytes = unseal(*block);
+  if (!bytes)
+    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
+  return byte_buffer{bytes->begin(), bytes->end()};
+}
+
 } // namespace troupe::storage

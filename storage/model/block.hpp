@@ -4,9 +4,11 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/disk.hpp"
 #include "actors/base/error.hpp"
 
 #include <cstddef>
+#include <string>
 
 namespace troupe::storage {
 
@@ -18,5 +20,9 @@ inline constexpr std::size_t block_header_bytes = 8;
 /// The bytes that `seal` was given, from a buffer that may be longer. Fails with
 /// `ec::corrupt` when length or crc are wrong.
 [[nodiscard]] expected<byte_view> unseal(byte_view block);
+
+/// Returns the bytes in a file of one block. Fails as `read_file` and `unseal` do.
+[[nodiscard]] expected<byte_buffer>
+read_sealed(disk& files, const std::string& path, std::size_t bytes_max);
 
 } // namespace troupe::storage

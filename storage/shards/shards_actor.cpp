@@ -1,5 +1,6 @@
 #include "storage/shards/shards_actor.hpp"
 
+#include "actors/parts/rpc.hpp"
 #include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 
@@ -19,42 +20,11 @@ using namespace std::chrono_literals;
 // For answers of actors on this node.
 constexpr auto local_deadline = 10s;
 
-// For answers of the registry on this node.
-constexpr auto registry_deadline = 10s;
-
 // Clients cannot find a master that the registry does not know.
 constexpr auto tell_again_after = 1s;
 
-/// Counts the masterships that are being handed over. The last one completes the answer.
-struct handovers {
-  caf::typed_response_promise<caf::ok_atom> promise;
-  error failure;
-  std::size_t missing = 0;
-
-  void one_less() {
-    if (--missing > 0)
-      return;
-    if (failure)
-      promise.deliver(std::move(failure));
-    else
-      promise.deliver(caf::ok_atom_v);
-  }
-};
-
 // For answers of actors on this node. One that is stuck must not delay the list.
 constexpr auto listing_deadline = 1s;
-
-/// Collects the answers to one question.
-struct gathering {
-  caf::typed_response_promise<node_replicas> promise;
-  node_replicas what;
-  std::size_t missing = 0;
-
-  void one_less() {
-    if (--missing == 0)
-      promise.deliver(std::move(what));
-  }
-};
 
 } // namespace
 
@@ -355,11 +325,10 @@ void shards_state::tell_registry(
   if (value) {
     told_.insert(entry);
     self_
-      ->request(
-        in_.registry, registry_deadline, registry::put_entry{key, *std::move(value)})
+      ->request(in_.registry, local_deadline, registry::put_entry{key, *std::move(value)})
       .then(done, failed);
   } else if (told_.erase(entry) > 0) {
-    self_->request(in_.registry, registry_deadline, registry::erase_entry{key})
+    self_->request(in_.registry, local_deadline, registry::erase_entry{key})
       .then(done, failed);
   }
 }
@@ -367,9 +336,14 @@ void shards_state::tell_registry(
 // -- hands the masterships of a node to others before it leaves. Part of `shards_state`
 
 caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
-  auto all = std::make_shared<handovers>();
-  all->promise = self_->make_response_promise<caf::ok_atom>();
-  all->missing = 1; // For this function itself.
+  auto promise = self_->make_response_promise<caf::ok_atom>();
+  // This function counts as one answer.
+  const auto all = parts::gathering<error>::make(1, [promise](error& why) mutable {
+    if (why)
+      promise.deliver(std::move(why));
+    else
+      promise.deliver(caf::ok_atom_v);
+  });
   for (const auto& [shard, replica] : replicas_) {
     if (!replica.news || replica.news->status.role != replica_role::master)
       continue;
@@ -378,12 +352,12 @@ caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
       .then(
         [all](caf::ok_atom) { all->one_less(); },
         [all](error& why) {
-          all->failure = std::move(why);
+          all->state = std::move(why);
           all->one_less();
         });
   }
   all->one_less();
-  return all->promise;
+  return promise;
 }
 
 // -- lists the replicas of the node. Part of `shards_state`
@@ -391,18 +365,19 @@ caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
 caf::result<node_replicas> shards_state::list() {
   if (replicas_.empty())
     return node_replicas{};
-  auto all = std::make_shared<gathering>();
-  all->promise = self_->make_response_promise<node_replicas>();
-  all->missing = replicas_.size();
+  auto promise = self_->make_response_promise<node_replicas>();
+  const auto all = parts::gathering<node_replicas>::make(
+    replicas_.size(),
+    [promise](node_replicas& x) mutable { promise.deliver(std::move(x)); });
   for (const auto& [shard, replica] : replicas_)
     self_->request(replica.actor, listing_deadline, atom::status_v)
       .then(
         [all](const replica_status& x) {
-          all->what.replicas.push_back(x);
+          all->state.replicas.push_back(x);
           all->one_less();
         },
         [all](const error&) { all->one_less(); }); // The actor is stuck: list the others.
-  return all->promise;
+  return promise;
 }
 
 } // namespace troupe::storage

@@ -23,15 +23,11 @@ std::string in(const std::string& directory, std::string_view name) {
 
 /// Returns the text in a file that has one block; none if the file does not exist.
 expected<std::optional<std::string>> read_text(disk& files, const std::string& path) {
-  auto block = read_file(files, path, note_bytes_max);
-  if (!block) {
-    if (code_of(block.error()) == ec::not_found)
-      return std::optional<std::string>{};
-    return std::move(block.error());
-  }
-  auto bytes = unseal(*block);
+  const auto bytes = read_sealed(files, path, note_bytes_max);
+  if (!bytes && code_of(bytes.error()) == ec::not_found)
+    return std::optional<std::string>{};
   if (!bytes)
-    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
+    return bytes.error();
   return std::optional{std::string{as_text(*bytes)}};
 }
 
@@ -110,13 +106,10 @@ current_store(disk& files, const std::string& directory, store_number number) {
 }
 
 expected<store_number> next_store(disk& files, const std::string& directory) {
-  auto names = files.list(directory);
-  if (!names)
-    return std::move(names.error());
-  auto last = first_store;
-  for (const auto& name : *names)
-    last = std::max(last, number_of_store(name));
-  return last.next();
+  const auto newest = newest_store(files, directory);
+  if (!newest)
+    return newest.error();
+  return std::max(newest->value_or(first_store), first_store).next();
 }
 
 expected<std::string> make_first_store(disk& files, const std::string& directory) {
