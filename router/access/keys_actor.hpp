@@ -6,7 +6,6 @@
 #include "actors/access/rights.hpp"
 #include "actors/base/disk.hpp"
 #include "actors/engine/behavior.hpp"
-#include "actors/parts/command.hpp"
 #include "actors/parts/document.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "cluster/keys/own_keys.hpp"

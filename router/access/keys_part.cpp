@@ -16,7 +16,6 @@
 #include "router/documents/document_commands.hpp"
 #include "router/issuers/parts.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <sstream>
 #include <string>

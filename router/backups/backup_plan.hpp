@@ -1,7 +1,6 @@
 /// When a backup is due, and when people must be told that none is made.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/alerts.hpp"
 #include "router/backups/entries.hpp"
 #include "router/jobs/schedule.hpp"

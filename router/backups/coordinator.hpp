@@ -12,7 +12,6 @@
 /// Steps that use the catalog or other nodes must end by their own deadlines.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "router/backups/backup_plan.hpp"
 #include "router/backups/upload_queue.hpp"

@@ -6,7 +6,6 @@
 /// Pure. After an interruption, the plan for the entries as they are then has the same result.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/catalog/catalog.hpp"
 
 #include <map>

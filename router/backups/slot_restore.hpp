@@ -18,7 +18,6 @@
 /// Pure. Memory: 16 bytes for each hash of the slot.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstddef>

@@ -1,6 +1,5 @@
 #include "router/data/calls.hpp"
 
-#include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
 
 #include <algorithm>

@@ -22,7 +22,6 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/numbered_table.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
@@ -35,7 +34,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <string>
 #include <vector>
 
 namespace troupe::router {

@@ -1,7 +1,6 @@
 /// Requests to the catalog for actors that use a `data_client_actor` or a `service_runtime`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "router/data/entry_kinds.hpp"
 #include "router/data/messages.hpp"
 #include "storage/catalog/catalog.hpp"

@@ -9,8 +9,6 @@
 #include "storage/shards/admin.pb.h"
 #include "storage/shards/messages.hpp"
 
-#include <algorithm>
-#include <chrono>
 #include <memory>
 #include <string_view>
 #include <utility>

@@ -5,7 +5,6 @@
 /// `build` O(all).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/membership/member_table.hpp"
 #include "registry/subscriptions.hpp"
 #include "router/data/map.hpp"

@@ -7,7 +7,6 @@
 #include "router/data/parts.hpp"
 #include "storage/model/record.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>

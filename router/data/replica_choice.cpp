@@ -2,7 +2,6 @@
 
 #include "actors/base/containers.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <vector>
 

@@ -5,7 +5,6 @@
 /// there, so a row that exists during the whole listing comes exactly once.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/data/rows_answered.hpp"
 #include "storage/model/row_scan.hpp"

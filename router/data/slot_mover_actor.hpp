@@ -2,7 +2,6 @@
 /// reaches the shards as any client does.
 #pragma once
 
-#include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/data/data_client_actor.hpp"

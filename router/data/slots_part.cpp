@@ -15,7 +15,6 @@
 #include "storage/shards/admin.pb.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>

@@ -1,7 +1,5 @@
 #include "router/documents/authored_text.hpp"
 
-#include <algorithm>
-
 namespace troupe::router {
 
 namespace {

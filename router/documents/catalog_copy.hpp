@@ -8,7 +8,6 @@
 /// Does no I/O and is not thread-safe. Cost: O(entries of the copy) for an event.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "registry/subscriptions.hpp"
 #include "storage/catalog/catalog.hpp"
 

@@ -32,8 +32,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 namespace troupe::router {
 
 namespace {

@@ -4,7 +4,6 @@
 /// (docs/internals/formats/catalog.md). Pure.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/catalog/catalog.hpp"
 
 #include <cstddef>

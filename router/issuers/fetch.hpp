@@ -1,7 +1,6 @@
 /// Fetches the keys of an issuer of tokens.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/fetch/web_client.hpp"
 #include "cluster/keys/published_keys.hpp"
 #include "cluster/keys/token.hpp"

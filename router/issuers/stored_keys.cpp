@@ -1,7 +1,6 @@
 #include "router/issuers/stored_keys.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::router {
 

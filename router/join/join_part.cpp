@@ -10,7 +10,6 @@
 #include "router/join/seed_folder.hpp"
 #include "router/join/token_rpcs.hpp"
 
-#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>

@@ -1,7 +1,6 @@
 #include "router/join/seed_folder.hpp"
 
 #include "actors/base/address.hpp"
-#include "actors/base/config.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/os/read_text.hpp"
 

@@ -3,7 +3,6 @@
 /// docs/internals/formats/catalog.md describes the format.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/catalog/catalog.hpp"
 #include "storage/model/data.hpp"
 

@@ -7,7 +7,6 @@
 /// docs/internals/decisions/0003; `rows.hpp` describes the rows.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/catalog/catalog.hpp"
 
 #include <cstddef>

@@ -19,7 +19,6 @@
 /// O(entries). Source: docs/internals/decisions/0003.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "registry/catalog_news.hpp"
 #include "storage/model/store.hpp"

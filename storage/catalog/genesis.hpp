@@ -2,7 +2,6 @@
 /// same on every founder. Source: docs/internals/decisions/0004.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/founding/founding.hpp"
 #include "storage/catalog/placement.hpp"
 

@@ -5,7 +5,6 @@
 /// `input` O(all).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "cluster/membership/member_table.hpp"
 #include "cluster/model/member_meta.hpp"
@@ -15,7 +14,6 @@
 
 #include <map>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 

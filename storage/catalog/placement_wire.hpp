@@ -4,7 +4,6 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
-#include "actors/base/error.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/slot_plan.hpp"
 

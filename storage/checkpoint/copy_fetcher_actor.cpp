@@ -3,7 +3,6 @@
 #include "storage/checkpoint/copy_source_actor.hpp"
 #include "storage/store/directory.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

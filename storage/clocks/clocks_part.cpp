@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include <caf/actor_cast.hpp>
-
 namespace troupe::clocks {
 
 namespace {

@@ -10,7 +10,6 @@
 #include "storage/model/epoch_history.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 namespace troupe::storage {

@@ -21,7 +21,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <string>
 
 namespace troupe::storage {
 

@@ -5,7 +5,6 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/disk.hpp"
-#include "actors/base/error.hpp"
 
 #include <cstddef>
 #include <string>

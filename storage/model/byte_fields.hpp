@@ -7,7 +7,6 @@
 #include "actors/base/ids.hpp"
 #include "storage/model/record.hpp"
 
-#include <algorithm>
 #include <bit>
 #include <concepts>
 #include <cstddef>

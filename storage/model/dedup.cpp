@@ -1,6 +1,5 @@
 #include "storage/model/dedup.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace troupe::storage {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "storage/model/evaluator.hpp"
-#include "storage/model/hard_state.hpp"
 #include "storage/model/position.hpp"
 #include "storage/model/row_fetch.hpp"
 #include "storage/model/slot_request.hpp"

@@ -2,7 +2,6 @@
 /// its precondition (`has_version`), so that it changes nothing if the row has changed.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <optional>

@@ -11,7 +11,6 @@
 /// prefix.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/record.hpp"
 

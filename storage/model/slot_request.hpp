@@ -5,7 +5,6 @@
 /// the bytes.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/record_view.hpp"
 
 #include <cstddef>

@@ -6,7 +6,6 @@
 /// that batch.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/dedup.hpp"
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/evaluator.hpp"

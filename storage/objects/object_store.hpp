@@ -1,7 +1,6 @@
 /// Named byte strings outside the cluster: in a folder, or in a bucket of S3.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/fetch/web_client.hpp"
 
 #include <chrono>

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "actors/engine/messages.hpp"
-#include "actors/remote/remote.hpp"
 #include "cluster/link/messages.hpp"
 #include "storage/model/copy_protocol.hpp"
 #include "storage/model/data.hpp"

@@ -1,7 +1,6 @@
 #include "storage/replica/protocol.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace troupe::storage {
 

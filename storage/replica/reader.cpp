@@ -3,7 +3,6 @@
 #include "storage/replica/beats.hpp"
 #include "storage/replica/direct_reads.hpp"
 #include "storage/replica/grace_periods.hpp"
-#include "storage/replica/row_index.hpp"
 #include "storage/replica/state.hpp"
 
 namespace troupe::storage {

@@ -2,7 +2,6 @@
 /// (`shipment_bytes.hpp`). docs/internals/formats/shard.md describes the format.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/replica/bundles.hpp"
 #include "storage/replica/protocol.hpp"
 

@@ -7,7 +7,6 @@
 #include "storage/replica/row_index.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace troupe::storage {
 

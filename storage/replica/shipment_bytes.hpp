@@ -4,7 +4,6 @@
 /// Cost: encoding and decoding each copy the bytes of the records once.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/replica/protocol.hpp"
 
 #include <span>

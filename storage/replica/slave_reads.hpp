@@ -17,7 +17,6 @@
 #include "storage/replica/state.hpp"
 
 #include <optional>
-#include <string>
 
 namespace troupe::storage {
 

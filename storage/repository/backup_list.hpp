@@ -1,7 +1,6 @@
 /// What a backup in a repository consists of. docs/internals/formats/repository.md describes it.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/record.hpp"
 
 #include <cstdint>

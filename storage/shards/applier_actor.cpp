@@ -8,8 +8,6 @@
 #include <chrono>
 #include <utility>
 
-#include <caf/actor_cast.hpp>
-
 namespace troupe::storage {
 
 namespace {

@@ -12,7 +12,6 @@
 #include "storage/replica/messages.hpp"
 
 #include <map>
-#include <string>
 #include <vector>
 
 #include <caf/stateful_actor.hpp>

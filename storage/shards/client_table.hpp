@@ -7,7 +7,6 @@
 
 #include "actors/base/numbered_table.hpp"
 #include "storage/model/data.hpp"
-#include "storage/replica/output.hpp"
 #include "storage/replica/state.hpp"
 
 #include <cstddef>
@@ -15,7 +14,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <utility>
 #include <vector>
 
 namespace troupe::storage {

@@ -3,7 +3,6 @@
 /// docs/internals/formats/shard.md describes it.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/data.hpp"
 
 #include <chrono>

@@ -6,7 +6,6 @@
 #include "storage/replica/messages.hpp"
 #include "storage/shards/data_bytes.hpp"
 
-#include <optional>
 #include <set>
 #include <utility>
 

@@ -2,7 +2,6 @@
 /// docs/internals/formats/shard.md describes the format.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/data.hpp"
 
 #include <string>

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -5,7 +5,6 @@
 #include "storage/model/store.hpp"
 #include "storage/replica/replica_config.hpp"
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>

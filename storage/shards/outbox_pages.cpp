@@ -6,7 +6,6 @@
 #include <map>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 namespace troupe::storage {
 

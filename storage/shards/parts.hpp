@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
-#include "storage/shards/open_replica.hpp"
 #include "storage/shards/replica_observer.hpp"
 #include "storage/store/store_config.hpp"
 

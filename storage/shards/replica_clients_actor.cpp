@@ -1,5 +1,4 @@
 // The requests of clients, and the answers. Part of `replica_shell`.
-#include "actors/base/assert.hpp"
 #include "actors/engine/in_worker.hpp"
 #include "storage/replica/slave_reads.hpp"
 #include "storage/shards/replica_actor.hpp"

@@ -5,7 +5,6 @@
 #include "storage/catalog/placement_wire.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include <caf/actor_cast.hpp>

@@ -6,7 +6,6 @@
 /// its own values for the second group.
 #pragma once
 
-#include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
 #include "storage/model/shard_config.hpp"

@@ -21,7 +21,6 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "storage/catalog/slot_plan.hpp"
 #include "storage/model/slot_request.hpp"

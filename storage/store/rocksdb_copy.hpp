@@ -4,7 +4,6 @@
 /// are copied.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/position.hpp"
 #include "storage/model/record.hpp"

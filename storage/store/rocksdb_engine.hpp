@@ -7,7 +7,6 @@
 /// Thread-safe. The stores may outlive the engine.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/hard_state.hpp"
 #include "storage/model/store.hpp"
 #include "storage/store/store_config.hpp"

@@ -4,7 +4,6 @@
 /// of expiry times. So after a crash, the database has all of it or nothing.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/store/change_buffer.hpp"
 #include "storage/store/rocksdb_expiry.hpp"
 #include "storage/store/rocksdb_rows.hpp"

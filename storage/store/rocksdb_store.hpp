@@ -10,7 +10,6 @@
 /// The caller must end the process. A read that fails throws `unreadable_row`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/store.hpp"
 #include "storage/model/store_rows.hpp"
 #include "storage/store/change_buffer.hpp"

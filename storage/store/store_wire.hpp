@@ -3,7 +3,6 @@
 /// because the store was valid when it was written.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/dedup.hpp"
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/record.hpp"
