@@ -389,6 +389,13 @@ void add_shard(
     [=](const storage::placement& where) { write_new_shard(in, x, where, to); });
 }
 
+std::vector<parts::rpc> slots_rpcs() {
+  return {
+    parts::for_viewers(parts::answering(list_slot_moves)),
+    parts::for_viewers(parts::answering(preview_slots)), parts::answering(order_slots),
+    parts::answering(add_shard)};
+}
+
 } // namespace
 
 parts::part slots_part() {
@@ -398,8 +405,7 @@ parts::part slots_part() {
     .needs = {"placement", "data"},
     .config = {schema_of<storage::mover_config>()},
     .children = slots_children,
-    .rpcs
-    = {parts::for_viewers(parts::answering(list_slot_moves)), parts::for_viewers(parts::answering(preview_slots)), parts::answering(order_slots), parts::answering(add_shard)},
+    .rpcs = slots_rpcs(),
     .commands = {slots_command()}};
 }
 

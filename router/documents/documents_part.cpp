@@ -322,6 +322,12 @@ std::vector<actors::child_spec> documents_children(parts::environment& in) {
   })};
 }
 
+std::vector<parts::rpc> document_rpcs() {
+  return {
+    parts::for_viewers(parts::answering(document_versions)),
+    parts::for_viewers(parts::answering(check_document)), parts::answering(set_document)};
+}
+
 } // namespace
 
 parts::part documents_part() {
@@ -331,8 +337,7 @@ parts::part documents_part() {
     .needs = {"registry", "data"},
     .prepare = prepare_documents,
     .children = documents_children,
-    .rpcs
-    = {parts::for_viewers(parts::answering(document_versions)), parts::for_viewers(parts::answering(check_document)), parts::answering(set_document)},
+    .rpcs = document_rpcs(),
     .serves_documents = true,
   };
 }

@@ -276,6 +276,12 @@ shard_numbers(const v1::ShardsQuery::Reply& x, std::string_view) {
   return result;
 }
 
+std::vector<parts::rpc> shard_rpcs() {
+  return {
+    parts::for_viewers(parts::answering(shards)),
+    parts::for_viewers(parts::answering(own_shards))};
+}
+
 } // namespace
 
 parts::part shards_part() {
@@ -286,9 +292,7 @@ parts::part shards_part() {
     .config = {schema_of<storage_config>(), schema_of<store_config>()},
     .register_codecs = register_codecs,
     .children = children,
-    .rpcs = {
-    parts::for_viewers(parts::answering(shards)),
-    parts::for_viewers(parts::answering(own_shards))},
+    .rpcs = shard_rpcs(),
     .commands
     = {{.name = "shards",
         .parameters = {{"SHARD", "shard"}},
