@@ -26,7 +26,7 @@ inline constexpr auto rights_document = catalog_document{
 inline constexpr auto issuers_document = catalog_document{
   "issuers", "issuers of tokens", "'issuers set FILE' writes them", true};
 
-/// Of the entry in the catalog, and of the file in the node's data directory.
+/// The name of the entry in the catalog, and of the file in the node's data directory.
 inline constexpr auto revoked_keys = std::string_view{"revoked-keys"};
 
 /// Reads the file of an earlier start. Fails with ec::system if it cannot be read.
@@ -50,7 +50,7 @@ using keys_actor = caf::typed_actor<
   caf::reacts_to<parts::document_text>>;
 
 struct keys_files {
-  disk* data = nullptr; ///< Of the node's data directory.
+  disk* data = nullptr; ///< The node's data directory.
   cluster::key_file_path keys;
 };
 

@@ -1,4 +1,4 @@
-/// When a backup is due, and when people must be told that none is made.
+/// Computes when the next scheduled backup is due, and the alerts for failed or overdue backups.
 #pragma once
 
 #include "actors/parts/alerts.hpp"

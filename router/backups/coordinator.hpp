@@ -1,9 +1,10 @@
 /// Runs the scheduled backups of a cluster, on the node that has the master of the catalog.
 ///
-/// A run has these steps: claim, check, begin, cut, upload, verify, commit, prune. The claim writes
-/// the catalog's entry, and so does a step before the cut, before the commit and before the pruning. Each
-/// write names the version that it replaces. So a coordinator that was replaced stops at its next
-/// write, also if it has not heard of its successor. The successor counts the run as failed.
+/// A run has these steps: claim, check, begin, cut, upload, verify, commit, prune. The *cut* is a
+/// consistent snapshot of all shards. The claim writes the catalog's entry, and so does a step
+/// before the cut, before the commit and before the pruning. Each write names the version that it
+/// replaces. So a coordinator that was replaced stops at its next write, also if it has not heard
+/// of its successor. The successor counts the run as failed.
 ///
 /// A coordinator that is replaced between a write and the following step still takes that step.
 /// storage/repository allows it: the list is whole, and the pruning spares a running backup.
@@ -100,7 +101,7 @@ public:
   /// What the caller must do, in this order.
   struct output {
     bool cancels = false;     ///< Stop the step that uses the store.
-    std::uint64_t ticket = 0; ///< Of `orders` and `next`.
+    std::uint64_t ticket = 0; ///< Identifies `orders` and `next`.
     std::vector<node_order> orders{};
     std::optional<step> next{};
     std::optional<error> started{}; ///< The answer to those who have called `wanted`.
@@ -171,7 +172,7 @@ private:
   struct uploader {
     upload_order order;
     time_point heard_at;
-    std::optional<time_point> asks_at; ///< None: a question is under way.
+    std::optional<time_point> asks_at; ///< None: a request is under way.
   };
 
   struct run {
@@ -203,7 +204,7 @@ private:
   random_source random_;
   stage stage_ = stage::off;
   std::uint64_t ticket_ = 0;
-  time_point pause_until_;      // Of the stages `before_*`.
+  time_point pause_until_;      // Ends the stages `before_*`.
   versioned_schedule entry_;    // With the changes that are being written.
   std::vector<news> unwritten_; // Told when these changes are written.
   std::optional<backup_request> wanted_;

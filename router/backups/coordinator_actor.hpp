@@ -28,7 +28,7 @@ using backup_coordinator_actor = caf::typed_actor<
   caf::replies_to<backup_request>::with<caf::ok_atom>,
   // From the registry: the entry of the catalog.
   caf::replies_to<registry::push>::with<std::uint64_t>,
-  // From the data board: masters may have changed.
+  // From the `snapshot_cell`: masters may have changed.
   caf::reacts_to<caf::update_atom>,
   // From the worker.
   caf::reacts_to<backup_work_ended>,
@@ -83,7 +83,7 @@ private:
   std::optional<backup_coordinator> core_;
   schedule_state shown_; // As the registry has told it.
   std::optional<node_id> master_;
-  time_point changed_at_; // Of `shown_` or `master_`.
+  time_point changed_at_; // When `shown_` or `master_` has last changed.
   std::vector<parts::alert> raised_;
   std::vector<caf::typed_response_promise<caf::ok_atom>> starters_;
   std::shared_ptr<data_watcher> watcher_;

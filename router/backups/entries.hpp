@@ -1,4 +1,4 @@
-/// What the catalog remembers of backups and restores.
+/// The catalog entries that record backups, their schedule and restores, and their encodings.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,7 +15,7 @@ namespace troupe::router {
 /// read the version that it replaces. Times are milliseconds since 1970.
 struct kept_backup {
   std::string id{};
-  std::uint64_t time_ms = 0; ///< Of its cut.
+  std::uint64_t time_ms = 0; ///< Time of its cut.
   std::uint64_t bytes = 0;
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t duration_ms = 0; ///< 0: unknown.
@@ -36,8 +36,8 @@ struct running_backup {
 struct backup_failure {
   std::uint64_t time_ms = 0;
   std::string why{};
-  std::uint32_t count = 0; ///< Of failed runs since the last complete one.
-  std::string id{};        ///< Of the last run that has left a mark in the store.
+  std::uint32_t count = 0; ///< Number of failed runs since the last complete one.
+  std::string id{};        ///< Id of the last run that has left a mark in the store.
 
   friend bool operator==(const backup_failure&, const backup_failure&) = default;
 };

@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The part of a node for backups and restores.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -1,4 +1,4 @@
-// Answers the questions of `troupe restore`.
+// Answers the rpcs of `troupe restore`.
 //
 // The shards decide who may write to them (storage/shards/restore_gate.hpp). The entry of the
 // catalog numbers the restores, and tells people and the next attempt how far the last one is.
@@ -209,7 +209,7 @@ void note_restore(
          .author = x.author()});
 }
 
-// -- questions
+// -- rpcs
 
 std::uint64_t own_delivery_max_ms(const parts::rpc_context& in) {
   return static_cast<std::uint64_t>(in.node->config_of<outbox_config>().deadline.count());

@@ -1,4 +1,4 @@
-/// The questions and commands of the part `backups`.
+/// The admin rpcs for backups and restores, and what their handlers share.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -11,8 +11,9 @@
 
 namespace troupe::router {
 
-/// In the locator. The node's common data client holds all requests to a shard that has refused
-/// one, and a closed shard refuses all but those of the restore. So restores have their own.
+/// The data client of restores, in the locator. The node's common data client holds all requests to
+/// a shard that has refused one, and a closed shard refuses all but those of the restore. So
+/// restores have their own.
 struct restore_client {
   data_client_actor actor;
 };
@@ -21,7 +22,7 @@ struct restore_client {
 [[nodiscard]] std::vector<parts::rpc> restore_rpcs();
 [[nodiscard]] std::vector<parts::rpc> schedule_rpcs();
 
-/// Of the cluster key in use. Empty: there is none.
+/// Returns the id of the cluster key in use. Empty: there is none.
 [[nodiscard]] std::string cluster_key_id(const parts::environment& node);
 
 /// Lets the node check the files of its replica soon. A damaged replica is replaced.

@@ -1,4 +1,5 @@
-/// Converts the questions that a coordinator asks, and their replies.
+/// Encodes the rpcs that the coordinator of scheduled backups sends to nodes, and decodes the
+/// replies. A *cut* is a consistent snapshot of all shards.
 #pragma once
 
 #include "actors/parts/messages.hpp"

@@ -1,4 +1,4 @@
-/// Finds out whether the nodes with replicas can take part in a scheduled backup.
+/// Checks before a scheduled backup that all nodes with replicas have the same backup settings.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,4 @@
-// Answers the questions about scheduled backups: those of people, and those of the coordinator.
+// Answers the rpcs about scheduled backups: those of people, and those of the coordinator.
 #include "actors/parts/journal_note.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/backups/backups.pb.h"

@@ -1,4 +1,4 @@
-/// Decides what a restore changes in one slot.
+/// Decides which rows of one hash slot the restore of a backup changes.
 ///
 /// A value of the backup replaces the cluster's value of the same name as a whole, and all other
 /// values stay. These values have several rows:

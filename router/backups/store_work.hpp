@@ -1,4 +1,4 @@
-/// The steps of a scheduled backup that use files or the store. All of them block.
+/// The steps of a scheduled backup that use local files or the object store. All of them block.
 ///
 /// Each step reads the key and the credentials again, so they can be replaced while the node runs.
 #pragma once

@@ -1,8 +1,9 @@
 /// Decides which copies of shards a node uploads for a scheduled backup, one after the other.
 ///
-/// The coordinator repeats its order to learn the outcome. Orders may be lost, late or duplicated. A
-/// node works for one order at a time: it gives one up for a later one, or when the coordinator has
-/// been silent for `order_lease`. Each copy is removed as soon as it is no longer needed.
+/// The coordinator repeats its request, an `upload_order`, to learn the outcome. Orders may be
+/// lost, late or duplicated. A node works for one order at a time: it gives one up for a later one,
+/// or when the coordinator has been silent for `order_lease`. Each copy is removed as soon as it is
+/// no longer needed.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -32,7 +33,7 @@ struct upload_order {
   std::uint64_t cut = 0; ///< The number of the copies.
   storage::backup_run backup{};
   std::vector<shard_id> shards{};     ///< Those whose copies this node has.
-  std::vector<shard_id> all_shards{}; ///< Of the cut.
+  std::vector<shard_id> all_shards{}; ///< All shards of the cut.
   bool is_withdrawn = false;
 };
 

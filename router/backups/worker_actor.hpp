@@ -41,7 +41,7 @@ using backup_worker_actor = caf::typed_actor<
 backup_worker_actor::behavior_type make_backup_worker(
   backup_worker_actor::pointer self, const actors::actor_context* context);
 
-/// In the locator.
+/// The handle of the worker, in the locator.
 struct backup_worker {
   /// A folder on a server that is gone can block the thread for ever.
   static constexpr auto waiting_max = 16;

@@ -1,4 +1,5 @@
-/// Lets an actor without a `data_client` of its own use that of its node.
+/// Sends one read or write to a shard through the node's `data_client_actor`, for actors that have
+/// no `data_client` of their own.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

@@ -28,7 +28,7 @@ struct data_call {
     what;
   time_point deadline;
 
-  // Of reads that slaves may answer:
+  // Only for reads that slaves may answer:
   std::optional<seen_record> seen{}; ///< The newest one of its shard; none: nothing.
   /// If no master can be reached, rows that are older than `lag_max` will do.
   bool older_without_master = false;
@@ -57,7 +57,7 @@ struct data_outcome {
   storage::position at{};
   std::string why{};           ///< When not done: a sentence that names the shard.
   storage::position at_most{}; ///< As in `storage::answer`.
-  /// Of the rows that a write has changed; 0 if an earlier request has executed it.
+  /// Version of the rows that a write has changed; 0 if an earlier request has executed it.
   std::uint64_t version = 0;
 
   /// Returns the newest record that the client has seen by this outcome.

@@ -21,7 +21,7 @@ constexpr auto hops_max = 3U;
 // refusal of an earlier attempt can be recognised.
 constexpr auto attempt_bits = 16U;
 
-// Reads get this many times the patience of writes. A large reply may wait for room in
+// Reads get this many times the timeout of writes. A large reply may wait for room in
 // the link, and asking again would read and send it twice.
 constexpr auto read_timeout = 3;
 
@@ -531,7 +531,7 @@ void data_calls::expire(pending& x, output& out) {
   finish(x, why, out);
 }
 
-// -- reads that slaves may answer. Part of `data_calls`
+// -- reads that slaves may answer
 
 using storage::read_level;
 

@@ -8,7 +8,7 @@
 /// executed. Calls to a shard without a master are held until there is one.
 ///
 /// Reads that slaves may answer go to one of them. A replica that is too far behind refuses
-/// them; then others are asked, and the master last (`calls.cpp`).
+/// them; then others are asked, and the master last.
 ///
 /// Pure: the caller performs the output. Each thread of a port and each actor owns one.
 /// Not thread-safe.
@@ -83,7 +83,7 @@ public:
   struct ending {
     data_call_id id;
     data_outcome outcome;
-    std::uint64_t tag = 0; ///< Of the call.
+    std::uint64_t tag = 0; ///< Tag of the call.
   };
 
   /// What the caller must do, in this order. Events append to it, so that several can
@@ -106,7 +106,7 @@ public:
   /// The link to the node broke: the fate of requests to it is unknown.
   void lost(const node_id& node, time_point now, output& out);
 
-  /// As above, for one replica that has ended.
+  /// One replica has ended: the fate of requests to it is unknown.
   void lost(shard_id shard, const node_id& node, time_point now, output& out);
 
   /// The caller is on this node, so its replicas are asked first.
@@ -238,7 +238,7 @@ private:
 
   replica_choice choice_;
   numbered_table<pending> calls_;
-  std::size_t bytes_ = 0; // Of their requests.
+  std::size_t bytes_ = 0; // Size of their requests.
 
   std::map<shard_id, shard_state> shards_;
   waiting unplaced_;

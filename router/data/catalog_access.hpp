@@ -29,7 +29,7 @@ struct catalog_written {
   std::uint64_t version = 0;
 };
 
-/// Returns a compare-and-swap: a put that needs the entry to have `version`, or, with 0, to be absent.
+/// Returns a compare-and-swap: a put that needs the entry to have `version`; 0 means absent.
 [[nodiscard]] storage::catalog_put
 put_at_version(std::string key, std::string value, std::uint64_t version);
 

@@ -1,4 +1,5 @@
-/// Requests to the catalog for actors that use a `data_client_actor` or a `service_runtime`.
+/// Converts commands of the catalog, the cluster's replicated settings, to requests for its shard.
+/// Actors and rpc handlers use `catalog_access`, which also sends them.
 #pragma once
 
 #include "router/data/entry_kinds.hpp"

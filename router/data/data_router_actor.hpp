@@ -136,7 +136,7 @@ private:
   std::map<caf::actor_addr, data_listener> listeners_;
   std::optional<forwards> forwards_;
   std::map<place, reference> references_;
-  std::map<caf::actor_addr, place> places_; // Of references.
+  std::map<caf::actor_addr, place> places_; // Places of references.
   std::set<node_id> pinned_;                // Nodes whose links are kept open.
   std::set<node_id> cut_off_;               // Nodes whose links are broken now.
   session_closings closings_;

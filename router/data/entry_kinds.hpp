@@ -1,7 +1,7 @@
 /// The kinds of entries in the catalog, and what a restore and a restart do with each.
 ///
-/// `write_catalog` takes a `declared_entry`, so a part whose entries have no row here does not
-/// compile. router/backups/entry_restore.hpp applies the rules.
+/// Each write to the catalog takes a `declared_entry`, so a part whose entries have no row here
+/// does not compile. router/backups/entry_restore.hpp applies the rules.
 #pragma once
 
 #include <array>

@@ -1,4 +1,5 @@
-/// The requests that this node has forwarded to others and that are not answered yet.
+/// Tracks the requests to shards that this node has forwarded to other nodes, until they are
+/// answered.
 ///
 /// Callers choose their own request ids. `forwards` replaces them by unique ones on the
 /// way out, and restores them in the answers. A batch consists of the requests that one

@@ -1,5 +1,5 @@
-/// Lists the lost records of this node's replicas, and writes their content again
-/// (`storage/log/lost_records.hpp`).
+/// Lists and replays the *lost records* of this node's replicas: writes that a failover has cut
+/// from the log, and that were saved in `lost+found` (`storage/log/lost_records.hpp`).
 ///
 /// The actor reads from the disk, so production spawns it detached. It does one replay at a
 /// time. A record is deleted when its content was written, so a replay can be repeated after a
@@ -88,7 +88,7 @@ private:
     lsn next;  // Behind them.
     shard_id shard;
     lost_replayed result;
-    std::vector<std::optional<storage::row>> rows; // Of the next record, as they are now.
+    std::vector<std::optional<storage::row>> rows; // The next record's present rows.
   };
 
   void go_on();

@@ -97,7 +97,7 @@ void fill_lost(const lost_records& x, const std::string& node, wire::LostRange& 
     add_lost_rows(*record, out);
 }
 
-// -- questions
+// -- rpcs
 
 template <class Query, class Message, class Done>
 void ask_lost_records(

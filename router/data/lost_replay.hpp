@@ -1,4 +1,5 @@
-/// Decides how the content of lost records is written again (`storage/log/lost_records.hpp`).
+/// Decides how *lost records* are written again: writes that a failover has cut from a replica's
+/// log (`storage/log/lost_records.hpp`).
 ///
 /// A row is written only if nobody has changed it since the records were lost. The versions of
 /// rows show that: a row that was last written by a record which all replicas have is as old as

@@ -1,5 +1,5 @@
-/// Makes the data map from events of the registry, of membership and of the node's own
-/// replicas.
+/// Builds the `data_map`, the routing table from slots to shards and their masters, from events of
+/// the registry, of membership and of the node's own replicas.
 ///
 /// Pure; used by the data router only. Cost: an event O(log entries), a snapshot and
 /// `build` O(all).

@@ -1,4 +1,5 @@
-/// Messages of the data router and its callers. None leaves the process.
+/// Messages between the data router, which finds the masters of shards, and the actors that read
+/// and write data. None leaves the process.
 #pragma once
 
 #include "registry/messages.hpp"
@@ -94,7 +95,7 @@ struct data_read_request {
   /// never older than what this client has written or read before, and than `seen`.
   storage::read_level level = storage::read_level::lease;
   duration time_left{};
-  duration lag_max{}; ///< Of `slave`: how old the rows may be.
+  duration lag_max{}; ///< For the level `slave`: how old the rows may be.
 
   /// What somebody else has seen on whose behalf the client reads: that of an earlier reply,
   /// perhaps from another node. A record that a failover has lost fails the read with
@@ -108,7 +109,7 @@ struct data_reply {
   /// The record of a write; {0, 0} if an earlier request has executed it.
   storage::position at;
   seen_record seen{};        ///< For `data_read_request::seen` of later reads.
-  std::uint64_t version = 0; ///< Of the rows that a write has changed; 0 without `at`.
+  std::uint64_t version = 0; ///< The version of the written rows; 0 without `at`.
 };
 
 } // namespace troupe::router

@@ -1,4 +1,5 @@
-/// Changes what the placement of the shards may do with nodes: the orders in the catalog.
+/// Marks nodes as drained, leaving or in maintenance, by changing the catalog entry "nodes". The
+/// placer then moves replicas accordingly.
 #pragma once
 
 #include "actors/parts/rpc.hpp"

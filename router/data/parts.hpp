@@ -1,4 +1,4 @@
-/// The parts of a node that this folder has.
+/// The parts of a node that route requests to shards, and let operators manage slots and nodes.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -6,7 +6,7 @@
 namespace troupe::router {
 
 /// Finds the master of each key. Publishes `data_router_actor`, `data_client_actor`,
-/// `data_board*` and `session_book*`.
+/// `snapshot_cell*` and `session_table*`.
 [[nodiscard]] parts::part data_part();
 
 /// Moves slots between shards, and adds shards.

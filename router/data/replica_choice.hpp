@@ -32,8 +32,7 @@ public:
   [[nodiscard]] std::optional<node_id> choose(
     shard_id shard, const data_map& map, std::span<const node_id> tried, time_point now);
 
-  /// The same, but with those that are too far behind, and without a preference for any
-  /// but the own one.
+  /// Chooses also among the replicas that are too far behind, and prefers only the own one.
   [[nodiscard]] std::optional<node_id> choose_any(shard_id shard, const data_map& map);
 
   /// The replica has answered after `took`.

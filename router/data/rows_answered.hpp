@@ -1,4 +1,4 @@
-/// The callback of a request to a shard, without the requests themselves.
+/// The callback that receives a shard's reply, for headers that need not see the requests.
 #pragma once
 
 #include "actors/base/error.hpp"

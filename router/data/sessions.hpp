@@ -104,7 +104,7 @@ private:
 /// closes. Pure.
 class session_closings {
 public:
-  /// Returns the shards whose masters have not confirmed `version` of the session book.
+  /// Returns the shards whose masters have not confirmed `version` of the `session_table`.
   [[nodiscard]] std::vector<shard_id>
   due(const data_map& map, std::uint64_t version) const;
 

@@ -1,5 +1,5 @@
-/// Runs the `slot_mover` of a node. It acts while the node has the master of the catalog, and
-/// reaches the shards as any client does.
+/// Runs the `slot_mover`, which moves hash slots between shards. It acts while the node has the
+/// master of the catalog, and reaches the shards as any client does.
 #pragma once
 
 #include "actors/engine/wake_timer.hpp"
@@ -20,7 +20,7 @@ namespace troupe::router {
 /// Lists the entries of the catalog about slots, as of one moment.
 [[nodiscard]] storage::catalog_list list_slot_entries();
 
-/// Reads the reply to that. Fails with ec::wrong_state if there is no slot map yet.
+/// Reads the reply to `list_slot_entries`. Fails with ec::wrong_state if there is no slot map yet.
 [[nodiscard]] expected<storage::slot_entries>
 slot_entries_of(const storage::catalog_reply& x);
 

@@ -221,7 +221,7 @@ void read_slot_entries(
     });
 }
 
-// -- questions
+// -- rpcs
 
 /// A committed move is in the map already, but its shards may not know that yet.
 storage::v1::SlotMoves

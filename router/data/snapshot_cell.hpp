@@ -1,4 +1,5 @@
-/// Publishes the latest snapshot of the data router to other threads: those of the ports.
+/// Publishes the data router's latest routing table, a `data_snapshot`, to the threads of the
+/// ports.
 ///
 /// A `data_watcher` tells a port of each new one. Thread-safe.
 #pragma once
@@ -13,8 +14,7 @@
 
 namespace troupe::router {
 
-/// Gets every new snapshot, on the thread of the data router. Must not block or call the
-/// board.
+/// Gets every new snapshot, on the thread of the data router. Must not block or call the cell.
 class data_watcher {
 public:
   data_watcher() = default;
@@ -49,7 +49,7 @@ public:
 
 private:
   mutable std::mutex mutex_;
-  std::atomic<std::uint64_t> version_ = 0; // Of `latest_`.
+  std::atomic<std::uint64_t> version_ = 0; // Version of `latest_`.
   data_snapshot_ptr latest_ = std::make_shared<data_snapshot>();
   std::vector<std::weak_ptr<data_watcher>> watchers_;
 };

@@ -1,4 +1,5 @@
-/// This node's copy of the entries with `restart_rule::last_applied`. It never goes back in time.
+/// This node's durable copy of the catalog entries that must apply at once after a restart, such as
+/// rights and routes (`restart_rule::last_applied`). It never goes back in time.
 ///
 /// The registry alone would: after a restart it is empty, and then has what a replica had flushed.
 /// Nor can it say that an entry does not exist. So the copy begins with the node's file or with a

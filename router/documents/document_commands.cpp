@@ -54,7 +54,7 @@ parts::shown view_diff(std::string_view before, std::string_view after) {
   return {parts::json_array(lines), std::move(text)};
 }
 
-/// The function that removes what the asker must not see, or null.
+/// The function that removes what the caller must not see, or null.
 auto secrets_filter(const catalog_document& of, const parts::rpc_context& in) {
   const auto documents = in.get<parts::document_list>();
   const auto found = std::ranges::find(documents.all, of.name, &parts::document::name);
@@ -132,7 +132,7 @@ error with_neutral_places(const catalog_document& of, const error& why) {
   return sentence == sentence_of(why) ? why : fail(code_of(why), std::move(sentence));
 }
 
-/// Passes on the reply to a question about a file.
+/// Passes on the reply to an rpc about a file.
 template <class Reply>
 void show_verdict(
   const catalog_document& of, const expected<Reply>& x,

@@ -13,7 +13,7 @@
 namespace troupe::router {
 
 struct catalog_document {
-  std::string_view name;    ///< Of the command, and of the entry in the catalog.
+  std::string_view name;    ///< Name of the command, and of the entry in the catalog.
   std::string_view content; ///< "rules of the load balancer"
   std::string_view
     remedy; ///< What to do when there is none: "'front set FILE' writes them"

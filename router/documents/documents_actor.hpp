@@ -1,5 +1,5 @@
-/// Follows the documents that this node uses: passes each version in the catalog to the part
-/// that has the document, and remembers which version is in use.
+/// Applies *documents* on this node: configuration texts in the catalog, such as rules and rights.
+/// Passes each new version to the part that owns the document, and remembers which is in use.
 ///
 /// Documents with `restart_rule::last_applied` come from the node's `catalog_copy`, except in
 /// simulations. For these:
@@ -34,7 +34,7 @@ namespace troupe::router {
 
 inline constexpr auto catalog_copy_path = "catalog-copy";
 
-/// In the locator of real nodes, because it outlives the actor.
+/// Real nodes keep the copy in the locator, because it outlives the actor.
 struct node_copy {
   catalog_copy copy;
   bool may_be_used

@@ -1,4 +1,4 @@
-/// The part of a node that this folder describes.
+/// The part of a node for *documents*: versioned configuration texts that apply to all nodes.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -1,4 +1,5 @@
-/// Writes and reads the entry of a document, with its pieces if it has any (pieces.hpp).
+/// Writes and reads a configuration text in the catalog. A large text consists of a head entry and
+/// several pieces (pieces.hpp).
 ///
 /// A write puts new pieces under free keys, then replaces the head, and then deletes the pieces
 /// that it has seen at its start. A head with pieces expects the version from before its pieces.

@@ -1,4 +1,4 @@
-/// Fetches the keys of an issuer of tokens.
+/// Downloads the public keys (JWKS) with which an issuer of JWTs signs its tokens.
 #pragma once
 
 #include "actors/fetch/web_client.hpp"
@@ -14,9 +14,9 @@ namespace troupe::router {
 inline constexpr auto key_set_bytes_max = std::size_t{1} << 20;
 
 struct key_source {
-  std::string name;   ///< Of the issuer in the cluster.
+  std::string name;   ///< Name of the issuer in the cluster.
   std::string issuer; ///< As `iss` in its tokens.
-  std::string url;    ///< Of its keys, or of the configuration that names them.
+  std::string url;    ///< Address of its keys, or of the configuration that names them.
 };
 
 /// One for each URL.

@@ -1,4 +1,4 @@
-/// Decides when the keys of each issuer are fetched.
+/// Decides when the public keys (JWKS) of each issuer of JWTs are downloaded.
 ///
 /// A source is due at once, then after `keys_interval`, and sooner if a token had an unknown key
 /// or the last fetch has failed. Anybody can send such tokens, so `keys_pause` limits the rate.
@@ -53,7 +53,7 @@ public:
 private:
   struct entry {
     key_source source;
-    std::optional<time_point> ended_at; // Of the last fetch.
+    std::optional<time_point> ended_at; // End of the last fetch.
     bool is_wanted = false;
     unsigned failure_count = 0;
     std::string problem;

@@ -1,4 +1,4 @@
-/// Keeps the keys of issuers with a `jwks_uri` up to date.
+/// Keeps the public keys of the JWT issuers that have a `jwks_uri` up to date.
 ///
 /// It has a thread of its own, which starts with the first such issuer. Each node fetches for
 /// itself, so tokens are accepted without the catalog.
@@ -55,12 +55,12 @@ private:
   const fetcher_environment in_;
   std::atomic<bool> ended_ = false;
 
-  std::mutex mutex_; // Guards the next two. Never held while the book of issuers is used.
+  std::mutex mutex_; // Guards the next two. Never held while the issuers are used.
   fetch_plan plan_;
   bool plan_changed_ = false;
   std::condition_variable wake_;
 
-  // Of the thread, once it runs.
+  // Only the thread uses these, once it runs.
   stored_key_sets sets_;
   std::string stored_; // The content of the file.
   std::set<std::string> alerted_;

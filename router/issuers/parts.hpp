@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The parts of a node for access control: keys and rights, issuers of JWTs, and join tokens.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -1,9 +1,10 @@
-/// Which tokens are open, and which machine has used each of the others.
+/// The one-time tokens with which machines join the cluster: which are open, and which machine has
+/// used each of the others.
 ///
-/// The book is the text of one entry in the catalog, which is changed only if nobody else has
+/// The registry is the text of one entry in the catalog, which is changed only if nobody else has
 /// changed it since it was read. So two machines cannot use one token, not even at different
-/// nodes. A token that the book does not list is refused. So expired ones can be dropped, whatever
-/// the clocks of other nodes say.
+/// nodes. A token that the registry does not list is refused. So expired ones can be dropped,
+/// whatever the clocks of other nodes say.
 ///
 /// Pure. Times are in seconds since 1970. docs/internals/formats/join.md describes the text.
 #pragma once
@@ -46,8 +47,8 @@ public:
   [[nodiscard]] static token_registry parse(std::string_view text);
   [[nodiscard]] std::string text() const;
 
-  /// Adds an open token, and drops those that have expired. Fails with ec::too_large if the book
-  /// is full, and with ec::already_exists.
+  /// Adds an open token, and drops those that have expired. Fails with ec::too_large if the
+  /// registry is full, and with ec::already_exists.
   [[nodiscard]] error
   add(const std::string& token, std::int64_t expires, std::int64_t now);
 

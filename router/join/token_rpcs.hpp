@@ -1,4 +1,4 @@
-/// The questions about tokens, and the shell command `token`.
+/// The rpcs that make and redeem one-time join tokens, and the shell command `token`.
 #pragma once
 
 #include "actors/parts/command.hpp"

@@ -47,7 +47,7 @@ private:
   pointer self_;
   const actors::actor_context* context_ = nullptr;
   registry::registry_actor registry_;
-  std::optional<catalog_feed> core_; // Of the present store; none before the first one.
+  std::optional<catalog_feed> core_; // Follows the present store, if there is one.
   std::uint64_t store_count_ = 0;
   actors::wake_timer alarm_;
 };

@@ -1,4 +1,5 @@
-/// Publishes the catalog in the registry.
+/// Publishes the committed entries of the catalog in the registry, so that all nodes can watch
+/// them.
 ///
 /// Each node with a replica of the catalog tells its own registry what the replica has
 /// applied. The registries exchange the changes by gossip. Changes are ordered by (epoch,

@@ -1,5 +1,5 @@
-/// How the catalog (shard 0) begins. Everything follows from the charter, so it is the
-/// same on every founder. Source: docs/internals/decisions/0004.
+/// Where new shards are placed. The catalog (shard 0) follows from the charter that the founders
+/// have agreed on, so it is the same on each of them. Source: docs/internals/decisions/0004.
 #pragma once
 
 #include "cluster/founding/founding.hpp"

@@ -21,7 +21,7 @@ namespace troupe::storage {
 /// part of the charter.
 struct storage_genesis {
   std::uint32_t shard_count = 4;   ///< Shards at founding; the catalog is one more.
-  std::uint32_t replica_count = 3; ///< Of each shard.
+  std::uint32_t replica_count = 3; ///< Replicas per shard.
   shard_timing timing;
 
   friend bool operator==(const storage_genesis&, const storage_genesis&) = default;
@@ -151,7 +151,7 @@ inline constexpr auto node_names_key = "node-names";
 struct node_order {
   node_id node;
   bool drained = false; ///< Its replicas move to other nodes, until that is taken back.
-  /// The same, but only up to this incarnation. A node that has left for good can be
+  /// The node is drained only up to this incarnation. A node that has left for good can be
   /// started again, and is then used as before.
   incarnation leaving;
   /// In maintenance until then: it is not replaced, and gets neither replicas nor

@@ -1,5 +1,5 @@
 /// What a node knows of the cluster's nodes, placements and masters, as input for the
-/// placement plan. Every node has the same facts, a moment sooner or later.
+/// placement plan. Every node has the same information, a moment sooner or later.
 ///
 /// Does no I/O and is not thread-safe. Cost: an event O(log entries), a snapshot and
 /// `input` O(all).

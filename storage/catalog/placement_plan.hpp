@@ -51,10 +51,10 @@ struct planned_node {
 
 struct planned_shard {
   placement wanted;
-  std::uint64_t version = 0; ///< Of the placement in the catalog.
+  std::uint64_t version = 0; ///< Version of the placement in the catalog.
   std::optional<shard_role_entry>
     master{};                     ///< Its report; none: no master, or an old one.
-  std::set<replica_id> damaged{}; ///< Of the wanted and the present members.
+  std::set<replica_id> damaged{}; ///< Among the wanted and the present members.
   bool repairs_pause = false; ///< Damaged replicas were replaced several times of late.
 };
 

@@ -32,7 +32,7 @@ struct placing_report {
   std::string waiting;                 ///< Why shards are not placed yet; or empty.
   std::vector<replica_move> under_way; ///< What has begun.
   placement_plan next;                 ///< All that follows if nothing else happens.
-  std::map<node_id, node_name> names;  ///< Of all nodes in this report.
+  std::map<node_id, node_name> names;  ///< Names of all nodes in this report.
   std::vector<node_id> retired{}; ///< They have left, and were told not to come back.
 };
 

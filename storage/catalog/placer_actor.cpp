@@ -95,7 +95,7 @@ void placer_state::tick(std::uint64_t number) {
     perform(core_->tick(now()));
 }
 
-// -- questions
+// -- requests
 
 placing_report placer_state::on(const placing_query& x) const {
   return core_->report(x.orders, now(), in_.context->clock->wall_time());

@@ -1,5 +1,5 @@
-/// Runs the `placer` of a node. It writes to the catalog through the node's replica of it,
-/// if there is one.
+/// Runs the `placer`, which assigns the replicas of shards to nodes. It writes to the catalog
+/// through the node's replica of it, if there is one.
 ///
 /// The actor subscribes to membership and registry by itself. The caller must subscribe it
 /// to the node's shards.
@@ -140,7 +140,7 @@ private:
   std::shared_ptr<answer_sink> sink_;
   std::uint64_t last_request_ = 0;
   std::uint64_t first_open_ = 1; ///< All requests below are answered or given up.
-  std::vector<std::optional<std::uint64_t>> versions_; ///< Of the requests from there on.
+  std::vector<std::optional<std::uint64_t>> versions_; ///< One for each later request.
   std::size_t unanswered_ = 0;
   std::string failure_; ///< What has failed, for people.
   std::vector<waiter<await_emptied, std::size_t>> for_emptied_;

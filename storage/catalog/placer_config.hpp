@@ -1,5 +1,5 @@
-/// The settings of the placer. `keys()` describes those that users can change. Only the
-/// settings of one node apply: the one with the master of the catalog.
+/// The settings of the placer, which assigns the replicas of shards to nodes. `keys()` describes
+/// those that users can change. Only those of the node with the catalog's master apply.
 #pragma once
 
 #include "actors/base/config_key.hpp"

@@ -1,4 +1,5 @@
-/// Fetches copies of stores for this node's replicas, one after the other.
+/// Fetches snapshots (*copies*) of other nodes' stores, one after the other, for replicas that are
+/// too far behind to catch up from the log.
 ///
 /// A copy that was interrupted, by a broken link or by the end of the process, is continued:
 /// its files stay on disk. When it is complete, it is checked and opened, and the replica
@@ -40,7 +41,7 @@ inline constexpr auto copy_fetcher_name = "shards/copying";
 struct fetch_copy {
   shard_id shard;
   node_id source;
-  std::string directory; ///< That of the replica.
+  std::string directory; ///< The directory of the replica.
   replica_actor to;
 };
 

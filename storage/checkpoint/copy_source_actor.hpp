@@ -35,7 +35,7 @@ inline constexpr auto copy_source_name = "shards/copies";
 /// A replica introduces its store, also when it has another one.
 struct serve_copies {
   shard_id shard;
-  std::string directory; ///< That of the replica.
+  std::string directory; ///< The directory of the replica.
   std::shared_ptr<store> rows;
   replica_actor replica;
 };
@@ -46,7 +46,7 @@ struct digest_job {
   std::function<std::uint64_t()> digest;
 };
 
-/// Asks where the copy of a backup is. Like each question, it keeps the copy for a while.
+/// Asks where the copy of a backup is. Like each request, it keeps the copy for a while.
 struct locate_copy {
   shard_id shard;
   std::uint64_t copy = 0;
@@ -116,7 +116,7 @@ private:
     friend auto operator<=>(const receiver&, const receiver&) = default;
   };
 
-  /// A question, and where its answer goes.
+  /// A request, and where its answer goes.
   struct asked_copy {
     receiver by;
     std::uint64_t copy = 0;

@@ -85,7 +85,7 @@ private:
   copy_list list_;
   std::vector<std::uint32_t> missing_; // Descending.
   std::uint64_t offset_ = 0;           // In the last one of `missing_`.
-  copy_progress progress_;             // Of the present copy.
+  copy_progress progress_;             // Progress of the present copy.
 
   std::optional<time_point> asked_at_; // The open query.
   time_point next_at_;                 // No query before this time.

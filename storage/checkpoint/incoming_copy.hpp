@@ -1,4 +1,5 @@
-/// The files of a copy that a replica receives, in `incoming/` of its directory.
+/// The files of a store's snapshot (*copy*) that a replica receives, in `incoming/` of its
+/// directory.
 ///
 /// A file gets its name when all its bytes are on disk. So after a crash, the files that
 /// never change are complete if they are there. The file SOURCE names the database that they
@@ -43,10 +44,10 @@ private:
   [[nodiscard]] error finish_file();
 
   disk* files_;
-  std::string directory_; // That of the replica.
+  std::string directory_; // The directory of the replica.
   std::string path_;
   copy_list list_;
-  std::unique_ptr<disk_file> open_; // That of the last piece.
+  std::unique_ptr<disk_file> open_; // The file of the last piece.
   std::string open_name_;
 };
 

@@ -34,7 +34,7 @@ namespace troupe::clocks {
 /// The messages with which nodes compare their wall clocks. They may be lost or delayed.
 struct clock_query {
   std::uint64_t round = 0;
-  /// The asker's clock has just jumped, so the majority may be another one now.
+  /// The caller's clock has just jumped, so the majority may be another one now.
   bool has_jumped = false;
 
   friend bool operator==(const clock_query&, const clock_query&) = default;
@@ -94,7 +94,7 @@ public:
 
   [[nodiscard]] clock_answer answer_to(const clock_query& x, reading at) const;
 
-  /// Of the time that the node uses.
+  /// Returns the skew of the time that the node uses.
   [[nodiscard]] duration skew() const { return used_; }
   [[nodiscard]] startup state() const { return state_; }
   [[nodiscard]] verdict result() const { return verdict_; }

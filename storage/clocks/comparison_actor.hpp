@@ -1,5 +1,5 @@
-/// The actor around `comparison`. It sets the node's clock, and tells people and replicas
-/// when the system's clock is wrong.
+/// Compares this node's wall clock with those of the others (`comparison`). It sets the node's
+/// clock, and raises an alert and tells the replicas when the system's clock is wrong.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

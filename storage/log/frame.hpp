@@ -69,10 +69,10 @@ struct frame_header {
   std::uint64_t synced = 0;   ///< The frames up to here were on disk when it was written.
   std::uint32_t prev_crc = 0; ///< `crc` of the previous frame of this replica, or 0.
   position first;             ///< The first record.
-  std::uint32_t count = 0;    ///< Of records.
+  std::uint32_t count = 0;    ///< Number of records.
   std::uint32_t payload_bytes = 0;
   std::uint32_t payload_crc = 0;
-  std::uint32_t crc = 0; ///< Of all other fields.
+  std::uint32_t crc = 0; ///< Checksum of all other fields.
 
   [[nodiscard]] lsn last() const { return before(first.seq + count); }
 

@@ -32,7 +32,7 @@ struct stretch {
   lsn last;
   epoch at;
   log_place where;              ///< From the first to the last frame.
-  std::uint64_t live_bytes = 0; ///< Of the frames of this replica.
+  std::uint64_t live_bytes = 0; ///< Size of the frames of this replica.
 };
 
 class log_index {

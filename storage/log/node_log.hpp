@@ -1,4 +1,4 @@
-/// The log of all replicas of a node.
+/// The write-ahead log of a node, which holds the Raft logs of all its replicas.
 ///
 /// Changes of all replicas are collected in memory. `sync` writes them behind each other
 /// into one file, with one durable write. So the number of replicas does not change the cost
@@ -69,7 +69,7 @@ struct replica_log {
   hard_state durable_hard;
 
   // For the log itself.
-  std::uint32_t crc = 0; ///< Of the last frame.
+  std::uint32_t crc = 0; ///< Checksum of the last frame.
   bool changed = false;  ///< Since the last sync.
 };
 
@@ -107,7 +107,7 @@ public:
   /// Allows the log to delete the records up to `last`. It does so when their segment
   /// contains nothing else that is needed.
   void release(const log_key& of, lsn last);
-  /// The same, but only as far as the replica has more than `keep_bytes`, or its records are
+  /// Releases records only as far as the replica has more than `keep_bytes`, or its records are
   /// damaged. @pre the store has them on disk.
   void release_if_full(const log_key& of, lsn last);
   /// Removes all records, and continues behind `base` with another store: a copy of another
@@ -148,7 +148,7 @@ public:
   /// lost their end. Cost: one small write without a sync, if there were changes.
   [[nodiscard]] error mark_synced() { return mark_.raise(markable_); }
 
-  /// The same in two steps. `mark` may run beside all other functions.
+  /// These split `mark_synced` into two steps. `mark` may run beside all other functions.
   [[nodiscard]] std::uint64_t markable() const { return markable_; }
   [[nodiscard]] error mark(std::uint64_t number) { return mark_.raise(number); }
 
@@ -296,16 +296,16 @@ private:
   std::vector<segment_number> unused_; // Ascending, all before `old_`.
   std::deque<open_segment> open_;      // Ascending, never empty.
   std::optional<open_segment> spare_;  // The next segment.
-  std::uint64_t next_number_ = 1;      // Of the next frame.
+  std::uint64_t next_number_ = 1;      // Number of the next frame.
   std::uint64_t synced_ = 0;           // Frames up to here are durable.
   std::uint64_t stated_ = 0;           // `next_number_` after the last `state_all`.
 
   // The mark ignores frames that only repeat states, because their loss is harmless.
   std::uint64_t last_change_ = 0; // The number of the last other frame.
-  std::uint64_t markable_ = 0;    // The same, of the durable ones.
+  std::uint64_t markable_ = 0;    // The last such frame that is durable.
   bool lost_end_ = false;
 
-  error failure_;             // Of a write or sync.
+  error failure_;             // The error of a write or sync.
   bool has_unsynced_ = false; // `write` has left bytes that are not durable.
   bool bypasses_cache_ = false;
 

@@ -29,7 +29,7 @@ struct found_log {
   hard_state hard;
   log_index records;
   store_number store;
-  std::uint32_t crc = 0; ///< Of its last frame.
+  std::uint32_t crc = 0; ///< Checksum of its last frame.
 
   enum class condition : std::uint8_t {
     whole,

@@ -91,8 +91,8 @@ error create_directory(
   return files.sync_directory(shards_folder);
 }
 
-/// In a directory that was created, what is missing is as bad as what is damaged. Trouble
-/// of the operating system stays what it is: it may pass.
+/// In a directory that was created, what is missing is as bad as what is damaged. An error of the
+/// operating system stays what it is: it may pass.
 error as_damage(const error& failure) {
   if (code_of(failure) == ec::system)
     return failure;

@@ -1,4 +1,4 @@
-/// A file of the log: a header, then frames, then zeros or remains of an earlier use.
+/// A file of the node's write-ahead log: a header, frames, then zeros or remains of an earlier use.
 ///
 /// Segments are made before they are needed and have their full length from the
 /// beginning, so that syncing an append does not change the length of the file. Old ones

@@ -1,4 +1,5 @@
-/// The file SYNCED beside the segments: the number of a frame that was on disk.
+/// The file SYNCED beside the segments of the write-ahead log: the number of a frame that was on
+/// disk.
 ///
 /// The segments alone cannot show that their last frames were replaced by zeros, because that
 /// is also what a crash leaves. The mark is written after the sync of its frame, so every value
@@ -28,7 +29,7 @@ public:
   /// Raises the number, with one small write and no sync.
   [[nodiscard]] error raise(std::uint64_t to);
 
-  /// The same, durably.
+  /// Raises the number, and syncs the file.
   [[nodiscard]] error raise_durably(std::uint64_t to);
 
 private:

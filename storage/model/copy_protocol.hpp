@@ -1,6 +1,7 @@
-/// How a replica gets a copy of the store of another one.
+/// The messages by which a replica gets a snapshot (*copy*) of another one's store, like Raft's
+/// InstallSnapshot.
 ///
-/// The receiver asks for one thing at a time, and repeats the question if no answer comes. So
+/// The receiver asks for one thing at a time, and repeats the request if no answer comes. So
 /// it alone decides how fast the copy is sent, and the source remembers only which copies it
 /// has made. Any message may be lost, late or duplicated.
 ///

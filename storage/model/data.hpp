@@ -36,7 +36,7 @@ struct data_read {
 
 /// Waits until `replica_count` slaves have the log on disk up to `at`, or until
 /// `timeout` has passed. The answer is `ok`, and its reply the number of slaves that
-/// have it, in decimal digits. The asker must wait longer than `timeout`.
+/// have it, in decimal digits. The caller must wait longer than `timeout`.
 struct data_wait {
   position at;
   std::uint32_t replica_count = 0;
@@ -44,12 +44,12 @@ struct data_wait {
 };
 
 struct data_request {
-  /// The asker's number for the request, unique among those under way.
+  /// The caller's number for the request, unique among those under way.
   std::uint64_t id = 0;
   slot in;
   std::variant<data_write, data_read, data_wait, dedup_trim_record, slot_request> what;
 
-  /// How long the asker will wait. A duration, because the clocks of two nodes differ.
+  /// How long the caller will wait. A duration, because the clocks of two nodes differ.
   duration time_left{};
 };
 

@@ -136,7 +136,7 @@ public:
 private:
   struct remembered_client {
     client_row row;
-    std::uint64_t reply_bytes = 0; // Of those that count towards the limits.
+    std::uint64_t reply_bytes = 0; // Size of those that count towards the limits.
     bool is_touched = false;       // By the batch that is being applied.
 
     friend bool operator==(const remembered_client&, const remembered_client&) = default;
@@ -149,7 +149,7 @@ private:
     std::vector<client_id> clients; // Some may be there twice.
     std::set<node_id> nodes;
     bool limits = false;
-    client_entry* last = nullptr; // Of the last write; many have the same client.
+    client_entry* last = nullptr; // The last writer, which often writes again.
   };
 
   void apply(const record& x, touched_rows& touched);

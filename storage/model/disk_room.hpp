@@ -20,8 +20,7 @@
 
 namespace troupe::storage {
 
-// How full the disk of a node is, as far as its replicas have to know.
-
+/// How full the disk of a node is, as far as its replicas have to know.
 /// The numbers are in messages.
 enum class disk_level : std::uint8_t {
   ample = 0,

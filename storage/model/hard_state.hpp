@@ -1,4 +1,4 @@
-/// What a replica keeps on disk beside its log.
+/// What a replica keeps on disk beside its log: its identity, its epoch (Raft's term) and its vote.
 #pragma once
 
 #include "actors/base/ids.hpp"

@@ -1,4 +1,4 @@
-/// The position of a record: its epoch and its log sequence number.
+/// The position of a record in a shard's log: its epoch and LSN, which Raft calls term and index.
 #pragma once
 
 #include "actors/base/ids.hpp"

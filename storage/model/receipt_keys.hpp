@@ -1,4 +1,5 @@
-/// The keys of receipts in the space `space::app` (router/entities/receipts.hpp).
+/// The keys of *receipts*: stored replies by which an entity recognises a repeated message
+/// (router/entities/receipts.hpp). They are in the space `space::app`.
 ///
 /// Shards know them, because releases up to 0.3 gave receipts a time of day at which they expire.
 /// A master does not delete such a row, and adds it to the lists instead.

@@ -99,7 +99,7 @@ struct row_place {
 
 /// Which bytes of a row stay as they are (`storage/model/patch.hpp`).
 struct row_patch {
-  std::uint64_t base_version = 0; ///< Of the row before the change.
+  std::uint64_t base_version = 0; ///< Version of the row before the change.
   std::uint32_t front = 0;        ///< So many bytes stay at the beginning,
   std::uint32_t back = 0;         ///< and so many at the end.
 
@@ -158,8 +158,8 @@ struct write_record {
 /// How many bytes of replies the replicas of a shard keep for clients that repeat a
 /// request. 0 is no limit.
 struct reply_limits {
-  std::uint64_t client_bytes_max = 0; ///< Of one client.
-  std::uint64_t bytes_max = 0;        ///< Of all clients.
+  std::uint64_t client_bytes_max = 0; ///< Limit of one client.
+  std::uint64_t bytes_max = 0;        ///< Limit of all clients.
 
   friend bool operator==(const reply_limits&, const reply_limits&) = default;
 };
@@ -241,9 +241,9 @@ struct slot_move_record {
   std::uint64_t move = 0; ///< The catalog numbers the moves, from 1.
   move_step step = move_step::receive;
   slot_range slots{};
-  std::uint64_t page = 0;         ///< Of `receive`, from 0.
-  std::uint64_t version_base = 0; ///< Of `own`.
-  slot_data data{};               ///< Of `receive`.
+  std::uint64_t page = 0;         ///< Only for `receive`; counts from 0.
+  std::uint64_t version_base = 0; ///< Only for `own`.
+  slot_data data{};               ///< Only for `receive`.
 
   friend bool operator==(const slot_move_record&, const slot_move_record&) = default;
 };

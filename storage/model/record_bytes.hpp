@@ -22,7 +22,7 @@ inline constexpr auto lsn_limit = lsn{std::numeric_limits<std::uint64_t>::max() 
 
 [[nodiscard]] byte_buffer encode(const position& at, const record_payload& payload);
 
-/// The same for a write, into memory of the caller.
+/// Encodes a write into memory of the caller.
 /// @pre `out` has `encoded_size(x)` bytes.
 void encode_into(std::span<std::byte> out, const position& at, const write_record& x);
 [[nodiscard]] std::size_t encoded_size(const write_record& x);

@@ -1,4 +1,4 @@
-/// What clients ask of a replica.
+/// The reads and writes that the core of a shard's replica receives, and its answers.
 #pragma once
 
 #include "storage/model/evaluator.hpp"
@@ -50,7 +50,7 @@ struct answer {
   position
     at_most{}; ///< Without `at`: the write was executed before, here at the latest.
   std::uint64_t version_base
-    = 0; ///< Of a write: its rows have this version plus `at.seq`.
+    = 0; ///< The rows of a write have this version plus `at.seq`.
 };
 
 struct write_request {
@@ -70,7 +70,7 @@ enum class read_level : std::uint8_t {
 
   // Slaves answer these, too. They show committed records only.
   session = 3, ///< Shows everything that the client has seen.
-  slave = 4,   ///< The same, and everything that was committed `lag_max` ago.
+  slave = 4,   ///< Also shows everything that was committed `lag_max` ago.
   any = 5,     ///< The rows may be of any age.
 };
 
@@ -104,7 +104,7 @@ struct read_request {
   ticket from;
   read_level level = read_level::lease;
   slot in;
-  std::vector<std::string> keys; ///< Of a fetch.
+  std::vector<std::string> keys; ///< Only for a `row_fetch`.
   std::variant<command, row_fetch> what;
   std::uint64_t wall_ms = 0; ///< Time of day, in milliseconds since 1970.
   time_point deadline = time_point::max();

@@ -23,8 +23,7 @@
 
 namespace troupe::storage {
 
-// Walks through the rows of a view, for scans that jump from slot to slot.
-
+/// Walks through the rows of a view, for scans that jump from slot to slot.
 /// All functions may wait for the disk, and throw `unreadable_row`.
 class row_iterator {
 public:
@@ -80,7 +79,7 @@ struct row_scan {
 
   std::uint32_t count_max = scan_rows_max; ///< At least 1.
   std::uint32_t bytes_max
-    = scan_bytes_max; ///< Of keys and values. One row may be larger.
+    = scan_bytes_max; ///< Limit of keys and values. One row may be larger.
 
   friend bool operator==(const row_scan&, const row_scan&) = default;
 };

@@ -118,7 +118,7 @@ struct shard_config {
 /// The members that a shard should have, as the catalog says.
 struct wanted_members {
   std::vector<member> members; ///< Ascending by replica.
-  std::uint64_t version = 0;   ///< That of the catalog's entry.
+  std::uint64_t version = 0;   ///< Version of the catalog's entry.
 
   [[nodiscard]] const member* find(replica_id replica) const;
 

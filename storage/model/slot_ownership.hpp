@@ -1,12 +1,12 @@
 /// The slots that a shard owns, and how far its latest move of slots has come.
 ///
-/// The book is part of the applied state, so a new master continues where the old one has
+/// The ownership is part of the applied state, so a new master continues where the old one has
 /// stopped. A shard takes part in one move at a time, and logs these steps:
 ///
 ///     source   freeze, then drop    or, if the move is aborted:  [freeze,] thaw
 ///     target   receive..., own      or, if the move is aborted:  [receive...,] drop
 ///
-/// A step may be asked for any number of times and arbitrarily late. The book accepts it
+/// A step may be asked for any number of times and arbitrarily late. `judge` accepts it
 /// once, and never after a later one.
 ///
 /// Cost: a slot O(log ranges), a record O(ranges). Source: docs/internals/decisions/0017.

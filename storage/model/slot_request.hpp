@@ -66,12 +66,12 @@ enum class slot_status : std::uint8_t {
 
 struct slot_reply {
   slot_status status = slot_status::done;
-  /// Of an export: where to continue. Otherwise `after` is the last applied record.
+  /// Where an export continues. Otherwise `after` is the last applied record.
   export_cursor next{};
-  bool more = false; ///< Of an export: the page was too small for all.
-  /// Of a record: no row of its slots has a higher version. Otherwise see `format`.
+  bool more = false; ///< The page of an export was too small for all.
+  /// After a record, no row of its slots has a higher version. Otherwise see `format`.
   std::uint64_t version_max = 0;
-  slot_move_record page{}; ///< Of an export. It lacks the numbers of move and page.
+  slot_move_record page{}; ///< The exported data, without the numbers of move and page.
 
   /// After `prepare_move`: the latest level that the master supports. Of an export that is
   /// refused with `old_format`: the level that the target needs. 0 from earlier versions, which

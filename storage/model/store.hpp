@@ -71,7 +71,7 @@ struct store_copy {
 struct expired_rows {
   lsn as_of; ///< The last record that was applied when they were found.
   std::vector<row_place> rows;
-  std::map<row_place, std::string> families{}; ///< Of the rows that own one.
+  std::map<row_place, std::string> families{}; ///< Family ids of the rows that own one.
   std::uint64_t wall_ms = 0;                   ///< The time of day of the search.
   bool has_more = false;                       ///< The search has ended at its limit.
   std::map<row_place, std::string> receipts{}; ///< Their bytes; see receipt_keys.hpp.

@@ -43,7 +43,7 @@ enum class own_row : std::uint8_t {
 
 [[nodiscard]] std::string row_key(slot_space in, std::string_view key);
 
-/// The same into `out`, whose memory it uses again.
+/// Writes the `row_key` into `out`, whose memory it uses again.
 void write_row_key(slot_space in, std::string_view key, std::string& out);
 
 /// Returns the slot and the space of a row; none if the key is not that of one.

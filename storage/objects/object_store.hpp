@@ -56,8 +56,7 @@ public:
   [[nodiscard]] virtual std::string location() const = 0;
 };
 
-// Where an object store is, and how to open it.
-
+/// Where an object store is, and how to open it.
 /// All but `location` are for S3. An empty text is taken from the variable in its comment.
 struct object_store_settings {
   std::string location{}; ///< "s3://bucket/prefix", or a folder.

@@ -1,4 +1,5 @@
-/// Rounds of Beats, with which a master proves that it is still the master.
+/// Raft's heartbeats (*Beats*), with which the master of a shard proves that it is still the
+/// leader.
 ///
 /// A Beat goes to every member, and its acknowledgement tells the master when that member
 /// last promised to follow it. This file owns `round`, `sent_at` and `beat_at` of

@@ -1,5 +1,5 @@
-/// Collects the Beats and acknowledgements that this node's replicas send to one other
-/// node, so that they travel in one message.
+/// Collects the heartbeats (*Beats*) and acknowledgements that this node's replicas send to one
+/// other node, so that they travel in one message.
 ///
 /// Otherwise a node with many shards would send each peer one message per shard and beat.
 /// All masters of a node beat at the same times (`send_beats`), so their Beats and the
@@ -8,7 +8,7 @@
 /// Nodes of an earlier version do not understand bundles. So a peer gets bundles only
 /// after it has sent one itself. To start this, each node sends its peers an empty
 /// bundle, and repeats it until the peer answers. Until then, messages are sent one by
-/// one. A second instance collects the messages of streams (`bundles.hpp`).
+/// one. A second instance collects the messages of streams.
 ///
 /// Does no I/O and is not thread-safe. Cost: O(log peers) for each message.
 #pragma once
@@ -79,7 +79,7 @@ private:
 // Records and their acknowledgements from the replicas of one node to those of another.
 //
 // All that a turn of the node's loop has for one node travels in one message. Peers agree on
-// that as they do for Beats (`bundles.hpp`).
+// that as they do for Beats.
 
 /// Has at least one `ship`, and takes the bulk lane. The messages are in their order.
 struct ship_bundle {

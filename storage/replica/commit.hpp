@@ -1,4 +1,4 @@
-/// Committing records, answering the writes that are committed, and applying them.
+/// Raft's commit rule for a shard: commits records, answers their writes, and applies them.
 ///
 /// This file owns `commit`, `applying`, `applied`, `apply_at` and `apply_intervals` of
 /// `replica_state`.

@@ -29,17 +29,16 @@
 
 namespace troupe::storage {
 
-// What other threads know of a master that serves reads (`direct_reads.hpp`).
-
 class row_index;
 
-/// Only the atomics change. For any other change, the permit is replaced.
+/// What other threads know of a master that serves reads. Only the atomics change. For any other
+/// change, the permit is replaced.
 struct read_permit {
   std::shared_ptr<const row_index> rows{};
   epoch at{};
   shard_id shard{};
   slot_ownership slots{};
-  std::optional<slot_range> moving{}; ///< Of a step that is appended and not applied.
+  std::optional<slot_range> moving{}; ///< Their move is appended, but not applied.
   actors::wall_trust trust_min{};
   counter* reads = nullptr; ///< May be null.
   duration budget{};        ///< For the reads of a batch.

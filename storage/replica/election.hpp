@@ -1,4 +1,5 @@
-/// Elections: pre-vote, vote, handover, and the end of a mastership.
+/// Raft's leader election for a shard: pre-vote, vote, handover, and stepping down. An *epoch* is
+/// Raft's term, and the *master* its leader.
 ///
 /// This file owns `at`, `voted_for`, `asking`, `candidate`, `sticky_until` and
 /// `election_at` of `replica_state`.

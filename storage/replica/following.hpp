@@ -1,5 +1,5 @@
-/// How a slave follows its master's log: it subscribes, appends, acknowledges, and cuts
-/// off records that the master does not have.
+/// Raft's log replication at a follower. A slave follows its master's log: it subscribes, appends,
+/// acknowledges, and cuts off records that the master does not have.
 ///
 /// This file owns `stream`, `verified` and `known_master` of `replica_state`, and the end
 /// of a slave's log.
@@ -34,8 +34,8 @@ void reopen_stream(turn& t);
 /// master of this epoch. Returns whether it did.
 [[nodiscard]] bool quarantine_if_rolled_back(turn& t, lsn acked);
 
-/// The same if the master's log lacks records that this replica has committed. The host saves
-/// them, because they may be nowhere else.
+/// Quarantines this replica if the master's log lacks records that this replica has committed. The
+/// host saves them, because they may be nowhere else.
 [[nodiscard]] bool quarantine_if_diverged(turn& t, const position& common);
 
 } // namespace troupe::storage

@@ -33,7 +33,7 @@ void raise_first_format(turn& t);
 [[nodiscard]] std::optional<std::string>
 unsupported_format(const replica_state& s, const record& x);
 
-/// The same for a CONFIG.
+/// Returns why this replica must not use a log with this CONFIG, or none.
 [[nodiscard]] std::optional<std::string>
 unsupported_format(const replica_state& s, const shard_config& x);
 

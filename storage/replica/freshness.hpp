@@ -54,10 +54,10 @@ private:
   [[nodiscard]] const round* newest_up_to(std::uint64_t number) const;
   void add(const proof& x);
 
-  epoch at_; // Of the rounds: each master counts its own.
+  epoch at_; // Epoch of the rounds: each master counts its own.
   std::deque<round> rounds_;
   std::deque<proof> proofs_; // Ascending.
-  duration distance_{};      // Of two proofs, at least.
+  duration distance_{};      // The least time between two proofs.
   time_point as_of_ = time_point::min();
 };
 

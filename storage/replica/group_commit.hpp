@@ -1,4 +1,4 @@
-/// Lets writes share the syncs and messages that commit them.
+/// Group commit: lets the writes to a shard share the syncs and messages that commit them.
 ///
 /// This file owns `group` and `expected` of `mastership`.
 ///

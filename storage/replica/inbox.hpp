@@ -1,6 +1,5 @@
-/// Checks each message that arrives, and passes it to its handler. Only this file decides
-/// which senders are accepted, and what happens when the sender's epoch is older or
-/// newer.
+/// Checks each Raft message that arrives at a replica, and passes it to its handler. Only this file
+/// decides which senders are accepted, and what happens when the sender's epoch is older or newer.
 #pragma once
 
 #include "storage/replica/state.hpp"

@@ -1,4 +1,4 @@
-/// What the core knows about its log without reading it from disk: which epoch wrote
+/// What a replica knows about its Raft log without reading it from disk: which epoch wrote
 /// which part, the current CONFIG, and the newest records.
 ///
 /// Records that are not applied yet are always in memory. Applied records stay until the
@@ -62,8 +62,8 @@ public:
   /// @pre all of them are in memory.
   [[nodiscard]] std::size_t bytes_after(lsn after) const;
 
-  /// The same, plus the bytes that their patches keep. The rows that a record changes take
-  /// about so much memory until the store has them.
+  /// Returns `bytes_after`, plus the bytes that their patches keep. The rows that a record changes
+  /// take about so much memory until the store has them.
   [[nodiscard]] std::size_t load_after(lsn after) const;
 
 private:

@@ -1,4 +1,5 @@
-/// An evaluation on a worker, which may take long and wait for the disk.
+/// Evaluates a slow command of a client, such as a long script, on a worker thread and a snapshot
+/// of the store, so that the replica's thread keeps sending heartbeats.
 #pragma once
 
 #include "storage/model/requests.hpp"

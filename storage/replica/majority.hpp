@@ -1,4 +1,4 @@
-/// What a majority of the voters has reached.
+/// Computes the value that a majority of a shard's voters has reached, such as Raft's commit index.
 #pragma once
 
 #include "actors/base/assert.hpp"

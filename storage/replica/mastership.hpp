@@ -1,4 +1,4 @@
-/// What a replica knows only while it is the master. All of it is dropped when the
+/// What a replica knows only while it is the master (Raft's leader). All of it is dropped when the
 /// mastership ends.
 #pragma once
 
@@ -90,12 +90,12 @@ struct asked_row {
 
 /// A lane whose requests wait until rows are loaded from disk, or while it is held.
 struct waiting_lane {
-  std::deque<time_point> arrivals;     ///< Of `requests`, once the lane has been held.
-  std::uint64_t load = 0;              ///< The number of the `row_load` under way.
+  std::deque<time_point> arrivals; ///< Times of `requests`, once the lane has been held.
+  std::uint64_t load = 0;          ///< The number of the `row_load` under way.
   std::map<row_place, asked_row> rows; ///< For the first request.
   std::vector<asked_row*> loading;     ///< Those of the load under way, in its order.
-  std::size_t row_bytes = 0;           ///< Of `rows`.
-  std::size_t round_count = 0;         ///< Of loads for `rows`.
+  std::size_t row_bytes = 0;           ///< Size of `rows`.
+  std::size_t round_count = 0;         ///< Number of loads for `rows`.
   std::deque<client_request> requests; ///< In the order of their arrival.
 };
 
@@ -202,7 +202,7 @@ struct placed_replies {
   std::deque<std::pair<lsn, std::size_t>>
     unapplied; ///< Sizes of those that the table will get.
   std::size_t unapplied_bytes = 0;
-  std::map<request_id, std::size_t> sizes; ///< Of the larger ones for the table.
+  std::map<request_id, std::size_t> sizes; ///< Sizes of the larger ones for the table.
   std::map<request_id, own_row> rows;
   time_point sweep_at = time_point::min();
 };
@@ -247,7 +247,7 @@ struct mastership {
   time_point rests_until = time_point::max(); ///< The largest time: it does not rest.
   std::deque<client_request> deferred;        ///< Until then.
   std::map<lane_id, waiting_lane> loads;
-  std::map<std::uint64_t, lane_id> lane_of_load; ///< Of those under way.
+  std::map<std::uint64_t, lane_id> lane_of_load; ///< Lanes of those under way.
   watched_rows watched;
   /// Lanes in `loads`, by the arrival of their first request.
   std::map<slot, std::multimap<time_point, lane_id>> held;

@@ -1,4 +1,4 @@
-/// How the members of a shard change.
+/// Raft's membership changes: how replicas join and leave a shard, one at a time.
 ///
 /// The catalog says which members a shard should have. Its master approaches that in single
 /// steps, each of which is a CONFIG record: it adds a member as a learner, makes it a voter

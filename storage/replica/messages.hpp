@@ -45,7 +45,7 @@ struct node_beat {
 
 // -- from clients and operators
 
-/// Requests of one asker on this node that arrived together.
+/// Requests of one caller on this node that arrived together.
 struct local_requests {
   std::vector<data_request> requests;
   std::shared_ptr<answer_sink> to;
@@ -194,7 +194,7 @@ using replica_actor = caf::typed_actor<
   // From this node's shards actor: an operator gives up the records that only this replica
   // has. Fails with `ec::wrong_state` if it does not wait for that.
   caf::replies_to<atom::rejoin>::with<caf::ok_atom>,
-  // From the link of an asker: it has room for answers again.
+  // From the link of a caller: it has room for answers again.
   caf::reacts_to<actors::room_came>,
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -203,7 +203,7 @@ using replica_actor = caf::typed_actor<
 using note_sender
   = caf::typed_actor<caf::reacts_to<cluster::post>, caf::reacts_to<cluster::pin_link>>;
 
-/// An asker on another node.
+/// A caller on another node.
 using remote_asker = caf::typed_actor<caf::reacts_to<remote_answers>>;
 
 // -- what others learn of replicas

@@ -1,4 +1,5 @@
-/// What the core of a replica wants its host to do.
+/// The I/O that the Raft state machine of a replica asks of its *host*, the actor or simulator that
+/// runs it: log writes, messages, loads of rows, and answers to clients.
 #pragma once
 
 #include "storage/model/hard_state.hpp"

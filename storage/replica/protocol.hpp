@@ -1,4 +1,5 @@
-/// The messages between the replicas of a shard.
+/// The Raft messages between the replicas of a shard. An *epoch* is a term, and `ship` and `beat`
+/// together do the work of AppendEntries.
 ///
 /// A message may be lost, late, duplicated, or overtaken by another. Each message has its
 /// sender's epoch. `replica/inbox.hpp` decides what happens when the epochs of sender and
@@ -36,7 +37,7 @@ enum class vote_refusal : std::uint8_t {
 struct pre_vote_reply {
   static constexpr auto name = "pre_vote_reply";
 
-  epoch next; ///< As in the question.
+  epoch next; ///< As in the `pre_vote`.
   vote_refusal why = vote_refusal::none;
   duration sticky_for{};
 

@@ -1,4 +1,4 @@
-/// Linearizable reads at the master.
+/// Linearizable reads at the master of a shard, by Raft's read index or by a lease.
 ///
 /// This file owns `reads`, `read_round` and `round_wanted` of `mastership`.
 ///
@@ -37,7 +37,7 @@ read_rows(const replica_state& s, const read_request& request, const row_view& r
 /// @pre this replica is the master, and the first record of its epoch is applied.
 void take_read(turn& t, const read_request& request, const rows_at_hand& rows);
 
-/// The same with the reply of a worker, which shows only committed records.
+/// Takes a read that a worker has evaluated. Its reply shows only committed records.
 void take_reply(turn& t, const read_request& request, std::string reply);
 
 /// The clock was read after the newest reads were evaluated.

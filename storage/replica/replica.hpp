@@ -1,4 +1,5 @@
-/// One replica of a shard: the replication protocol, without I/O, threads or clocks.
+/// One replica of a shard: a Raft state machine without I/O, threads or clocks. *Master*, *slave*,
+/// *epoch* and *LSN* are Raft's leader, follower, term and log index.
 ///
 /// The caller passes in events (messages, requests of clients, completions of I/O) with
 /// the time, and performs the output that each call returns (`replica/output.hpp`). An

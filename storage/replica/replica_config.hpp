@@ -1,5 +1,6 @@
-/// The identity of a replica and the settings of its node. Settings that all replicas of
-/// a shard must share are in the CONFIG record (`storage/model/shard_config.hpp`).
+/// What a replica starts with: its identity, the settings of its node, and its state on disk.
+/// Settings that all replicas of a shard must share are in the CONFIG record
+/// (`storage/model/shard_config.hpp`).
 #pragma once
 
 #include "storage/model/dedup.hpp"
@@ -67,7 +68,7 @@ struct replica_config {
   /// Bytes of applied records that a master keeps in memory for slaves that lack them.
   std::size_t tail_bytes = std::size_t{8} << 20;
 
-  /// The same while slots are copied to another shard, which needs their changes.
+  /// Replaces `tail_bytes` while slots are copied to another shard, which needs their changes.
   std::size_t move_tail_bytes = std::size_t{64} << 20;
 
   /// Bytes of applied records that stay in memory when no slave or slot move needs them. A

@@ -1,4 +1,4 @@
-/// A master rests after an event whose requests have taken long.
+/// Lets the master of a shard yield its thread (*rest*) after an event whose requests took long.
 ///
 /// Its thread also sends the heartbeats, so a batch of slow scripts would end the mastership.
 /// While it rests, requests wait in their order, and the host attends to everything else.

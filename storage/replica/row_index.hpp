@@ -24,8 +24,7 @@
 
 namespace troupe::storage {
 
-// One version of a row in one piece of memory: header, key and bytes.
-
+/// One version of a row in one piece of memory: header, key and bytes.
 /// Never changes, so any thread may read it. A block can also say that a row does not exist.
 class row_block {
 public:

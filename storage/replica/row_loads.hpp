@@ -1,4 +1,4 @@
-/// Requests that need rows which are only on disk.
+/// Lets requests at the master of a shard wait for rows that are only on disk.
 ///
 /// The thread of the replica must not wait for the disk. So the host loads the rows, and
 /// then the request is tried again. Later requests of the same lane wait behind it, so a

@@ -122,7 +122,7 @@ private:
   struct change {
     lsn at;
     std::uint64_t previous = 0; ///< The number of the one before it in the same slot.
-    std::uint32_t hash = 0;     ///< Of its row.
+    std::uint32_t hash = 0;     ///< Hash of its row.
   };
 
   void add(const write_view& write, const effect_view& e, lsn at, bool& has_members);
@@ -143,7 +143,7 @@ private:
 
   std::deque<change> changes_;
   std::uint64_t first_change_ = 1;         // The number of the front of `changes_`.
-  std::vector<std::uint64_t> last_change_; // Of each slot.
+  std::vector<std::uint64_t> last_change_; // The newest change of each slot.
 
   // Slots that are known to lack the row `last_family_key`. Each SET looks for that row.
   std::bitset<slot_count> without_families_;

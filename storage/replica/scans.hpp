@@ -1,4 +1,4 @@
-/// Scans at the master (`storage/model/row_scan.hpp`).
+/// Range scans over the rows of a shard, at its master (`storage/model/row_scan.hpp`).
 ///
 /// The thread of the replica must not wait for the disk, so it only copies the changes that the
 /// store lacks and that the page may show. The host merges them with a snapshot of the store

@@ -1,5 +1,5 @@
-/// Converts messages with records to bytes and back. Their form is flat: a header, and then
-/// the records as they are in the logs. docs/internals/formats/shard.md describes it.
+/// Converts replication messages with log records to bytes and back. Their form is flat: a header,
+/// and then the records as they are in the logs. docs/internals/formats/shard.md describes it.
 ///
 /// Cost: encoding and decoding each copy the bytes of the records once.
 #pragma once

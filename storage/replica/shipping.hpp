@@ -1,4 +1,4 @@
-/// How a master sends its log to the slaves.
+/// Raft's log replication at the leader: how a master sends its log to the slaves.
 ///
 /// This file owns `stream` and `match` of each peer. New records and old ones take the
 /// same path: batches are sent as long as the slave gives credit. They come from memory,

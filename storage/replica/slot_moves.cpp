@@ -252,7 +252,7 @@ answer_status obstacle_to_move(const turn& t) {
     return answer_status::not_master;
   if (!is_fresh(t.s, t.now))
     return answer_status::no_quorum;
-  // The book must have all steps of the log.
+  // `slots` must have all steps of the log.
   const auto& m = *t.s.master;
   return t.s.applied < m.start || m.moving || m.handover ? answer_status::busy
                                                          : answer_status::ok;

@@ -1,4 +1,4 @@
-/// Everything that the core of a replica remembers.
+/// The Raft state of one replica of a shard, and the state of its applied data.
 ///
 /// The rules of the protocol are functions over this state, grouped in files such as
 /// `election.hpp`. The head of each file names the fields that it owns. Nothing here
@@ -108,12 +108,12 @@ struct replica_state {
   bool has_yielded = false;   ///< It has let an election timeout pass since then.
   std::uint64_t reluctance_changes = 0; ///< How often a `peer::reluctant` has changed.
 
-  disk_level disk = disk_level::ample; ///< Of this node.
+  disk_level disk = disk_level::ample; ///< The level of this node.
   std::size_t grace_bytes
     = 0; ///< What `makes_room_for` may still take of an exhausted disk.
 
   incoming_stream stream;
-  freshness age; ///< Of a slave's rows.
+  freshness age; ///< Age of a slave's rows.
   late_reads late;
   std::optional<copying_state> copying;
   std::optional<wanted_members> wanted;

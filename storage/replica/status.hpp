@@ -46,15 +46,15 @@ struct replica_status {
   bool announced = false; ///< Master, and the first record of its epoch is committed.
   bool quarantined = false;
   std::optional<replica_id> master;    ///< As far as the replica knows.
-  std::optional<shard_master> follows; ///< The same with its node. A master names itself.
+  std::optional<shard_master> follows; ///< The master's node, maybe the own one.
   lsn end;
-  epoch end_epoch{}; ///< Of the record `end`.
+  epoch end_epoch{}; ///< Epoch of the record `end`.
   lsn durable;
   lsn commit;
   lsn applied;
   std::vector<slot_range> slots;
   std::uint32_t format = 0;    ///< The format level of the shard.
-  std::vector<member> members; ///< Of the last committed CONFIG, as of `commit`.
+  std::vector<member> members; ///< Members of the last committed CONFIG, as of `commit`.
   bool joining = false;        ///< Has no CONFIG yet, or is a learner in it.
   bool copying = false;        ///< Gets a copy of the store.
   bool waits = false;          ///< An operator must let it rejoin.
@@ -62,7 +62,7 @@ struct replica_status {
   bool outdated = false;       ///< That is because a later version has written its log.
   std::vector<peer_status> peers;        ///< All members; only from a master.
   std::optional<copy_progress> resync{}; ///< While a copy of another store is fetched.
-  std::optional<duration> age{};         ///< Of the rows of a slave, if it is known.
+  std::optional<duration> age{};         ///< Age of the rows of a slave, if it is known.
   std::vector<replica_id> reluctant{};   ///< Slaves that are; only from a master.
   bool rolled_back = false; ///< It is quarantined because its disk has lost data.
 };

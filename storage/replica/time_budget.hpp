@@ -1,4 +1,4 @@
-/// How long an evaluation may keep a loop, which also sends heartbeats.
+/// Limits how long one command may occupy a replica's event loop, which also sends heartbeats.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -10,7 +10,7 @@ namespace troupe::storage {
 /// Returns the time that has passed since the given one.
 using stopwatch = std::function<duration(time_point)>;
 
-/// Counts from the first question on, so that a short evaluation reads no clock.
+/// Counts from the first call of `allows` on, so that a short evaluation reads no clock.
 class time_budget {
 public:
   /// With a null or empty `watch`, no time passes. It must outlive the budget.

@@ -24,9 +24,9 @@ struct stored_shard {
   std::vector<slot_range> slots{}; ///< Those that it owns.
   std::uint64_t row_count = 0;
   std::string rows_sha256{};
-  std::string index_sha256{};       ///< Of the object that lists its other objects.
-  std::uint64_t bytes = 0;          ///< Of all objects that it needs.
-  std::uint64_t uploaded_bytes = 0; ///< Of those that this backup has added.
+  std::string index_sha256{}; ///< Checksum of the object that lists its other objects.
+  std::uint64_t bytes = 0;    ///< Size of all objects that it needs.
+  std::uint64_t uploaded_bytes = 0; ///< Size of those that this backup has added.
 
   friend bool operator==(const stored_shard&, const stored_shard&) = default;
 };
@@ -35,8 +35,8 @@ struct backup_list {
   std::string name{};       ///< `commit_backup` sets it.
   std::string cluster_id{}; ///< `commit_backup` sets it.
   std::string cluster_name{};
-  std::uint64_t time_ms = 0; ///< Of the cut, since 1970.
-  std::string version{};     ///< Of the program that has written it.
+  std::uint64_t time_ms = 0; ///< Time of the cut, since 1970.
+  std::string version{};     ///< Version of the program that has written it.
   bool one_cut = true;
   bool partial = false; ///< It may lack the catalog, and slots.
   std::vector<stored_shard> shards{};
@@ -60,14 +60,14 @@ struct backup_list {
 
 /// Lists the objects that have the rows of one shard in one backup.
 struct stored_piece {
-  std::string sha256;      ///< Of its content.
-  std::uint64_t bytes = 0; ///< Of its object.
+  std::string sha256;      ///< Checksum of its content.
+  std::uint64_t bytes = 0; ///< Size of its object.
 };
 
 /// The rows that differ from the layers below, and the deletions.
 struct row_layer {
   std::string backup{};          ///< The one that has uploaded it.
-  std::uint64_t plain_bytes = 0; ///< Of the content of `rows`.
+  std::uint64_t plain_bytes = 0; ///< Size of the content of `rows`.
   std::vector<stored_piece> rows{};
 
   /// The same entries with a hash for each value. The next backup downloads only these.

@@ -1,4 +1,4 @@
-// Begins, commits, abandons and finds backups. repository.cpp says why the order of the steps matters.
+// Begins, commits, verifies and prunes backups. `pruner` says why the order of the steps matters.
 #include "storage/repository/repository.hpp"
 
 #include "actors/base/assert.hpp"

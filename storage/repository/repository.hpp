@@ -118,7 +118,7 @@ using download_progress = std::function<void(std::uint64_t)>;
   const repository& in, const backup_list& of, const stored_shard& shard,
   const download_progress& progress = {});
 
-/// The same, and writes the rows to a new RocksDB database in `path`.
+/// Downloads and checks all rows of a shard, and writes them to a new RocksDB database in `path`.
 [[nodiscard]] error download_copy(
   const repository& from, const backup_list& of, const stored_shard& shard,
   const std::string& path, const download_progress& progress = {});

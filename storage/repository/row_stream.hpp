@@ -1,4 +1,4 @@
-/// Entries in the order of their keys, as a stream of bytes that is cut into pieces.
+/// The rows of a shard in a backup: entries sorted by key, as a stream of bytes cut into pieces.
 ///
 /// An entry is `[size of key][size of value + 1][key][value]`, with sizes as varints of Protobuf. A
 /// deletion has 0 as its second number. Pieces are cut at any byte, so no row is too large for them.

@@ -92,15 +92,15 @@ private:
     std::shared_ptr<store> what;
     replica_actor owner;
     apply_listener feed;
-    std::size_t applied_bytes = 0; // Of records, since the last flush began.
+    std::size_t applied_bytes = 0; // Size of records, since the last flush began.
     std::size_t dirty_bytes
-      = 0; // The same, or the memory of their changes if that is more.
+      = 0; // `applied_bytes`, or the memory of their changes if that is more.
     time_point dirty_since = time_point::max();
     bool flushing = false;
     bool has_deleted = false; // Rows, since the last flush began.
     bool flushes_deletes = false;
     time_point search_at = time_point::max(); // When to search for expired rows.
-    bool has_more_expired = false;            // Than the last search has returned.
+    bool has_more_expired = false;            // The last search has hit its limit.
     std::size_t new_expiring_rows = 0;        // Applied since then.
   };
 
@@ -119,7 +119,7 @@ private:
   flusher_actor flusher_;
   applier_config config_;
   std::map<shard_id, entry> stores_;
-  std::size_t dirty_bytes_ = 0; // Of all stores.
+  std::size_t dirty_bytes_ = 0; // Sum over all stores.
   actors::wake_timer alarm_;
 };
 

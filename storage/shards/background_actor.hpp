@@ -1,4 +1,5 @@
-/// The priority of actors whose bursts of work would otherwise delay the loops and the log.
+/// Lowers the thread priority of actors whose bursts of work would delay the event loops and the
+/// log.
 #pragma once
 
 #include "actors/base/posix_thread.hpp"

@@ -1,5 +1,5 @@
-/// Sends the Beats and records of a node's replicas, and their acknowledgements, in bundles.
-/// Passes the messages of received bundles to the replicas.
+/// Sends the heartbeats (*Beats*) and records of a node's replicas, and their acknowledgements, in
+/// bundles. Passes the messages of received bundles to the replicas.
 ///
 /// Beats that are sent within 2 ms share a bundle. Beats that a read waits for are sent
 /// directly and do not come here. Records and their acknowledgements wait only for the end of

@@ -2,7 +2,7 @@
 /// them.
 ///
 /// The core knows a waiting client only by its ticket. Answers are collected while an
-/// event is handled, and delivered at its end in one batch per asker.
+/// event is handled, and delivered at its end in one batch per caller.
 #pragma once
 
 #include "actors/base/numbered_table.hpp"
@@ -20,7 +20,7 @@ namespace troupe::storage {
 
 struct waiting_client {
   std::shared_ptr<answer_sink> to;
-  std::uint64_t id = 0; ///< The asker's number for the request.
+  std::uint64_t id = 0; ///< The caller's number for the request.
   time_point since;
   bool is_read = false;
 };
@@ -41,10 +41,10 @@ class answer_batches {
 public:
   void add(const std::shared_ptr<answer_sink>& to, data_answer&& x);
 
-  /// So many answers are coming, probably for one asker.
+  /// So many answers are coming, probably for one caller.
   void expect(std::size_t count) { expected_count_ = count; }
 
-  /// Delivers all answers, to each asker in the order in which they were added.
+  /// Delivers all answers, to each caller in the order in which they were added.
   void deliver(shard_id from);
 
 private:
@@ -52,7 +52,7 @@ private:
     std::shared_ptr<answer_sink> to;
     std::vector<data_answer> answers;
   };
-  std::vector<batch> batches_; // Few: an event answers few askers.
+  std::vector<batch> batches_; // Few: an event answers few callers.
   std::size_t expected_count_ = 0;
 };
 

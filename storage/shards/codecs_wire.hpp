@@ -1,4 +1,4 @@
-/// The messages of this folder that may leave the process.
+/// Registers the messages of storage that travel between nodes.
 ///
 /// Each codec is registered in the file that converts the message. A new message between
 /// nodes needs an entry in a `.proto`, a struct in `messages.hpp`, its conversion and

@@ -29,7 +29,7 @@ public:
   void replica_is(shard_id shard, const std::optional<std::string>& damage);
 
   /// `records_lost` stands while `lost+found` has records that nobody has dismissed. Blocks on
-  /// the disk. If that cannot be read, the trouble stays as it is.
+  /// the disk. If that cannot be read, the alert stays as it is.
   void look_for_lost_records();
 
 private:

@@ -1,4 +1,4 @@
-/// Makes the durable writes of the log for a loop, which continues meanwhile.
+/// Writes and syncs the node's write-ahead log asynchronously, so that the event loop continues.
 ///
 /// A write goes through io_uring if that is possible, and otherwise to a thread. Runs on the loop
 /// that has made it.

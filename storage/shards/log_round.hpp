@@ -1,4 +1,5 @@
-/// The jobs that share a sync of the log, and what has become of them.
+/// One group commit (*round*) of the node's write-ahead log: the jobs of all replicas that share a
+/// sync, and their results.
 ///
 /// One thread at a time uses a round: the loop, or the worker while it has the log.
 #pragma once
@@ -29,7 +30,7 @@ struct log_task {
   std::shared_ptr<served_log> log;
   log_job job;
   std::vector<log_was_read> was_read{};
-  error damage{};           ///< Of old records, which the job had to read.
+  error damage{};           ///< Found in old records, which the job had to read.
   bool is_repeated = false; ///< Its reads have failed outside of a round.
 };
 

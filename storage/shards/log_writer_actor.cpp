@@ -265,8 +265,6 @@ log_writer_actor::behavior_type make_log_writer(
   };
 }
 
-// -- the rounds of the log writer, and what it does between them
-
 // -- rounds
 
 void log_rounds::on(log_job& x) {

@@ -63,8 +63,7 @@ using shards_actor = caf::typed_actor<
   // Private: deletes the files of removed replicas.
   caf::reacts_to<atom::sweep>>;
 
-// How large the databases of this node's replicas are.
-
+/// How large the databases of this node's replicas are.
 /// Measuring waits for the disk, so `monitor/health` does it, and publishes this in the locator.
 struct shard_sizes {
   std::map<shard_id, std::uint64_t> bytes;

@@ -1,4 +1,5 @@
-/// Reads the outbox of a shard as of its last commit.
+/// Reads the outbox of a shard, the stored messages that entities have yet to send, as of the
+/// shard's last commit.
 ///
 /// The store gets committed records in batches, up to half a second later. So the records
 /// that it may lack are kept here, and laid over its rows.

@@ -1,4 +1,5 @@
-/// The part of a node that this folder has.
+/// The parts of a node that store data: shards, their placement, disk space, and the check of
+/// clocks.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -11,7 +12,7 @@ namespace troupe::storage {
 struct shards_tools {
   store_opener open_store{};
   copy_checker check_copy{};
-  replica_observer* observer = nullptr; ///< Of all replicas; may be null.
+  replica_observer* observer = nullptr; ///< Sees all replicas; may be null.
   memory_plan memory{};
   double long_ratio = 0; ///< See `replica_config`.
 };

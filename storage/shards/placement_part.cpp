@@ -83,7 +83,7 @@ std::vector<actors::child_spec> placer_children(parts::environment& in) {
   return {{"placer", [&in](auto&) { return start_placer(in); }}};
 }
 
-// -- questions about moves
+// -- rpcs about moves
 
 std::string name_in(const placing_report& x, const node_id& id) {
   const auto found = x.names.find(id);

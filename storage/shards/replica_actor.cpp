@@ -465,7 +465,7 @@ replica_actor::behavior_type make_replica(
   };
 }
 
-// -- the other replicas of the shard, and the nodes on which they are. Part of `replica_shell`
+// -- the other replicas of the shard, and the nodes on which they are
 
 std::optional<node_id> replica_shell::node_of(std::optional<replica_id> x) const {
   if (!x)
@@ -540,7 +540,7 @@ void replica_shell::pin_members() {
 // -- rejoining by hand
 
 /// With `rejoin = "manual"`, records that only this replica has stay until an operator
-/// agrees. The core repeats its question to the master meanwhile.
+/// agrees. The core repeats its request to the master meanwhile.
 bool replica_shell::must_wait(const message& x) {
   if (!limits_.rejoin_by_hand)
     return false;

@@ -68,7 +68,7 @@ struct replica_environment {
   scrubber_actor scrubber;         ///< May be null.
   copy_source_actor copies;        ///< May be null.
   copy_fetcher_actor fetcher;      ///< If null, no copy of another replica ever arrives.
-  std::string directory;           ///< That of the replica.
+  std::string directory;           ///< The directory of the replica.
   replica_listener listener;       ///< May be null.
   outbox_actor outbox;             ///< May be null.
   apply_listener feed;             ///< Receives the records of this shard; may be null.
@@ -86,10 +86,10 @@ struct replica_limits {
   /// Outputs that may wait until a hard state is durable.
   std::size_t held_max = 1'024;
 
-  /// Answers that wait for room in the link to their asker.
+  /// Answers that wait for room in the link to their caller.
   waiting_answers_config answers;
 
-  /// Longest time that a request may wait, whatever its asker says.
+  /// Longest time that a request may wait, whatever its caller says.
   duration deadline_max = std::chrono::seconds{60};
 
   /// Whether records that only this replica has stay until an operator agrees.

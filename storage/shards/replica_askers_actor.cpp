@@ -10,7 +10,7 @@
 
 namespace troupe::storage {
 
-/// Sends answers to one asker on another node.
+/// Sends answers to one caller on another node.
 class remote_sink final : public answer_sink,
                           public std::enable_shared_from_this<remote_sink> {
 public:

@@ -1,4 +1,4 @@
-/// Sends a replica's answers to askers on other nodes, at the speed at which the links
+/// Sends a replica's answers to callers on other nodes, at the speed at which the links
 /// take them. So no answer is dropped because a link is full.
 #pragma once
 

@@ -1,5 +1,4 @@
-// Copies of stores: those of this replica for others, and one that replaces its own. Part of
-// `replica_shell`.
+// Snapshots of a replica's store: for other replicas, for digests and for backups.
 #include "storage/replica/commit.hpp"
 #include "storage/shards/replica_actor.hpp"
 #include "storage/store/directory.hpp"

@@ -1,4 +1,4 @@
-/// Is told what a replica does, as it does it. A simulation checks its promises with it; a
+/// An observer of all events of a shard's replica. A simulation checks its promises with it; a
 /// node in production records its masterships (apps/node/masterships.hpp).
 #pragma once
 

@@ -156,7 +156,7 @@ void shards_state::start_replica(const identity& who, opened_replica opened) {
   environment.listener = caf::actor_cast<replica_listener>(self_);
   environment.observer = in_.observer;
   environment.reluctant = in_.reluctant;
-  // The cluster needs its own records to get out of trouble, and they are few.
+  // The cluster needs its own records to recover, and they are few.
   environment.room = is_catalog ? nullptr : in_.room;
   if (!is_catalog)
     environment.outbox = outbox_;
@@ -372,7 +372,7 @@ bool shards_state::ends_too_often(const error& why) {
   return true;
 }
 
-// -- what the node does about damage that concerns all its replicas. Part of `shards_state`
+// -- what the node does about damage that concerns all its replicas
 
 error shards_state::look_at_damage(const node_log_ptr& log) {
   if (log->lost_its_end())

@@ -1,4 +1,4 @@
-/// Decides whether the next round of the log waits for more records.
+/// Decides whether the next group commit (*round*) of the write-ahead log waits for more records.
 ///
 /// Clients that wait for each answer form groups that take turns at the disk, and each group costs
 /// a sync and wakes each data loop. So a small round waits for the clients of the previous one.

@@ -3,7 +3,7 @@
 /// This finds a damaged disk while other replicas still have the data. Each replica is checked once per interval, one after the other, with a
 /// limited rate. A damaged replica ends with ec::corrupt, and is replaced.
 ///
-/// Of the log, the records are checked that are not deleted yet.
+/// In the log, it checks the records that are not deleted yet.
 ///
 /// The actor blocks on the disk, so production spawns it detached.
 #pragma once

@@ -315,7 +315,7 @@ view_compaction(const v1::CompactShards::Reply& x, const parts::invocation&) {
   return {parts::to_json_array(x.nodes()), std::move(text)};
 }
 
-// -- the command `shard lost`. The part `lost-records` of the router answers its questions
+// -- the command `shard lost`. The part `lost-records` of the router answers its rpcs
 
 /// "2026-12-23 06:00:01", in UTC.
 std::string time_text(const v1::LostRange& x) {

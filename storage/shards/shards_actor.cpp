@@ -246,8 +246,7 @@ shards_actor::behavior_type make_shards(
   };
 }
 
-// What the registry tells of shards, and what it is told of this node's replicas. Part of
-// `shards_state`.
+// What the registry tells of shards, and what it is told of this node's replicas.
 
 // -- what it says
 
@@ -332,7 +331,7 @@ void shards_state::tell_registry(
   }
 }
 
-// -- hands the masterships of a node to others before it leaves. Part of `shards_state`
+// -- hands the masterships of a node to others before it leaves
 
 caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
   auto promise = self_->make_response_promise<caf::ok_atom>();
@@ -359,7 +358,7 @@ caf::result<caf::ok_atom> shards_state::hand_over(duration deadline) {
   return promise;
 }
 
-// -- lists the replicas of the node. Part of `shards_state`
+// -- lists the replicas of the node
 
 caf::result<node_replicas> shards_state::list() {
   if (replicas_.empty())

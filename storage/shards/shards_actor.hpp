@@ -12,8 +12,7 @@
 /// ends that all replicas share, for example after a disk error.
 ///
 /// Opening a replica blocks on the disk, so production spawns this actor detached. The
-/// actors that it has started end with it. Its code is in several files: see the comments
-/// at the functions.
+/// actors that it has started end with it.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -71,7 +70,7 @@ struct shards_environment {
   cluster::charter charter;
   const actors::event_loops* loops = nullptr; ///< For the replicas; may be null.
   bool threads = true; ///< Whether to spawn actors that block as detached.
-  replica_observer* observer = nullptr;          ///< Of all replicas; may be null.
+  replica_observer* observer = nullptr;          ///< Sees all replicas; may be null.
   double long_ratio = 0;                         ///< See `replica_config`.
   std::shared_ptr<damage_alarm> alarm;           ///< May be null.
   std::shared_ptr<const reluctance> reluctant{}; ///< May be null.
@@ -202,7 +201,7 @@ private:
   scrubber_actor scrubber_;
   copy_source_actor copies_;
   copy_fetcher_actor fetcher_;
-  caf::strong_actor_ptr feed_; // Of the catalog; null without a replica of it.
+  caf::strong_actor_ptr feed_; // The feed of the catalog; null without a replica of it.
   std::vector<caf::strong_actor_ptr> children_; // In the order of starting.
   std::map<shard_id, local_replica> replicas_;
   std::optional<replica_reconciler> reconciler_;

@@ -67,7 +67,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   return {std::move(result)};
 }
 
-// -- questions
+// -- rpcs
 
 // A node that takes longer is omitted. The other nodes know enough about its replicas.
 constexpr auto peer_deadline = duration{1s};

@@ -23,7 +23,7 @@ namespace troupe::storage {
 /// What an earlier master does with records that only it has.
 enum class rejoin_mode : std::uint8_t {
   automatic, ///< It gives them up, and saves them in `lost+found`.
-  manual,    ///< The same, but only after an operator has agreed.
+  manual,    ///< It gives them up only after an operator has agreed.
 };
 
 [[nodiscard]] std::string to_string(rejoin_mode x);

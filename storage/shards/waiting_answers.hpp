@@ -1,12 +1,12 @@
-/// Answers to one asker on another node that wait until the link has room.
+/// Queues a replica's answers to one client on another node until the link has room.
 ///
 /// Small answers share a message, and a large answer has its own. The two kinds take
 /// turns, so that the answer to a write does not wait behind many large values.
 ///
 /// The bytes that wait are bounded. A reply to a read that finds no room is replaced by
-/// Busy, and the asker can repeat the read. The answer to a write is always kept, because
+/// Busy, and the caller can repeat the read. The answer to a write is always kept, because
 /// nobody may believe that the write was not executed. Answers that have waited for
-/// `timeout` are dropped: the asker no longer waits for them.
+/// `timeout` are dropped: the caller no longer waits for them.
 ///
 /// Does no I/O and is not thread-safe. Cost: O(answers in a message).
 #pragma once
@@ -27,12 +27,12 @@ struct waiting_answers_config {
   /// size of a link's frame, so that others can send between two messages.
   std::size_t message_bytes_max = 512U << 10;
 
-  /// Bytes that may wait for one asker. Larger lets more clients read large values at the
-  /// same time, and costs memory if the asker's node is slow.
+  /// Bytes that may wait for one caller. Larger lets more clients read large values at the
+  /// same time, and costs memory if the caller's node is slow.
   std::size_t bytes_max = 32U << 20;
 
   /// How long an answer waits: as long as ports wait. If it were as short as the time
-  /// after which an asker repeats a request, the last of many answers would be dropped
+  /// after which a caller repeats a request, the last of many answers would be dropped
   /// each time.
   duration timeout = std::chrono::seconds{5};
 };
@@ -79,7 +79,7 @@ private:
   waiting_answers_config config_;
   std::deque<waiting> small_;
   std::deque<waiting> large_; // More than half a message each.
-  std::size_t bytes_ = 0;     // Of both.
+  std::size_t bytes_ = 0;     // Size of both queues.
   bool turn_of_large_ = false;
   std::uint64_t given_up_count_ = 0;
 };

@@ -49,7 +49,7 @@ struct mover_config {
 /// What the catalog says about slots.
 struct slot_entries {
   slot_plan plan;
-  std::uint64_t version = 0; ///< Of the plan.
+  std::uint64_t version = 0; ///< Version of the plan.
   std::optional<slot_map> wanted{};
   std::uint64_t wanted_version = 0;
 };
@@ -114,13 +114,13 @@ private:
 
   /// How far the data of the move is copied.
   struct progress {
-    export_kind kind = export_kind::rows; // Of the last export.
+    export_kind kind = export_kind::rows; // Kind of the last export.
     export_cursor cursor{};
-    bool more = false; // Of that kind.
+    bool more = false; // More pages of that kind follow.
     bool has_all_rows = false;
     time_point rows_at = time_point::min(); // When the rate allows the next page of rows.
     std::uint64_t page_count = 0;
-    position received_at{}; // Of the last page, in the target's log.
+    position received_at{}; // Position of the last page, in the target's log.
     std::optional<lsn> frozen_at{};
     std::uint64_t version_max = 0;
     std::uint32_t target_format = 0; // The level that the target was asked for.

@@ -1,4 +1,4 @@
-/// The changes of a store that its files do not have yet.
+/// The memory table of a store: the changes that its RocksDB files do not have yet.
 ///
 /// Keys and values have the form of `storage/model/store_rows.hpp`. A change costs a lookup in a
 /// hash table and a copy of its value. Keys are sorted only when somebody needs their order, and
@@ -120,7 +120,7 @@ public:
     return value_of(key.text, entry_of(key), as_of);
   }
 
-  /// The same for a caller who has the key's entry, or knows that it has none.
+  /// Like `find`, for a caller who has the key's entry, or knows that it has none.
   [[nodiscard]] buffered_value
   value_of(std::string_view key, const entry* found, change_number as_of) const;
 
@@ -167,7 +167,8 @@ private:
   [[nodiscard]] change_number
   last_range_deletion(std::string_view key, change_number as_of) const;
 
-  // Of the writer. Keys have an arena of their own, so that lookups touch little memory.
+  // Only the writer uses these. Keys have an arena of their own, so that lookups touch little
+  // memory.
   arena keys_;
   arena values_;
   std::vector<std::unique_ptr<table>> tables_; // Readers may still use the smaller ones.

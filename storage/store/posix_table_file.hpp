@@ -1,4 +1,5 @@
-/// A file that never changes, and that can be read on condition that the disk is not needed.
+/// An immutable RocksDB table file that can be read from the page cache without blocking on the
+/// disk.
 ///
 /// Thread-safe.
 #pragma once

@@ -31,7 +31,7 @@ public:
   /// begins with `doing`.
   error note(const rocksdb::Status& status, const std::string& doing);
 
-  /// The same for an error that was found here, such as a row in a wrong format.
+  /// Takes an error that was found here, such as a row in a wrong format.
   error note(error failure);
 
   [[nodiscard]] error first() const;

@@ -1,4 +1,4 @@
-/// Writes a buffer as one sorted file, which RocksDB then takes over as a whole.
+/// Writes a store's buffered changes as one sorted file, which RocksDB then takes over as a whole.
 ///
 /// The file has the last change of each row, the applied position, and the changes of the index
 /// of expiry times. So after a crash, the database has all of it or nothing.

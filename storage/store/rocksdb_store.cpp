@@ -325,7 +325,7 @@ error rocksdb_store::make_room() {
   return flushed ? error{} : std::move(flushed.error());
 }
 
-// -- puts the changes of records into the open buffer. Part of `rocksdb_store`
+// -- puts the changes of records into the open buffer
 
 error rocksdb_store::apply(const apply_batch& batch) {
   if (auto failure = make_room())
@@ -453,7 +453,7 @@ rocksdb_store::find_expired(std::uint64_t wall_ms, std::size_t count_max) {
   });
 }
 
-// -- frees the space of deleted rows. Part of `rocksdb_store`
+// -- frees the space of deleted rows
 
 // The threshold is a third, so a compaction writes at most twice as much as it frees.
 bool rocksdb_store::has_much_garbage() const {
@@ -511,7 +511,7 @@ expected<std::string> rocksdb_store::compact(const std::string& from) {
   return std::move(merged.next);
 }
 
-// -- checks the files of a database for damage while it is in use. Part of `rocksdb_store`
+// -- checks the files of a database for damage while it is in use
 
 std::vector<store_file> rocksdb_store::files() const {
   auto found = std::vector<rocksdb::LiveFileMetaData>{};

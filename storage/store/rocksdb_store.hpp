@@ -142,7 +142,7 @@ private:
   struct change_group {
     static constexpr std::size_t count_max = 16;
     std::array<std::string, count_max> texts;
-    std::array<hashed_key, count_max> keys; // Of `texts`.
+    std::array<hashed_key, count_max> keys; // Hashes of `texts`.
     std::array<effect_view, count_max> changes;
     std::size_t count = 0;
   };
@@ -180,7 +180,7 @@ private:
   /// @pre `flush_mutex_` is locked.
   [[nodiscard]] expected<position> flush_alone();
 
-  std::string directory_; // That of the replica.
+  std::string directory_; // The directory of the replica.
   std::shared_ptr<rocksdb_failure> failure_;
   std::shared_ptr<rocksdb::Env> env_;
   std::unique_ptr<rocksdb::DB> rows_;

@@ -15,8 +15,7 @@
 
 namespace troupe::storage {
 
-// The sizes of the caches and buffers of storage, as they follow from the memory of a node.
-
+/// The sizes of the caches and buffers of storage, as they follow from the memory of a node.
 /// The defaults are for programs that have no budget, such as the simulator.
 struct memory_plan {
   std::size_t row_table_bytes = std::size_t{256} << 20;
@@ -69,7 +68,7 @@ struct store_config {
   std::uint32_t background_thread_count = 2;
 
   // No settings: they follow from the budgets of the node.
-  std::size_t open_files_max = 256;               ///< Of each store.
+  std::size_t open_files_max = 256;               ///< Applies to each store.
   std::optional<std::uint64_t> merge_bytes_max{}; ///< None: RocksDB's own sizes.
 
   /// Returns it with the sizes of `plan` in place of automatic ones.

@@ -1,5 +1,5 @@
 /// Small words for tests of the data router: nodes n1 to n3, maps of them, requests, and
-/// an asker with its calls.
+/// a caller with its calls.
 #pragma once
 
 #include "router/data/calls.hpp"

@@ -30,7 +30,7 @@ data_listener listen(data_world& world, snapshots& heard) {
 
 } // namespace
 
-TEST_CASE("data_router: it publishes the map, on the board and to listeners") {
+TEST_CASE("data_router: it publishes the map, in the cell and to listeners") {
   auto world = data_world{};
   auto heard = snapshots{};
   listen(world, heard);
@@ -65,7 +65,7 @@ TEST_CASE("data_router: news that change nothing are not published") {
   CHECK(world.snapshots.read()->version == version);
 }
 
-TEST_CASE("data_router: a board's watcher hears each snapshot, while it lives") {
+TEST_CASE("data_router: a cell's watcher hears each snapshot, while it lives") {
   struct watcher final : data_watcher {
     void changed(const data_snapshot_ptr& x) override { versions.push_back(x->version); }
     std::vector<std::uint64_t> versions;

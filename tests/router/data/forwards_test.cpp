@@ -51,7 +51,7 @@ struct forwards_fixture {
 
 } // namespace
 
-TEST_CASE("forwards: two askers' requests of one id are told apart on the way") {
+TEST_CASE("forwards: two callers' requests of one id are told apart on the way") {
   auto x = forwards_fixture{};
   auto of_a = requests({7, 8});
   auto of_b = requests({7});
@@ -147,7 +147,7 @@ TEST_CASE("forwards: a batch above the bound of bytes may leave alone") {
   CHECK(x.table.add(n2, s1, x.a, huge, t0));
 }
 
-TEST_CASE("forwards: a refused batch is refused in the asker's words, what is answered "
+TEST_CASE("forwards: a refused batch is refused in the caller's words, what is answered "
           "excepted") {
   auto x = forwards_fixture{};
   auto sent = requests({1, 2, 3});
@@ -162,7 +162,8 @@ TEST_CASE("forwards: a refused batch is refused in the asker's words, what is an
   CHECK(x.table.size() == 0);
 }
 
-TEST_CASE("forwards: the loss of a node concerns each of its askers once, and no other") {
+TEST_CASE(
+  "forwards: the loss of a node concerns each of its callers once, and no other") {
   auto x = forwards_fixture{};
   auto one = requests({1});
   auto two = requests({2});

@@ -39,7 +39,7 @@ struct receiver {
     return core.listed(list, {0, 2}, now);
   }
 
-  /// Answers the question for a piece.
+  /// Answers the request for a piece.
   copy_transfer::output receive(const copy_query& x) {
     const auto& wanted = std::get<piece_wanted>(x.what);
     const auto left = list.files[wanted.file].bytes - wanted.offset;
@@ -50,7 +50,7 @@ struct receiver {
     return core.stored(piece, now);
   }
 
-  /// Lets time pass until there is a question.
+  /// Lets time pass until there is a request.
   copy_query next_query(copy_transfer::output out) {
     while (!out.ask) {
       REQUIRE(out.wake_at < time_point::max());
@@ -88,7 +88,7 @@ TEST_CASE("copy_transfer: pieces are no faster than the limit") {
   CHECK(out.wake_at == t.now + 250ms); // A quarter of a MiB.
 }
 
-TEST_CASE("copy_transfer: a question without an answer is repeated") {
+TEST_CASE("copy_transfer: a request without an answer is repeated") {
   auto t = receiver{};
   const auto first = t.tick_after(0s).ask;
   REQUIRE(first);

@@ -11,7 +11,7 @@ namespace {
 constexpr auto own_slots = slot_range{slot{10}, slot{19}};
 constexpr auto other_slots = slot_range{slot{100}, slot{109}};
 
-/// The book of a shard with the slots 0 to 99, after these steps.
+/// The ownership of a shard with the slots 0 to 99, after these steps.
 slot_ownership book_after(const std::vector<slot_move_record>& steps) {
   auto result = slot_ownership{{owned_range{{slot{0}, slot{99}}}}};
   for (const auto& x : steps) {

@@ -1,4 +1,4 @@
-/// Commands, requests and askers for tests.
+/// Commands, requests and callers for tests.
 #pragma once
 
 #include "storage/log/replica_files.hpp"

@@ -100,7 +100,7 @@ TEST_CASE_FIXTURE(
   CHECK(!is_asked_after(200ms));
   CHECK(is_asked_after(100ms));
   CHECK(!is_asked_after(200ms));
-  CHECK(is_asked_after(100ms)); // The first question or its answer was lost.
+  CHECK(is_asked_after(100ms)); // The first request or its answer was lost.
   hear(3, 2, ship_ack{lsn{3}, lsn{3}, 1'000});
   REQUIRE(sent<ship>().size() == 1);
   CHECK(sent<ship>().at(0).records.size() == 1);

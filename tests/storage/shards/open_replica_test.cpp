@@ -81,7 +81,7 @@ TEST_CASE("open_replica: damage is a result that names the thing") {
   REQUIRE(opened->rows != nullptr);
 }
 
-TEST_CASE("open_replica: a store's damage is the replica's, its trouble is not") {
+TEST_CASE("open_replica: a store's damage is the replica's, a system error is not") {
   auto stored = stored_replica{};
   auto open_with = [&](error why) {
     return open_replica(

@@ -158,7 +158,7 @@ public:
   }
 };
 
-/// A master, and an asker on another node.
+/// A master, and a caller on another node.
 struct asked_from_afar : lone_replica {
   actors::message_codecs codecs;
   std::shared_ptr<test_carrier> carrier = std::make_shared<test_carrier>();

@@ -79,7 +79,7 @@ TEST_CASE("shard: each replica tells whom it follows, once, and when it does no 
   CHECK(shard.nodes.at(first).news.back().follows->node == node_number(slave));
 }
 
-TEST_CASE("shard: an asker of another node gets its answers, together") {
+TEST_CASE("shard: a caller of another node gets its answers, together") {
   auto shard = shard_fixture{};
   auto master = shard.elect();
   auto request

@@ -55,7 +55,7 @@ TEST_CASE("waiting_answers: large ones go alone, and take turns with small ones"
   CHECK(x.empty());
 }
 
-TEST_CASE("waiting_answers: too many are left out, and their askers told Busy") {
+TEST_CASE("waiting_answers: too many are left out, and their callers told Busy") {
   auto x = waiting_answers{config};
   x.add({reply(1, 60'000), reply(2, 60'000)}, t0);
   CHECK(x.given_up_count() == 1);
@@ -76,7 +76,7 @@ TEST_CASE("waiting_answers: nobody is told that a write was not done") {
   CHECK(x.take()[0].status == answer_status::ok);
 }
 
-TEST_CASE("waiting_answers: what has waited for as long as its asker does is given up") {
+TEST_CASE("waiting_answers: what has waited for as long as its caller does is given up") {
   auto x = waiting_answers{config};
   CHECK(x.wake_at() == time_point::max());
   x.add({reply(1, 30'000)}, t0);
