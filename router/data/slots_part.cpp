@@ -11,8 +11,8 @@
 #include "storage/catalog/slot_plan.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/record_wire.hpp"
-#include "storage/model/shard_actions.hpp"
 #include "storage/shards/admin.pb.h"
+#include "storage/shards/parts.hpp"
 
 #include <algorithm>
 #include <optional>

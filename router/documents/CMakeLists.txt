@@ -7,7 +7,6 @@ troupe_library(NAME router_documents
     document_commands.cpp
     documents_actor.cpp
     documents_part.cpp
-    piece_requests.cpp
     pieces.cpp
     policy_file_actor.cpp
   DEPS troupe::router_data Zstd::zstd)

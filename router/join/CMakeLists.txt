@@ -5,5 +5,4 @@ troupe_library(NAME router_join
     seed_folder.cpp
     token_registry.cpp
     token_line.cpp
-    token_rpcs.cpp
   DEPS troupe::router_data troupe::cluster_keys troupe::cluster_membership)

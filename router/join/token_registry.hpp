@@ -11,6 +11,7 @@
 
 #include "actors/base/error.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -22,6 +23,8 @@ namespace troupe::router {
 
 /// So many fit into an entry of the catalog.
 inline constexpr auto token_count_max = std::size_t{128};
+
+inline constexpr auto token_life_max = std::chrono::seconds{3'600};
 
 /// A machine that wants to join.
 struct join_applicant {

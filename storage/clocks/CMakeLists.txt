@@ -3,7 +3,6 @@ troupe_library(NAME storage_clocks
   COLD
     clocks.proto
     clocks_part.cpp
-    clocks_wire.cpp
     comparison.cpp
     comparison_actor.cpp
   DEPS troupe::storage_shards)

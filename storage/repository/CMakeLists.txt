@@ -1,7 +1,6 @@
 troupe_library(NAME storage_repository LEVEL 1
   SOURCES
     rocksdb_shard.cpp
-    row_stream.cpp
     shard_rows.cpp
   COLD
     backup_key.cpp

@@ -1,21 +1,208 @@
 #include "storage/repository/shard_rows.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "storage/objects/sha256.hpp"
 #include "storage/repository/cipher.hpp"
-#include "storage/repository/row_stream.hpp"
 #include "storage/repository/series.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 namespace troupe::storage {
 
 namespace {
+
+// The rows of a shard in a backup: entries sorted by key, as a stream of bytes cut into pieces.
+//
+// An entry is `[size of key][size of value + 1][key][value]`, with sizes as varints of Protobuf. A
+// deletion has 0 as its second number. Pieces are cut at any byte, so no row is too large for them.
+
+/// None: a deletion.
+using entry_value = std::optional<std::string_view>;
+
+class entry_writer {
+public:
+  using piece_sink = std::function<error(std::string_view)>;
+
+  entry_writer(std::size_t piece_bytes, piece_sink sink)
+      : piece_bytes_{piece_bytes}, sink_{std::move(sink)} {}
+
+  [[nodiscard]] error add(std::string_view key, entry_value value);
+
+  /// Hands over the last piece, unless it is empty.
+  [[nodiscard]] error flush();
+
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+
+private:
+  std::size_t piece_bytes_;
+  piece_sink sink_;
+  std::string piece_;
+  std::uint64_t bytes_ = 0;
+};
+
+/// Holds one piece and one entry in memory.
+class entry_reader {
+public:
+  using piece_source = std::function<expected<std::string>(std::size_t number)>;
+
+  entry_reader(std::size_t piece_count, piece_source source)
+      : piece_count_{piece_count}, source_{std::move(source)} {}
+
+  /// Goes to the next entry, at first to the first one.
+  [[nodiscard]] error next();
+
+  [[nodiscard]] bool has_ended() const { return has_ended_; }
+  [[nodiscard]] const std::string& key() const { return key_; }
+  [[nodiscard]] const std::string& value() const { return value_; }
+  [[nodiscard]] bool is_deletion() const { return is_deletion_; }
+
+private:
+  [[nodiscard]] error take(std::uint64_t count, std::string& out);
+  [[nodiscard]] error take_number(std::uint64_t& out);
+
+  std::size_t piece_count_;
+  piece_source source_;
+  std::size_t next_piece_ = 0;
+  std::string piece_;
+  std::size_t offset_ = 0;
+  std::string key_;
+  std::string value_;
+  bool is_deletion_ = false;
+  bool has_ended_ = false;
+};
+
+/// The rows that layers yield together. For each key, the last layer that has an entry counts.
+class merged_layers {
+public:
+  explicit merged_layers(std::vector<entry_reader> layers) : layers_{std::move(layers)} {}
+  merged_layers(const merged_layers&) = delete;
+  merged_layers& operator=(const merged_layers&) = delete;
+
+  /// Goes to the next row, at first to the first one. Cost: O(layers).
+  [[nodiscard]] error next();
+
+  /// Null at the end.
+  [[nodiscard]] const entry_reader* row() const { return row_; }
+
+private:
+  std::vector<entry_reader> layers_;
+  entry_reader* row_ = nullptr;
+  bool has_begun_ = false;
+};
+
+/// The two numbers before key and value.
+std::string entry_head(std::string_view key, entry_value value) {
+  auto result = std::string{};
+  for (auto number : {key.size(), value ? value->size() + 1 : 0}) {
+    for (; number >= 0x80; number >>= 7U)
+      result += static_cast<char>((number & 0x7fU) | 0x80U);
+    result += static_cast<char>(number);
+  }
+  return result;
+}
+
+error entry_writer::add(std::string_view key, entry_value value) {
+  const auto head = entry_head(key, value);
+  for (auto rest : {std::string_view{head}, key, value.value_or(std::string_view{})}) {
+    bytes_ += rest.size();
+    while (!rest.empty()) {
+      const auto part = rest.substr(0, piece_bytes_ - piece_.size());
+      piece_ += part;
+      rest.remove_prefix(part.size());
+      if (auto why = piece_.size() == piece_bytes_ ? flush() : error{})
+        return why;
+    }
+  }
+  return {};
+}
+
+error entry_writer::flush() {
+  auto why = piece_.empty() ? error{} : sink_(piece_);
+  piece_.clear();
+  return why;
+}
+
+error entry_reader::take(std::uint64_t count, std::string& out) {
+  out.clear();
+  while (out.size() < count) {
+    if (offset_ == piece_.size()) {
+      if (next_piece_ == piece_count_)
+        return fail(ec::corrupt, "the rows of the backup end within an entry");
+      auto piece = source_(next_piece_++);
+      if (!piece)
+        return piece.error();
+      piece_ = std::move(*piece);
+      offset_ = 0;
+    }
+    const auto size
+      = std::min<std::uint64_t>(count - out.size(), piece_.size() - offset_);
+    out.append(piece_, offset_, size);
+    offset_ += size;
+  }
+  return {};
+}
+
+error entry_reader::take_number(std::uint64_t& out) {
+  auto octet = std::string{};
+  out = 0;
+  for (auto shift = 0U; shift < 35; shift += 7) {
+    if (auto why = take(1, octet))
+      return why;
+    const auto bits = std::uint64_t{static_cast<unsigned char>(octet.front())};
+    out |= (bits & 0x7fU) << shift;
+    if (bits < 0x80)
+      return {};
+  }
+  return fail(ec::corrupt, "a row of the backup has an impossible size");
+}
+
+error entry_reader::next() {
+  has_ended_ = offset_ == piece_.size() && next_piece_ == piece_count_;
+  if (has_ended_)
+    return {};
+  auto key_size = std::uint64_t{0};
+  auto value_mark = std::uint64_t{0};
+  if (auto why = take_number(key_size))
+    return why;
+  if (auto why = take_number(value_mark))
+    return why;
+  if (auto why = take(key_size, key_))
+    return why;
+  is_deletion_ = value_mark == 0;
+  return take(is_deletion_ ? 0 : value_mark - 1, value_);
+}
+
+error merged_layers::next() {
+  do {
+    const auto is_first = !std::exchange(has_begun_, true);
+    // The layer of the present row is the last one with its key, so it moves after the others.
+    for (auto& x : layers_) {
+      if (is_first || (row_ != nullptr && !x.has_ended() && x.key() == row_->key()))
+        if (auto why = x.next())
+          return why;
+      if (&x == row_)
+        break;
+    }
+    row_ = nullptr;
+    for (auto& x : layers_)
+      if (!x.has_ended() && (row_ == nullptr || x.key() <= row_->key()))
+        row_ = &x;
+  } while (row_ != nullptr && row_->is_deletion());
+  return {};
+}
 
 /// After so many pieces, an upload records how far it is.
 constexpr auto checkpoint_pieces = std::size_t{16};

@@ -2,9 +2,16 @@
 /// clocks.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/part.hpp"
+#include "actors/parts/rpc.hpp"
 #include "storage/shards/replica_observer.hpp"
 #include "storage/store/store_config.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -27,6 +34,21 @@ struct shards_tools {
 /// Watches the disk, and frees space when it is short. Publishes `disk_room*`. Refills the
 /// `ballast*` in the locator, if there is one.
 [[nodiscard]] parts::part space_part();
+
+/// The actions of the shell command `shard`, such as `shard transfer`.
+struct shard_action {
+  std::string_view name;  ///< The first argument of the command.
+  std::string_view usage; ///< For errors: "shard transfer SHARD [NODE]".
+  /// The arguments still begin with the name.
+  parts::command_run run;
+};
+
+/// Returns the actions that check and repair replicas: `rejoin`, `digest`, `compact` and `lost`.
+[[nodiscard]] std::vector<shard_action> maintenance_actions();
+[[nodiscard]] std::vector<parts::rpc> maintenance_rpcs();
+
+/// Returns the number of a shard that somebody has typed.
+[[nodiscard]] expected<std::uint32_t> shard_number(const std::string& text);
 
 } // namespace troupe::storage
 

@@ -8,7 +8,6 @@
 #include "storage/catalog/genesis.hpp"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/placer_actor.hpp"
-#include "storage/model/shard_actions.hpp"
 #include "storage/shards/admin.pb.h"
 #include "storage/shards/parts.hpp"
 #include "storage/shards/shards_actor.hpp"

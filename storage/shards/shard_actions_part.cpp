@@ -5,9 +5,9 @@
 #include "cluster/membership/ask_member_actor.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "storage/model/disk_room.hpp"
-#include "storage/model/shard_actions.hpp"
 #include "storage/shards/admin.pb.h"
 #include "storage/shards/messages.hpp"
+#include "storage/shards/parts.hpp"
 #include "storage/shards/shards_actor.hpp"
 
 #include <algorithm>
