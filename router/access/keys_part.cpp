@@ -1,18 +1,21 @@
+#include "actors/access/rights.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/os/read_text.hpp"
 #include "actors/parts/journal_note.hpp"
+#include "actors/parts/part.hpp"
 #include "cluster/founding/founding.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "cluster/keys/issuer_file.hpp"
 #include "cluster/keys/own_keys.hpp"
-#include "router/access/access_commands.hpp"
+#include "cluster/keys/tls_channel.hpp"
 #include "router/access/admin.pb.h"
 #include "router/access/keys_actor.hpp"
-#include "router/access/parts.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/data_client_actor.hpp"
+#include "router/documents/document_commands.hpp"
 #include "router/issuers/parts.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <sstream>
 #include <string>
@@ -23,19 +26,124 @@ namespace troupe::router {
 
 namespace {
 
+using actors::rights_list;
+
+expected<std::string> change_rights(const std::string& text, const parts::invocation& x) {
+  auto rights = rights_list::parse(text);
+  if (!rights)
+    return rights.error();
+  const auto& name = x.arguments[1];
+  if (x.arguments.front() == "unset") {
+    if (auto wrong = rights->unset(name))
+      return wrong;
+    return rights->text();
+  }
+  for (auto i = std::size_t{2}; i < x.arguments.size(); ++i)
+    if (auto wrong = rights->set(name, x.arguments[i]))
+      return wrong;
+  return rights->text();
+}
+
+/// Without keys, nobody has a name.
+error check_that_keys_are_used(const parts::rpc_context& in) {
+  return in.get<cluster::tls_keys*>() != nullptr
+           ? error{}
+           : fail(
+             ec::wrong_state,
+             "the nodes use no key, so everybody may do everything; see 'troupe key init'");
+}
+
+error run_rights(
+  const parts::rpc_context& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& to) {
+  const auto& action = x.arguments.front();
+  const auto count = x.arguments.size();
+  if ((action == "set" && count > 2) || (action == "unset" && count == 2)) {
+    if (auto why = check_that_keys_are_used(in))
+      return why;
+    edit_document(
+      rights_document, in, x,
+      [x](const std::string& text) { return change_rights(text, x); }, to);
+    return {};
+  }
+  if (count == 1 && action != "set" && action != "check")
+    if (const auto done = run_document_action(rights_document, in, x, to))
+      return *done;
+  return fail(
+    ec::invalid_argument,
+    "write 'rights set NAME RIGHT=PATTERNS', 'rights unset NAME', 'rights show', 'rights "
+    "history', 'rights diff' or 'rights rollback'");
+}
+
+error run_issuers(
+  const parts::rpc_context& in, const parts::invocation& x,
+  const parts::receiver<parts::shown>& to) {
+  if (x.arguments.front() == "set")
+    if (auto why = check_that_keys_are_used(in))
+      return why;
+  if (const auto done = run_document_action(issuers_document, in, x, to))
+    return *done;
+  return fail(
+    ec::invalid_argument, "unknown action '" + x.arguments.front()
+                            + "'; use set, check, diff, rollback, show or history");
+}
+
+parts::command rights_command() {
+  return {
+    .name = "rights",
+    .parameters = {{"ACTION", "", true}, {"NAME"}, {.name = "RIGHT", .repeated = true}},
+    .flags = {document_version_flag()},
+    .about = "show or change what single people and programs may do",
+    .details
+    = "rights set NAME read=cart:*,order:* write=cart:* call=mall.*\n"
+      "                       changes rights of the key NAME; other rights of it stay\n"
+      "rights unset NAME      removes its line: it has all rights of its role again\n"
+      "rights show            shows all lines\n"
+      "rights history         lists the versions\n"
+      "rights diff            shows the last change\n"
+      "rights rollback        goes back to the version before, or to --version N\n"
+      "The rights are read and write with keys of data, call and provide with services, "
+      "and operate with "
+      "the methods that the log shows for changes of the cluster. * stands for any text, also "
+      "in NAME. A name with a line has no other rights than those in it. They apply at once, "
+      "also to open connections. The NAME group:GROUP@ISSUER adds rights to the users of an "
+      "issuer who are in this group.",
+    .effect = parts::command_effect::cluster,
+    .run = run_rights};
+}
+
+parts::command issuers_command() {
+  return {
+    .name = "issuers",
+    .parameters = {{"ACTION", "", true}, {"FILE", actors::file_parameter}},
+    .flags = {document_version_flag(), document_force_flag()},
+    .about = "show or change whose tokens (JWT) the ports for Redis and HTTP accept",
+    .details
+    = "issuers set FILE       replaces the issuers\n"
+      "issuers check FILE     looks for mistakes, tries to fetch the keys, and changes nothing\n"
+      "issuers diff [FILE]    compares them with a file, or with the version before\n"
+      "issuers rollback       goes back to the version before, or to --version N\n"
+      "issuers show           shows the issuers, or those of --version N\n"
+      "issuers history        lists their versions\n"
+      "To remove all issuers, set an empty file with --force.\n"
+      "The users of an issuer may only do what 'rights' gives them.",
+    .effect = parts::command_effect::cluster,
+    .run = run_issuers};
+}
+
 using namespace std::chrono_literals;
 
 constexpr auto key_deadline = duration{5s};
 
 void prepare_keys(parts::environment& in) {
-  const auto* keys = in.locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return;
   const auto checks = client_checks{
     std::make_shared<actors::rights_store>(),
     std::make_shared<cluster::client_gate>(
       *keys, in.context, in.config_of<cluster::token_config>())};
-  if (const auto why = load_checks(*in.locator->get<disk*>(), checks))
+  if (const auto why = load_checks(*in.get<disk*>(), checks))
     in.context.log.error(
       "the stored rights cannot be used; keys of people and programs permit nothing until "
       "this node has reached the catalog",
@@ -45,25 +153,21 @@ void prepare_keys(parts::environment& in) {
 }
 
 std::vector<actors::child_spec> keys_children(parts::environment& in) {
-  auto* keys = in.locator->get<cluster::tls_keys*>();
+  auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return {};
-  const auto start = [&in, keys](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto founders = in.locator->get<cluster::charter>().founders;
-    const auto is_founder
-      = std::ranges::count(founders, in.locator->get<cluster::stored_identity>().id) > 0;
-    const auto actor = in.spawn_blocking(
+  const auto spawn = [&in, keys] {
+    const auto founders = in.get<cluster::charter>().founders;
+    const auto is_founder = has_element(founders, in.get<cluster::stored_identity>().id);
+    return in.spawn_blocking(
       make_keys, &in.context,
-      keys_files{in.locator->get<disk*>(), in.locator->get<cluster::key_file_path>()},
-      keys,
+      keys_files{in.get<disk*>(), in.get<cluster::key_file_path>()}, keys,
       client_checks{
-        in.locator->get<std::shared_ptr<actors::rights_store>>(),
-        in.locator->get<std::shared_ptr<cluster::client_gate>>()},
+        in.get<std::shared_ptr<actors::rights_store>>(),
+        in.get<std::shared_ptr<cluster::client_gate>>()},
       is_founder);
-    in.locator->put(actor);
-    return actors::child_handle{actor};
   };
-  return {{"keys", start}};
+  return {in.child("keys", spawn)};
 }
 
 // The rights come last, because a new node gives nobody any until then.
@@ -99,15 +203,15 @@ const auto no_key = fail(ec::wrong_state, "the nodes use no key");
 void replace(
   const parts::rpc_context& in, const apps::v1::ReplaceClusterKey& x,
   const parts::answer<apps::v1::ReplaceClusterKey>& to) {
-  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
+  if (in.get<cluster::tls_keys*>() == nullptr)
     return to.fail(no_key);
-  const auto keys = in.node->locator->get<keys_actor>();
+  const auto keys = in.get<keys_actor>();
   if (!keys)
     return to.fail(fail(ec::wrong_state, "it has not joined its cluster yet"));
   in.self->request(keys, in.deadline, caf::put_atom_v, x.key_file())
     .then(
       [in, to](caf::ok_atom) {
-        const auto name = in.node->locator->get<cluster::stored_identity>().name.value();
+        const auto name = in.get<cluster::stored_identity>().name.value();
         record_keys(in, name, name + " uses other cluster keys now");
         to({});
       },
@@ -117,7 +221,7 @@ void replace(
 void list_users(
   const parts::rpc_context& in, const apps::v1::KeyUsersQuery&,
   const parts::answer<apps::v1::KeyUsersQuery>& to) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(no_key);
   auto reply = apps::v1::KeyUsersQuery::Reply{};
@@ -144,7 +248,7 @@ without(const std::string& text, const std::string& name, const cluster::key_rin
   auto lines = std::istringstream{text};
   for (auto line = std::string{}; std::getline(lines, line);) {
     const auto cluster_key = line.substr(line.rfind(' ') + 1);
-    if (!line.starts_with(name + " ") && std::ranges::count(known, cluster_key) > 0)
+    if (!line.starts_with(name + " ") && has_element(known, cluster_key))
       result += line + "\n";
   }
   return result;
@@ -154,11 +258,10 @@ without(const std::string& text, const std::string& name, const cluster::key_rin
 void revoke(
   const parts::rpc_context& in, const apps::v1::RevokeKeys& x,
   const parts::answer<apps::v1::RevokeKeys>& to) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
-  const auto client = in.node->locator->get<data_client_actor>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(no_key);
-  if (!client)
+  if (!in.get<data_client_actor>())
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   if (!cluster::is_key_name(x.name()))
     return to.fail(
@@ -166,54 +269,33 @@ void revoke(
   const auto ring = keys->keys();
   const auto line = x.name() + " " + std::to_string(keys->now_seconds()) + " "
                     + ring->cluster_keys().front() + "\n";
-  const auto write = [=](const data_reply& read) {
-    const auto found = catalog_reply_of(read);
-    if (!found)
-      return to.fail(found.error());
-    auto put
-      = storage::catalog_put{std::string{revoked_keys}, line, storage::is_absent{}};
-    if (!found->entries.empty()) {
-      put.value = without(found->entries[0].value, x.name(), *ring) + line;
-      put.expected = storage::has_version{found->entries[0].version};
-    }
-    const auto text = put.value;
-    in.self
-      ->request(
-        client, 2 * key_deadline,
-        write_catalog(revoked_keys, std::move(put), key_deadline))
-      .then(
-        [in, to, keys, text, name = x.name()](const data_reply& written) {
-          if (const auto done = catalog_reply_of(written); !done)
-            return to.fail(done.error());
-          record_keys(in, {}, "all keys of " + name + " that exist now are refused");
-          keys->revoked().read(text); // The others learn of it in a moment.
-          to({});
-        },
-        to.failed());
+  const auto text = std::make_shared<std::string>();
+  const auto add_line = [=](const storage::catalog_entry& entry) {
+    *text = without(entry.value, x.name(), *ring) + line;
+    return *text;
   };
-  in.self
-    ->request(
-      client, 2 * key_deadline,
-      read_catalog(storage::catalog_get{std::string{revoked_keys}}, key_deadline))
-    .then(write, to.failed());
+  catalog_access{in, key_deadline}.update(
+    revoked_keys, std::string{revoked_keys}, 1, add_line, [=](const catalog_written& y) {
+      if (y.why)
+        return to.fail(y.why);
+      record_keys(in, {}, "all keys of " + x.name() + " that exist now are refused");
+      keys->revoked().read(*text); // The others learn of it in a moment.
+      to({});
+    });
 }
 
-error run_revoke(
-  const parts::rpc_context& in, const parts::invocation& x,
-  const parts::receiver<parts::shown>& done) {
-  auto question = apps::v1::RevokeKeys{};
-  question.set_name(x.arguments[0]);
-  in.ask(
-    question,
-    [done, name = x.arguments[0]](const expected<apps::v1::RevokeKeys::Reply>& y) {
-      if (y)
-        done(parts::shown{
-          parts::json_text(name),
-          {{{}}, {{{"all keys of " + name + " that exist now are refused"}}}, {}}});
-      else
-        done(y.error());
-    });
-  return {};
+expected<apps::v1::RevokeKeys> ask_revocation(const parts::invocation& x) {
+  auto result = apps::v1::RevokeKeys{};
+  result.set_name(x.arguments[0]);
+  return result;
+}
+
+parts::shown
+view_revocation(const apps::v1::RevokeKeys::Reply&, const parts::invocation& x) {
+  const auto& name = x.arguments[0];
+  return {
+    parts::json_text(name),
+    parts::one_line("all keys of " + name + " that exist now are refused")};
 }
 
 } // namespace
@@ -236,7 +318,7 @@ parts::part keys_part() {
         .details = "Connections with these keys end. A key that 'troupe key make' makes later "
                    "is valid.",
         .effect = parts::command_effect::cluster,
-        .run = run_revoke},
+        .run = parts::showing(ask_revocation, view_revocation)},
        rights_command(),
        issuers_command()},
     .documents = access_documents(),

@@ -2,8 +2,7 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
-#include "storage/objects/store_settings.hpp"
+#include "storage/objects/object_store.hpp"
 
 #include <chrono>
 #include <cstdint>

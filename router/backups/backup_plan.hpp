@@ -1,9 +1,8 @@
-/// When a backup is due, and when people must be told that none is made.
+/// Computes when the next scheduled backup is due, and the alerts for failed or overdue backups.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/parts/alerts.hpp"
-#include "router/backups/schedule_state.hpp"
+#include "router/backups/entries.hpp"
 #include "router/jobs/schedule.hpp"
 
 #include <chrono>
@@ -41,7 +40,7 @@ struct backup_plan {
 
   /// `master` is the name of the node that should coordinate; empty if there is none.
   [[nodiscard]] std::vector<parts::alert>
-  troubles(const schedule_state& x, const std::string& master, wall_point now) const;
+  alerts(const schedule_state& x, const std::string& master, wall_point now) const;
 };
 
 } // namespace troupe::router

@@ -1,8 +1,9 @@
-/// The questions and commands of the part `backups`.
+/// The admin rpcs for backups and restores, and what their handlers share.
 #pragma once
 
 #include "actors/parts/command.hpp"
 #include "actors/parts/rpc.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/data_client_actor.hpp"
 
 #include <string>
@@ -10,8 +11,9 @@
 
 namespace troupe::router {
 
-/// In the locator. The node's common data client holds all requests to a shard that has refused
-/// one, and a closed shard refuses all but those of the restore. So restores have their own.
+/// The data client of restores, in the locator. The node's common data client holds all requests to
+/// a shard that has refused one, and a closed shard refuses all but those of the restore. So
+/// restores have their own.
 struct restore_client {
   data_client_actor actor;
 };
@@ -19,9 +21,8 @@ struct restore_client {
 [[nodiscard]] std::vector<parts::rpc> cut_rpcs();
 [[nodiscard]] std::vector<parts::rpc> restore_rpcs();
 [[nodiscard]] std::vector<parts::rpc> schedule_rpcs();
-[[nodiscard]] std::vector<parts::command> schedule_commands();
 
-/// Of the cluster key in use. Empty: there is none.
+/// Returns the id of the cluster key in use. Empty: there is none.
 [[nodiscard]] std::string cluster_key_id(const parts::environment& node);
 
 /// Lets the node check the files of its replica soon. A damaged replica is replaced.
@@ -29,6 +30,14 @@ void scrub_soon(const parts::environment& node, shard_id shard);
 
 [[nodiscard]] inline error not_ready_for_backups() {
   return fail(ec::wrong_state, "this node has not joined its cluster yet");
+}
+
+/// Reaches the catalog through the `restore_client`. Writes wait for a majority.
+[[nodiscard]] inline catalog_access
+catalog_for_backups(const parts::rpc_context& in, duration timeout) {
+  return catalog_access{
+    in.self, in.get<restore_client>().actor, timeout, not_ready_for_backups()}
+    .with_quorum();
 }
 
 } // namespace troupe::router

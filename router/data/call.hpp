@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/ids.hpp"
 #include "actors/base/strong.hpp"
 #include "actors/base/time.hpp"
 #include "router/data/seen_records.hpp"
@@ -27,7 +28,7 @@ struct data_call {
     what;
   time_point deadline;
 
-  // Of reads that slaves may answer:
+  // Only for reads that slaves may answer:
   std::optional<seen_record> seen{}; ///< The newest one of its shard; none: nothing.
   /// If no master can be reached, rows that are older than `lag_max` will do.
   bool older_without_master = false;
@@ -56,7 +57,7 @@ struct data_outcome {
   storage::position at{};
   std::string why{};           ///< When not done: a sentence that names the shard.
   storage::position at_most{}; ///< As in `storage::answer`.
-  /// Of the rows that a write has changed; 0 if an earlier request has executed it.
+  /// Version of the rows that a write has changed; 0 if an earlier request has executed it.
   std::uint64_t version = 0;
 
   /// Returns the newest record that the client has seen by this outcome.
@@ -98,5 +99,13 @@ outcome_of(data_refusal why, std::optional<shard_id> shard, slot in);
 /// Memory that a call or a request takes, to within some hundred bytes.
 [[nodiscard]] std::size_t bytes_of(const data_call& x);
 [[nodiscard]] std::size_t bytes_of(const storage::data_request& x);
+
+/// Receives the answers of replicas, and the loss of forwarded requests. Called from any
+/// thread; must not block.
+class data_sink : public storage::answer_sink {
+public:
+  /// The fate of all requests that were forwarded to this node for this sink is unknown.
+  virtual void lost(const node_id& node) = 0;
+};
 
 } // namespace troupe::router

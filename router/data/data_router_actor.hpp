@@ -11,6 +11,8 @@
 /// the replies kept for them.
 #pragma once
 
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/engine/behavior.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/messages.hpp"
@@ -18,16 +20,14 @@
 #include "router/data/forwards.hpp"
 #include "router/data/map_builder.hpp"
 #include "router/data/messages.hpp"
-#include "router/data/router_config.hpp"
-#include "router/data/session_closings.hpp"
 #include "router/data/sessions.hpp"
 #include "router/data/snapshot_cell.hpp"
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -35,6 +35,19 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router {
+
+/// Settings of the data router. `keys()` describes them.
+struct data_router_config {
+  forwards_config forwards;
+
+  std::chrono::milliseconds closings_interval{1'000};
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+
+  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
+  [[nodiscard]] error validate() const;
+};
 
 using data_router_actor = caf::typed_actor<
   // From its subscriptions to the registry; returns the number of the push.
@@ -60,7 +73,7 @@ struct data_router_environment {
   cluster::membership_actor membership;
   registry::registry_actor registry;
   caf::typed_actor<caf::reacts_to<storage::subscribe_shards>> shards;
-  snapshot_cell* locator = nullptr;
+  snapshot_cell* snapshots = nullptr;
   session_table* sessions = nullptr;
   data_router_config config;
 };
@@ -123,7 +136,7 @@ private:
   std::map<caf::actor_addr, data_listener> listeners_;
   std::optional<forwards> forwards_;
   std::map<place, reference> references_;
-  std::map<caf::actor_addr, place> places_; // Of references.
+  std::map<caf::actor_addr, place> places_; // Places of references.
   std::set<node_id> pinned_;                // Nodes whose links are kept open.
   std::set<node_id> cut_off_;               // Nodes whose links are broken now.
   session_closings closings_;

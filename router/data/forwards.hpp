@@ -1,4 +1,5 @@
-/// The requests that this node has forwarded to others and that are not answered yet.
+/// Tracks the requests to shards that this node has forwarded to other nodes, until they are
+/// answered.
 ///
 /// Callers choose their own request ids. `forwards` replaces them by unique ones on the
 /// way out, and restores them in the answers. A batch consists of the requests that one
@@ -13,7 +14,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/time.hpp"
-#include "router/data/sink.hpp"
+#include "router/data/call.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -34,9 +35,6 @@ struct forwards_config {
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 class forwards {
@@ -50,7 +48,7 @@ public:
     std::vector<storage::data_answer> answers;
   };
 
-  /// @pre `config.validate()` is none.
+  /// @pre `validate_config(config)` is none.
   explicit forwards(const forwards_config& config) : config_{config} {}
 
   /// Records requests that are about to leave, and replaces their ids. Returns none, and
@@ -90,8 +88,8 @@ private:
     node_id node;
     shard_id shard;
     std::shared_ptr<data_sink> sink;
-    std::vector<std::uint64_t> askers_ids; // In the order of the requests.
-    std::vector<bool> open;                // Not answered yet.
+    std::vector<std::uint64_t> callers_ids; // In the order of the requests.
+    std::vector<bool> open;                 // Not answered yet.
     std::size_t open_count = 0;
     std::size_t transit_bytes = 0; // 0: the node has accepted it.
     time_point deadline;

@@ -1,11 +1,10 @@
-/// Makes the data map from events of the registry, of membership and of the node's own
-/// replicas.
+/// Builds the `data_map`, the routing table from slots to shards and their masters, from events of
+/// the registry, of membership and of the node's own replicas.
 ///
 /// Pure; used by the data router only. Cost: an event O(log entries), a snapshot and
 /// `build` O(all).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "cluster/membership/member_table.hpp"
 #include "registry/subscriptions.hpp"
 #include "router/data/map.hpp"

@@ -1,4 +1,4 @@
-/// The parts of a node that this folder has.
+/// The parts of a node that route requests to shards, and let operators manage slots and nodes.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -6,14 +6,16 @@
 namespace troupe::router {
 
 /// Finds the master of each key. Publishes `data_router_actor`, `data_client_actor`,
-/// `data_board*` and `session_book*`.
+/// `snapshot_cell*` and `session_table*`.
 [[nodiscard]] parts::part data_part();
 
 /// Moves slots between shards, and adds shards.
 [[nodiscard]] parts::part slots_part();
-[[nodiscard]] parts::command slots_command();
 
 /// Lists the lost records of shards, and writes their content again.
 [[nodiscard]] parts::part lost_records_part();
+
+/// Growing, shrinking and repairing the cluster: which nodes may hold replicas.
+[[nodiscard]] parts::part operations_part();
 
 } // namespace troupe::router

@@ -1,16 +1,21 @@
+#include "actors/base/config_value.hpp"
+#include "actors/base/nearest.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/part.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/parts.hpp"
 #include "router/data/slot_mover_actor.hpp"
+#include "router/data/slots.pb.h"
 #include "storage/catalog/placement_wire.hpp"
 #include "storage/catalog/placer_actor.hpp"
+#include "storage/catalog/slot_plan.hpp"
+#include "storage/model/key_slot.hpp"
 #include "storage/model/record_wire.hpp"
 #include "storage/shards/admin.pb.h"
+#include "storage/shards/parts.hpp"
 
 #include <algorithm>
-#include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +24,167 @@ namespace troupe::router {
 
 namespace {
 
+constexpr auto slots_dry_run = std::string_view{"--dry-run"};
+
+parts::shown
+view_slots(const storage::v1::ShardsQuery::Reply& x, const parts::invocation& call) {
+  auto only = std::optional<std::uint32_t>{};
+  if (!call.arguments.empty())
+    only = storage::key_slot(call.first_argument()).value();
+  const auto key = only ? call.first_argument() : std::string{};
+  auto rows = std::vector<v1::SlotsRow>{};
+  for (const auto& shard : x.shards())
+    for (const auto& slots : shard.slots()) {
+      if (only && (*only < slots.first() || *only > slots.last()))
+        continue;
+      auto& row = rows.emplace_back();
+      row.set_first(slots.first());
+      row.set_last(slots.last());
+      row.set_shard(shard.shard());
+      if (shard.has_master())
+        row.set_master(shard.master());
+      if (only)
+        row.set_slot(*only);
+    }
+  std::ranges::sort(rows, {}, &v1::SlotsRow::first);
+  const auto number = only ? std::to_string(*only) : std::string{};
+  auto text = parts::empty_table(
+    only ? "no shard owns slot " + number : "no shard owns a slot yet");
+  for (const auto& row : rows)
+    text.add(
+      {{only ? "KEY" : "", key},
+       {only ? ">SLOT" : ">", number},
+       {"SLOTS", std::to_string(row.first()) + "-" + std::to_string(row.last())},
+       {"SHARD", row.shard()},
+       {"MASTER", row.has_master() ? parts::table_cell{row.master()}
+                                   : parts::table_cell{"none", parts::tone::bad}}});
+  return {parts::to_json_array(rows), std::move(text)};
+}
+
+/// Says what the moves in the answer are.
+std::string heading_of(const parts::invocation& call, bool has_moves) {
+  const auto is_dry = call.has_flag(slots_dry_run);
+  if (call.first_argument() == "cancel" && !is_dry)
+    return has_moves ? "cancelled; only this move is still being ended:"
+                     : "cancelled; the slots stay where they are";
+  if (!has_moves)
+    return "no slots have to move";
+  if (call.first_argument() == "moves")
+    return "left to move:";
+  return is_dry ? "these would move:"
+                : "these begin to move; 'slots moves' shows what is left:";
+}
+
+template <class Reply>
+parts::shown view_moves(const Reply& x, const parts::invocation& call) {
+  const auto& left = x.left();
+  auto text = parts::one_line(heading_of(call, !left.moves().empty()));
+  for (const auto& move : left.moves()) {
+    const auto slots = storage::slot_range{
+      slot{static_cast<std::uint16_t>(move.first())},
+      slot{static_cast<std::uint16_t>(move.last())}};
+    const auto what
+      = storage::slot_transfer{slots, shard_id{move.from()}, shard_id{move.to()}};
+    text.rows.push_back({{to_string(what)}});
+  }
+  if (!left.trouble().empty())
+    text.rows.push_back(
+      {{"the last attempt has failed: " + left.trouble(), parts::tone::warning}});
+  return {parts::to_json(left), std::move(text)};
+}
+
+/// Reads "5" or "0-999".
+bool read_slots(const std::string& text, storage::v1::SlotRange& out) {
+  const auto dash = text.find('-');
+  const auto first = read_number(text.substr(0, dash), storage::slot_count - 1);
+  const auto last = dash == std::string::npos
+                      ? first
+                      : read_number(text.substr(dash + 1), storage::slot_count - 1);
+  if (!first || !last || *first > *last)
+    return false;
+  out.set_first(static_cast<std::uint32_t>(*first));
+  out.set_last(static_cast<std::uint32_t>(*last));
+  return true;
+}
+
+expected<storage::v1::OrderSlots> ask_order(const parts::invocation& call) {
+  const auto& words = call.arguments;
+  auto result = storage::v1::OrderSlots{};
+  result.set_author(call.user);
+  if (words.size() == 1 && words[0] == "rebalance") {
+    result.set_rebalance(true);
+    return result;
+  }
+  if (words.size() == 1 && words[0] == "cancel") {
+    result.set_cancel(true);
+    return result;
+  }
+  if (words.size() != 3 || words[0] != "move")
+    return fail(
+      ec::invalid_argument,
+      "write 'slots [KEY]', 'slots move FIRST-LAST SHARD', 'slots rebalance', 'slots moves' "
+      "or 'slots cancel'");
+  if (!read_slots(words[1], *result.mutable_move()->mutable_slots()))
+    return fail(
+      ec::invalid_argument,
+      "'" + words[1] + "' is not a slot or a range of slots; choose within 0-16383");
+  const auto shard = storage::shard_number(words[2]);
+  if (!shard)
+    return shard.error();
+  result.mutable_move()->set_shard(*shard);
+  return result;
+}
+
+expected<storage::v1::PreviewSlots> ask_preview(const parts::invocation& call) {
+  auto order = ask_order(call);
+  if (!order)
+    return order.error();
+  auto result = storage::v1::PreviewSlots{};
+  *result.mutable_order() = std::move(*order);
+  return result;
+}
+
+error run_slots(
+  const parts::rpc_context& in, const parts::invocation& call,
+  parts::receiver<parts::shown> done) {
+  using namespace storage::v1;
+  if (call.has_flag(slots_dry_run))
+    return parts::showing(ask_preview, view_moves<PreviewSlots::Reply>)(
+      in, call, std::move(done));
+  const auto first = call.first_argument();
+  const auto orders = call.arguments.size() > 1 || first == "move" || first == "rebalance"
+                      || first == "cancel";
+  const auto meant = nearest(first, std::vector<std::string>{"rebalance", "cancel"});
+  if (!orders && !meant.empty() && !first.starts_with('{'))
+    return fail(
+      ec::invalid_argument, "did you mean 'slots " + meant
+                              + "'? For the slot of this key, write {" + first + "}");
+  const auto run = orders ? parts::showing(ask_order, view_moves<OrderSlots::Reply>)
+                   : first == "moves"
+                     ? parts::showing<SlotMovesQuery>(view_moves<SlotMovesQuery::Reply>)
+                     : parts::showing<ShardsQuery>(view_slots);
+  return run(in, call, std::move(done));
+}
+
+parts::command slots_command() {
+  return {
+    .name = "slots",
+    .parameters = {{"KEY", "data"}, {"WORD", "", false, true}},
+    .flags = {{slots_dry_run}},
+    .about = "list which shard and master own which slots, or move slots",
+    .details
+    = "slots KEY                     shows the slot of a key: the CRC16 of the text between "
+      "its first { and the next }, or of the whole key.\n"
+      "slots move FIRST-LAST SHARD   moves slots to a shard. Clients go on meanwhile.\n"
+      "slots rebalance               gives all shards equally many slots.\n"
+      "slots moves                   shows what is left to move, and what is in the way.\n"
+      "slots cancel                  leaves the remaining slots where they are.\n"
+      "The orders do not wait until the slots have moved. --dry-run only shows what would "
+      "move. For a key that is called like an action, write {move}.",
+    .effect = parts::command_effect::cluster,
+    .run = run_slots};
+}
+
 using storage::v1::AddShard;
 using storage::v1::OrderSlots;
 using storage::v1::PreviewSlots;
@@ -26,15 +192,13 @@ using storage::v1::SlotMovesQuery;
 
 expected<actors::child_handle> start_slot_mover(parts::environment& in) {
   const auto note = [locator = in.locator](const std::string& text) {
-    if (const auto write = locator->get<parts::journal_writer>())
-      write({.kind = "placement", .text = text, .author = {}});
+    parts::note(*locator, {.kind = "placement", .text = text, .author = {}});
   };
   return actors::child_handle{in.engine->spawn(
     make_slot_mover,
     slot_mover_environment{
-      in.locator->get<const data_client_environment*>(),
-      in.locator->get<registry::registry_actor>(), in.config_of<storage::mover_config>(),
-      note},
+      in.get<const data_client_environment*>(), in.get<registry::registry_actor>(),
+      in.config_of<storage::mover_config>(), note},
     in.random.fork())};
 }
 
@@ -44,36 +208,20 @@ std::vector<actors::child_spec> slots_children(parts::environment& in) {
 
 // -- the catalog
 
-error cannot_order_yet() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status is ready");
-}
-
-template <class Request>
-void ask_about_slots(
-  const parts::rpc_context& in, Request request,
-  parts::receiver<storage::catalog_reply> done) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  if (!client)
-    return done(cannot_order_yet());
-  ask_data(
-    in.self, client, std::move(request),
-    [done = std::move(done)](const expected<data_reply>& x) {
-      done(catalog_reply_of(x));
-    });
+catalog_access slots_catalog(const parts::rpc_context& in) {
+  return {in, in.deadline / 2};
 }
 
 void read_slot_entries(
   const parts::rpc_context& in, parts::receiver<storage::slot_entries> done) {
-  ask_about_slots(
-    in, read_catalog(list_slot_entries(), in.deadline / 2),
+  slots_catalog(in).read(
+    list_slot_entries(),
     [done = std::move(done)](const expected<storage::catalog_reply>& x) {
       done(x ? slot_entries_of(*x) : x.error());
     });
 }
 
-// -- questions
+// -- rpcs
 
 /// A committed move is in the map already, but its shards may not know that yet.
 storage::v1::SlotMoves
@@ -168,29 +316,24 @@ void write_wanted(
   *reply.mutable_left() = moves_left(now.plan, *wanted);
   if (x.dry_run())
     return to(std::move(reply));
-  auto put = storage::catalog_put{
-    storage::wanted_slots_key, encode(*wanted), storage::is_absent{}};
+  const auto put = put_at_version(
+    storage::wanted_slots_key, encode(*wanted), now.wanted ? now.wanted_version : 0);
   const auto was_moving = now.wanted && !transfers(now.plan.owners, *now.wanted).empty();
-  if (now.wanted)
-    put.expected = storage::has_version{now.wanted_version};
-  ask_about_slots(
-    in, write_catalog(storage::wanted_slots_key, put, in.deadline / 2),
-    [=](const expected<storage::catalog_reply>& y) {
-      if (!y)
-        return to.fail(y.error());
-      if (x.has_cancel() ? was_moving : !reply.left().moves().empty())
-        parts::note(
-          in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
-      if (!x.has_cancel() || !was_moving)
-        return to(reply);
-      // With a new version of the plan, the mover can neither begin nor commit what it has
-      // prepared. If the write fails, these few slots may still move.
-      const auto same = storage::catalog_put{
-        storage::slot_map_key, encode(now.plan), storage::has_version{now.version}};
-      ask_about_slots(
-        in, write_catalog(storage::slot_map_key, same, in.deadline / 2),
-        [to, reply](const auto&) { to(reply); });
-    });
+  slots_catalog(in).write(storage::wanted_slots_key, put, [=](const catalog_written& y) {
+    if (y.why)
+      return to.fail(y.why);
+    if (x.has_cancel() ? was_moving : !reply.left().moves().empty())
+      parts::note(
+        in, {"placement", journal_text_of(x), parts::author_of(in, x.author())});
+    if (!x.has_cancel() || !was_moving)
+      return to(reply);
+    // With a new version of the plan, the mover can neither begin nor commit what it has
+    // prepared. If the write fails, these few slots may still move.
+    const auto same = storage::catalog_put{
+      storage::slot_map_key, encode(now.plan), storage::has_version{now.version}};
+    slots_catalog(in).write(
+      storage::slot_map_key, same, [to, reply](const auto&) { to(reply); });
+  });
 }
 
 void order_slots(
@@ -200,16 +343,11 @@ void order_slots(
     if (!now)
       return to.fail(now.error());
     // This node's own map may lack a shard that was just added.
-    ask_about_slots(
-      in,
-      read_catalog(
-        storage::catalog_list{storage::placement_prefix, {}, 0}, in.deadline / 2),
-      [=](const expected<storage::catalog_reply>& placed) {
-        if (placed)
-          write_wanted(in, x, *now, shards_in(*placed), to);
-        else
-          to.fail(placed.error());
-      });
+    slots_catalog(in).read(
+      storage::catalog_list{storage::placement_prefix, {}, 0},
+      or_fail(to, [=](const storage::catalog_reply& placed) {
+        write_wanted(in, x, *now, shards_in(placed), to);
+      }));
   });
 }
 
@@ -218,14 +356,12 @@ void preview_slots(
   const parts::answer<PreviewSlots>& to) {
   auto order = x.order();
   order.set_dry_run(true); // Viewers may ask, so the request must not decide this.
-  const auto pass_on = [to](const expected<OrderSlots::Reply>& y) {
-    if (!y)
-      return to.fail(y.error());
+  const auto pass_on = [to](const OrderSlots::Reply& y) {
     auto reply = PreviewSlots::Reply{};
-    *reply.mutable_left() = y->left();
+    *reply.mutable_left() = y.left();
     to(std::move(reply));
   };
-  order_slots(in, order, parts::answer<OrderSlots>{pass_on});
+  order_slots(in, order, parts::answer<OrderSlots>{or_fail(to, pass_on)});
 }
 
 void write_new_shard(
@@ -233,11 +369,10 @@ void write_new_shard(
   const parts::answer<AddShard>& to) {
   const auto put = storage::catalog_put{
     storage::placement_key(where.shard), encode(where), storage::is_absent{}};
-  ask_about_slots(
-    in, write_catalog(storage::placement_prefix, put, in.deadline / 2),
-    [=, shard = where.shard](const expected<storage::catalog_reply>& y) {
-      if (!y)
-        return to.fail(y.error());
+  slots_catalog(in).write(
+    storage::placement_prefix, put, [=, shard = where.shard](const catalog_written& y) {
+      if (y.why)
+        return to.fail(y.why);
       parts::note(
         in, {"placement", "shard " + to_string(shard) + " is added",
              parts::author_of(in, x.author())});
@@ -249,13 +384,9 @@ void write_new_shard(
 
 void add_shard(
   const parts::rpc_context& in, const AddShard& x, const parts::answer<AddShard>& to) {
-  const auto placer = in.node->locator->get<storage::placer_actor>();
-  if (!placer)
-    return to.fail(cannot_order_yet());
-  in.self->request(placer, in.deadline, storage::plan_shard{})
-    .then(
-      [=](const storage::placement& where) { write_new_shard(in, x, where, to); },
-      to.failed());
+  in.request<storage::placer_actor>(
+    to, storage::plan_shard{},
+    [=](const storage::placement& where) { write_new_shard(in, x, where, to); });
 }
 
 std::vector<parts::rpc> slots_rpcs() {

@@ -5,10 +5,8 @@ troupe_library(NAME router_documents
     authored_text.cpp
     catalog_copy.cpp
     document_commands.cpp
-    document_journal.cpp
     documents_actor.cpp
     documents_part.cpp
-    piece_requests.cpp
     pieces.cpp
     policy_file_actor.cpp
   DEPS troupe::router_data Zstd::zstd)

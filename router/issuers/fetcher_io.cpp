@@ -1,10 +1,10 @@
 #include "router/issuers/fetcher_io.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -19,10 +19,8 @@ constexpr auto stored_keys_bytes_max = 64 * key_set_bytes_max;
 constexpr auto logged_ids_bytes_max = std::size_t{512};
 
 std::string ids_of(const std::vector<cluster::public_key>& keys) {
-  auto result = std::string{};
-  for (const auto& x : keys)
-    result.append(result.empty() ? "" : ",").append(x.id());
-  return result.substr(0, logged_ids_bytes_max);
+  const auto ids = join(keys, ",", [](const auto& x) { return x.id(); });
+  return ids.substr(0, logged_ids_bytes_max);
 }
 
 } // namespace
@@ -138,7 +136,7 @@ void key_fetcher::report(const std::vector<fetch_plan::failure>& failures) {
     if (!alerted_.contains(name))
       in_.context->log.warn(
         "cannot fetch the keys of an issuer", "issuer", name, "why", x.problem);
-    in_.troubles->raise(
+    in_.alerts->raise(
       {.condition = keys_unavailable,
        .subject = name,
        .text = fmt::format(
@@ -149,7 +147,7 @@ void key_fetcher::report(const std::vector<fetch_plan::failure>& failures) {
   }
   for (const auto& name : alerted_)
     if (!standing.contains(name))
-      in_.troubles->end(keys_unavailable, name);
+      in_.alerts->end(keys_unavailable, name);
   alerted_ = std::move(standing);
 }
 

@@ -2,13 +2,20 @@
 /// data directory.
 #pragma once
 
-#include "actors/base/error.hpp"
+#include "actors/base/config_key.hpp"
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
 namespace troupe::router {
+
+/// The settings of the section `join`.
+struct join_config {
+  std::string seeds_dir;
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
 
 inline constexpr auto seed_file_name = "SEEDS";
 inline constexpr auto cluster_id_file_name = "CLUSTER_ID";

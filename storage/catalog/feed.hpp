@@ -1,4 +1,5 @@
-/// Publishes the catalog in the registry.
+/// Publishes the committed entries of the catalog in the registry, so that all nodes can watch
+/// them.
 ///
 /// Each node with a replica of the catalog tells its own registry what the replica has
 /// applied. The registries exchange the changes by gossip. Changes are ordered by (epoch,
@@ -19,7 +20,6 @@
 /// O(entries). Source: docs/internals/decisions/0003.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "registry/catalog_news.hpp"
 #include "storage/model/store.hpp"

@@ -1,23 +1,19 @@
 /// What a node knows of the cluster's nodes, placements and masters, as input for the
-/// placement plan. Every node has the same facts, a moment sooner or later.
+/// placement plan. Every node has the same information, a moment sooner or later.
 ///
 /// Does no I/O and is not thread-safe. Cost: an event O(log entries), a snapshot and
 /// `input` O(all).
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "cluster/membership/member_table.hpp"
 #include "cluster/model/member_meta.hpp"
 #include "registry/subscriptions.hpp"
-#include "storage/catalog/node_names.hpp"
-#include "storage/catalog/node_orders.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/placement_plan.hpp"
 
 #include <map>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 

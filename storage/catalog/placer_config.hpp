@@ -1,9 +1,8 @@
-/// The settings of the placer. `keys()` describes those that users can change. Only the
-/// settings of one node apply: the one with the master of the catalog.
+/// The settings of the placer, which assigns the replicas of shards to nodes. `keys()` describes
+/// those that users can change. Only those of the node with the catalog's master apply.
 #pragma once
 
 #include "actors/base/config_key.hpp"
-#include "actors/base/error.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -42,9 +41,6 @@ struct placer_config {
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::storage

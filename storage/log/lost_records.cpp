@@ -1,11 +1,12 @@
 #include "storage/log/lost_records.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "storage/model/block.hpp"
 #include "storage/model/record_bytes.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -25,6 +26,11 @@ constexpr auto lost_file_bytes_max = std::size_t{16} << 20;
 
 std::string lost_path(const std::string& directory) { return directory + "/lost+found"; }
 
+std::string lost_path_of(const std::string& shards_folder, const log_key& of) {
+  return lost_path(
+    shards_folder + "/shard-" + to_string(of.shard) + "-" + to_string(of.replica));
+}
+
 std::string lost_name(const position& x, std::string_view ending) {
   return (to_string(x.at) + "-" + to_string(x.seq)).append(ending);
 }
@@ -32,15 +38,13 @@ std::string lost_name(const position& x, std::string_view ending) {
 /// Reads two numbers with a hyphen between them, up to the end of `text`.
 template <class First, class Second>
 bool read_pair(std::string_view text, First& first, Second& second) {
-  auto numbers = std::array<std::uint64_t, 2>{};
-  const auto* end = text.data() + text.size();
-  const auto hyphen = std::from_chars(text.data(), end, numbers[0]);
-  if (hyphen.ec != std::errc{} || hyphen.ptr == end || *hyphen.ptr != '-')
+  const auto left = take_number<std::uint64_t>(text);
+  if (!left || !text.starts_with('-'))
     return false;
-  const auto rest = std::from_chars(hyphen.ptr + 1, end, numbers[1]);
-  first = First{static_cast<typename First::rep>(numbers[0])};
-  second = Second{static_cast<typename Second::rep>(numbers[1])};
-  return rest.ec == std::errc{} && rest.ptr == end;
+  const auto right = parse_number<std::uint64_t>(text.substr(1));
+  first = First{static_cast<typename First::rep>(*left)};
+  second = Second{static_cast<typename Second::rep>(right.value_or(0))};
+  return right.has_value();
 }
 
 std::optional<position> position_in(std::string_view name, std::string_view ending) {
@@ -51,24 +55,14 @@ std::optional<position> position_in(std::string_view name, std::string_view endi
   return read_pair(name, result.at, result.seq) ? std::optional{result} : std::nullopt;
 }
 
-expected<byte_buffer> read_sealed(disk& files, const std::string& path) {
-  const auto block = read_file(files, path, lost_file_bytes_max);
-  if (!block)
-    return block.error();
-  const auto bytes = unseal(*block);
-  if (!bytes)
-    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
-  return byte_buffer{bytes->begin(), bytes->end()};
-}
-
 expected<record_ptr> read_record(disk& files, const std::string& path) {
-  const auto bytes = read_sealed(files, path);
+  const auto bytes = read_sealed(files, path, lost_file_bytes_max);
   return bytes ? decode_record(*bytes) : expected<record_ptr>{bytes.error()};
 }
 
 /// The time in a note; 0 if it is unreadable.
 std::uint64_t time_in(disk& files, const std::string& path) {
-  const auto bytes = read_sealed(files, path);
+  const auto bytes = read_sealed(files, path, lost_file_bytes_max);
   return bytes && bytes->size() == sizeof(std::uint64_t) ? load_u64(bytes->data()) : 0;
 }
 
@@ -196,15 +190,6 @@ list_lost_records(disk& files, const std::string& shards_folder) {
   return result;
 }
 
-namespace {
-
-std::string lost_path_of(const std::string& shards_folder, const log_key& of) {
-  return lost_path(
-    shards_folder + "/shard-" + to_string(of.shard) + "-" + to_string(of.replica));
-}
-
-} // namespace
-
 expected<std::vector<record_ptr>> read_lost_range(
   disk& files, const std::string& shards_folder, const lost_range& range, lsn first,
   std::size_t count_max) {
@@ -236,7 +221,7 @@ bool may_have_rows(
       return true;
   }
   const auto names = files.list(lost_path_of(shards_folder, range.of));
-  return !names || std::ranges::find(*names, keep_store_name) != names->end();
+  return !names || has_element(*names, keep_store_name);
 }
 
 error dismiss_lost_range(

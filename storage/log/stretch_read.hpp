@@ -1,6 +1,7 @@
-/// Reads records from the segments of a log. The functions do not use the log itself, so they
-/// may run in any thread. They fail with `ec::corrupt` if a record is not where it should be,
-/// which also happens if the log has given up its segment meanwhile.
+/// Reads and checks records in *stretches*, ranges of some 64 KiB in the files of the write-ahead
+/// log. The functions do not use the log itself, so they may run in any thread. They fail with
+/// `ec::corrupt` if a record is not where it should be, which also happens if the log has given up
+/// its segment meanwhile.
 #pragma once
 
 #include "actors/base/disk.hpp"
@@ -24,5 +25,11 @@ namespace troupe::storage {
 [[nodiscard]] expected<std::vector<record_ptr>> read_stretches(
   disk& files, const std::string& directory, const log_key& of,
   std::span<const stretch> from, lsn first, std::size_t bytes_max);
+
+/// Returns whether all records of `of` in a stretch of the segment `path` are there and have
+/// the right checksums. If not, the segment may also have been reused meanwhile: only the log
+/// itself can tell.
+[[nodiscard]] bool
+is_whole(disk& files, const std::string& path, const log_key& of, const stretch& from);
 
 } // namespace troupe::storage

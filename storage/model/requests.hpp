@@ -1,8 +1,8 @@
-/// What clients ask of a replica.
+/// The reads and writes that the core of a shard's replica receives, and its answers.
 #pragma once
 
-#include "storage/model/answer.hpp"
 #include "storage/model/evaluator.hpp"
+#include "storage/model/position.hpp"
 #include "storage/model/row_fetch.hpp"
 #include "storage/model/slot_request.hpp"
 #include "storage/model/store.hpp"
@@ -18,6 +18,40 @@
 #include <vector>
 
 namespace troupe::storage {
+
+/// The host's name for a request that a client waits for.
+using ticket = strong<struct ticket_tag, std::uint64_t>;
+
+enum class answer_status : std::uint8_t {
+  ok = 1,
+  not_master = 2, ///< Nothing was done; ask `hint`.
+  no_quorum = 3,  ///< Nothing was done; the master hears no majority.
+  moved = 4,      ///< Nothing was done; the shard does not own the slot.
+  busy = 5,       ///< Nothing was done; a limit is reached. Try again later.
+  unknown = 6,    ///< May be done, now or later. Only the same request may be repeated.
+  answered = 7,   ///< A late duplicate: the client has said that it has the answer.
+  session_expired = 8, ///< The request's connection is closed, so nothing was done.
+  too_large = 9,       ///< Executed, but the reply was too large to send or to keep.
+  behind = 10,         ///< Nothing was done; these rows are too old. Ask another replica.
+  record_lost = 11, ///< Nothing was done; a failover has lost what the client has seen.
+  disk_full = 12, ///< Nothing was done; the write adds data, and too few disks have room.
+  restoring
+  = 13, ///< Nothing was done; a backup is restored to the shard. Try again later.
+};
+
+[[nodiscard]] const char* to_string(answer_status x);
+
+struct answer {
+  ticket to;
+  answer_status status = answer_status::ok;
+  std::string reply;
+  position at; ///< The record of a write, or the newest one that a read may show.
+  std::optional<replica_id> hint; ///< The master, if this replica knows it.
+  position
+    at_most{}; ///< Without `at`: the write was executed before, here at the latest.
+  std::uint64_t version_base
+    = 0; ///< The rows of a write have this version plus `at.seq`.
+};
 
 struct write_request {
   ticket from;
@@ -36,7 +70,7 @@ enum class read_level : std::uint8_t {
 
   // Slaves answer these, too. They show committed records only.
   session = 3, ///< Shows everything that the client has seen.
-  slave = 4,   ///< The same, and everything that was committed `lag_max` ago.
+  slave = 4,   ///< Also shows everything that was committed `lag_max` ago.
   any = 5,     ///< The rows may be of any age.
 };
 
@@ -70,7 +104,7 @@ struct read_request {
   ticket from;
   read_level level = read_level::lease;
   slot in;
-  std::vector<std::string> keys; ///< Of a fetch.
+  std::vector<std::string> keys; ///< Only for a `row_fetch`.
   std::variant<command, row_fetch> what;
   std::uint64_t wall_ms = 0; ///< Time of day, in milliseconds since 1970.
   time_point deadline = time_point::max();

@@ -12,7 +12,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -119,11 +118,20 @@ struct shard_config {
 /// The members that a shard should have, as the catalog says.
 struct wanted_members {
   std::vector<member> members; ///< Ascending by replica.
-  std::uint64_t version = 0;   ///< That of the catalog's entry.
+  std::uint64_t version = 0;   ///< Version of the catalog's entry.
 
   [[nodiscard]] const member* find(replica_id replica) const;
 
   friend bool operator==(const wanted_members&, const wanted_members&) = default;
 };
+
+/// What a replica is in its shard.
+enum class replica_role : std::uint8_t { slave = 1, candidate = 2, master = 3 };
+
+[[nodiscard]] inline const char* to_string(replica_role x) {
+  return x == replica_role::slave       ? "slave"
+         : x == replica_role::candidate ? "candidate"
+                                        : "master";
+}
 
 } // namespace troupe::storage

@@ -6,11 +6,11 @@
 /// that batch.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "storage/model/dedup.hpp"
 #include "storage/model/epoch_history.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/families.hpp"
+#include "storage/model/hard_state.hpp"
 #include "storage/model/receipt_keys.hpp"
 #include "storage/model/slot_ownership.hpp"
 
@@ -71,7 +71,7 @@ struct store_copy {
 struct expired_rows {
   lsn as_of; ///< The last record that was applied when they were found.
   std::vector<row_place> rows;
-  std::map<row_place, std::string> families{}; ///< Of the rows that own one.
+  std::map<row_place, std::string> families{}; ///< Family ids of the rows that own one.
   std::uint64_t wall_ms = 0;                   ///< The time of day of the search.
   bool has_more = false;                       ///< The search has ended at its limit.
   std::map<row_place, std::string> receipts{}; ///< Their bytes; see receipt_keys.hpp.
@@ -194,5 +194,14 @@ public:
 private:
   const store* from_;
 };
+
+/// Opens a store in a replica's directory. 0 is the first one: it is created if it never
+/// existed.
+using store_opener = std::function<expected<std::shared_ptr<store>>(
+  const std::string& directory, store_number number)>;
+
+/// Reads all of a copy of a store (`store::copy_to`) in `directory`, and returns its position.
+/// Fails with `ec::corrupt` if it is damaged. Changes nothing.
+using copy_checker = std::function<expected<position>(const std::string& directory)>;
 
 } // namespace troupe::storage

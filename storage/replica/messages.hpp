@@ -4,15 +4,14 @@
 #pragma once
 
 #include "actors/engine/messages.hpp"
-#include "actors/remote/remote.hpp"
 #include "cluster/link/messages.hpp"
+#include "storage/model/copy_protocol.hpp"
 #include "storage/model/data.hpp"
-#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/bundles.hpp"
 #include "storage/replica/output.hpp"
 #include "storage/replica/protocol.hpp"
 #include "storage/replica/reader.hpp"
 #include "storage/replica/status.hpp"
-#include "storage/replica/stream_bundles.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -46,7 +45,7 @@ struct node_beat {
 
 // -- from clients and operators
 
-/// Requests of one asker on this node that arrived together.
+/// Requests of one caller on this node that arrived together.
 struct local_requests {
   std::vector<data_request> requests;
   std::shared_ptr<answer_sink> to;
@@ -195,7 +194,7 @@ using replica_actor = caf::typed_actor<
   // From this node's shards actor: an operator gives up the records that only this replica
   // has. Fails with `ec::wrong_state` if it does not wait for that.
   caf::replies_to<atom::rejoin>::with<caf::ok_atom>,
-  // From the link of an asker: it has room for answers again.
+  // From the link of a caller: it has room for answers again.
   caf::reacts_to<actors::room_came>,
   // Private: the actor's timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
@@ -204,7 +203,7 @@ using replica_actor = caf::typed_actor<
 using note_sender
   = caf::typed_actor<caf::reacts_to<cluster::post>, caf::reacts_to<cluster::pin_link>>;
 
-/// An asker on another node.
+/// A caller on another node.
 using remote_asker = caf::typed_actor<caf::reacts_to<remote_answers>>;
 
 // -- what others learn of replicas
@@ -298,3 +297,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::digest_rows)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::rows_digest)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::cut_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::cut_reply)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_query)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::storage::copy_answer)

@@ -1,8 +1,9 @@
-/// What the core of a replica wants its host to do.
+/// The I/O that the Raft state machine of a replica asks of its *host*, the actor or simulator that
+/// runs it: log writes, messages, loads of rows, and answers to clients.
 #pragma once
 
-#include "storage/model/answer.hpp"
 #include "storage/model/hard_state.hpp"
+#include "storage/model/requests.hpp"
 #include "storage/model/store.hpp"
 #include "storage/replica/protocol.hpp"
 

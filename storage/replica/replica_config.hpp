@@ -1,13 +1,20 @@
-/// The identity of a replica and the settings of its node. Settings that all replicas of
-/// a shard must share are in the CONFIG record (`storage/model/shard_config.hpp`).
+/// What a replica starts with: its identity, the settings of its node, and its state on disk.
+/// Settings that all replicas of a shard must share are in the CONFIG record
+/// (`storage/model/shard_config.hpp`).
 #pragma once
 
 #include "storage/model/dedup.hpp"
+#include "storage/model/epoch_history.hpp"
 #include "storage/model/hard_state.hpp"
+#include "storage/model/record.hpp"
 #include "storage/model/shard_config.hpp"
+#include "storage/model/store.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -61,7 +68,7 @@ struct replica_config {
   /// Bytes of applied records that a master keeps in memory for slaves that lack them.
   std::size_t tail_bytes = std::size_t{8} << 20;
 
-  /// The same while slots are copied to another shard, which needs their changes.
+  /// Replaces `tail_bytes` while slots are copied to another shard, which needs their changes.
   std::size_t move_tail_bytes = std::size_t{64} << 20;
 
   /// Bytes of applied records that stay in memory when no slave or slot move needs them. A
@@ -103,6 +110,18 @@ struct replica_config {
   std::size_t reading_bytes_max = std::size_t{64} << 20;
 
   dedup_limits dedup;
+};
+
+/// What is on disk when a replica starts.
+struct recovered {
+  hard_state hard;
+  epoch_history history;
+  lsn durable;
+  std::vector<record_ptr> tail; ///< All records behind `applied.at`.
+  applied_state applied;
+
+  /// Why the files are damaged, if they are. All other fields are ignored then.
+  std::optional<std::string> damage;
 };
 
 } // namespace troupe::storage

@@ -2,8 +2,7 @@
 /// (`shipment_bytes.hpp`). docs/internals/formats/shard.md describes the format.
 #pragma once
 
-#include "actors/base/error.hpp"
-#include "storage/replica/beat_bundles.hpp"
+#include "storage/replica/bundles.hpp"
 #include "storage/replica/protocol.hpp"
 
 #include <string>

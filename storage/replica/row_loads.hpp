@@ -1,4 +1,4 @@
-/// Requests that need rows which are only on disk.
+/// Lets requests at the master of a shard wait for rows that are only on disk.
 ///
 /// The thread of the replica must not wait for the disk. So the host loads the rows, and
 /// then the request is tried again. Later requests of the same lane wait behind it, so a
@@ -12,7 +12,7 @@
 /// of `replica_state`.
 #pragma once
 
-#include "storage/model/row_prefetcher.hpp"
+#include "storage/model/evaluator.hpp"
 #include "storage/replica/state.hpp"
 
 #include <chrono>

@@ -2,24 +2,25 @@
 /// them.
 ///
 /// The core knows a waiting client only by its ticket. Answers are collected while an
-/// event is handled, and delivered at its end in one batch per asker.
+/// event is handled, and delivered at its end in one batch per caller.
 #pragma once
 
 #include "actors/base/numbered_table.hpp"
 #include "storage/model/data.hpp"
+#include "storage/replica/state.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
-#include <utility>
 #include <vector>
 
 namespace troupe::storage {
 
 struct waiting_client {
   std::shared_ptr<answer_sink> to;
-  std::uint64_t id = 0; ///< The asker's number for the request.
+  std::uint64_t id = 0; ///< The caller's number for the request.
   time_point since;
   bool is_read = false;
 };
@@ -40,10 +41,10 @@ class answer_batches {
 public:
   void add(const std::shared_ptr<answer_sink>& to, data_answer&& x);
 
-  /// So many answers are coming, probably for one asker.
+  /// So many answers are coming, probably for one caller.
   void expect(std::size_t count) { expected_count_ = count; }
 
-  /// Delivers all answers, to each asker in the order in which they were added.
+  /// Delivers all answers, to each caller in the order in which they were added.
   void deliver(shard_id from);
 
 private:
@@ -51,8 +52,33 @@ private:
     std::shared_ptr<answer_sink> to;
     std::vector<data_answer> answers;
   };
-  std::vector<batch> batches_; // Few: an event answers few askers.
+  std::vector<batch> batches_; // Few: an event answers few callers.
   std::size_t expected_count_ = 0;
+};
+
+/// Clients that wait until enough slaves have a record (the command WAIT).
+class replication_waits {
+public:
+  struct wait {
+    position at; ///< All slaves have {0, 0}.
+    std::uint32_t replica_count = 0;
+    time_point deadline;
+  };
+  struct ended {
+    ticket who;
+    bool at_master = true;         ///< False if this replica is not the master.
+    std::uint32_t replica_count{}; ///< Slaves that have the record.
+  };
+
+  void add(ticket who, const wait& x) { waits_.emplace(who, x); }
+
+  /// Removes and returns the waits that have ended. O(waits * replicas).
+  [[nodiscard]] std::vector<ended> take_ended(const replica_state& s, time_point now);
+
+  [[nodiscard]] time_point next_deadline() const;
+
+private:
+  std::map<ticket, wait> waits_;
 };
 
 } // namespace troupe::storage

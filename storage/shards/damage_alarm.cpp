@@ -1,5 +1,6 @@
 #include "storage/shards/damage_alarm.hpp"
 
+#include "actors/base/text.hpp"
 #include "storage/log/lost_records.hpp"
 
 #include <cstdint>
@@ -16,10 +17,8 @@ constexpr auto records_lost = "records_lost";
 /// "shard 1", or "shards 1, 2".
 template <class Map>
 std::string shards_in(const Map& xs) {
-  auto result = std::string{xs.size() == 1 ? "shard " : "shards "};
-  for (const auto& [shard, value] : xs)
-    result += (shard == xs.begin()->first ? "" : ", ") + to_string(shard);
-  return result;
+  return (xs.size() == 1 ? "shard " : "shards ")
+         + join(xs, ", ", [](const auto& x) { return to_string(x.first); });
 }
 
 } // namespace
@@ -31,8 +30,8 @@ void damage_alarm::replica_is(shard_id shard, const std::optional<std::string>& 
   else if (damaged_.erase(shard) == 0)
     return;
   if (damaged_.empty())
-    return troubles_->end(replica_damaged, node_);
-  troubles_->raise(
+    return alerts_->end(replica_damaged, node_);
+  alerts_->raise(
     {replica_damaged, node_,
      fmt::format(
        "{} has damaged data of {} ({}). The cluster rebuilds it if a majority of the replicas is "
@@ -55,8 +54,8 @@ void damage_alarm::look_for_lost_records() {
       total += count;
     }
   if (counts.empty())
-    return troubles_->end(records_lost, node_);
-  troubles_->raise(
+    return alerts_->end(records_lost, node_);
+  alerts_->raise(
     {records_lost, node_,
      fmt::format(
        "{0} has moved {1} record{2} of {3} to lost+found. After a failover, that is usual for "

@@ -3,10 +3,8 @@
 
 #include "storage/log/replica_files.hpp"
 #include "storage/model/store.hpp"
-#include "storage/model/store_opener.hpp"
-#include "storage/replica/recovered.hpp"
+#include "storage/replica/replica_config.hpp"
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>

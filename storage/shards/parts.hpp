@@ -1,10 +1,17 @@
-/// The part of a node that this folder has.
+/// The parts of a node that store data: shards, their placement, disk space, and the check of
+/// clocks.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/part.hpp"
-#include "storage/shards/open_replica.hpp"
+#include "actors/parts/rpc.hpp"
 #include "storage/shards/replica_observer.hpp"
-#include "storage/store/memory_plan.hpp"
+#include "storage/store/store_config.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
 
 namespace troupe::storage {
 
@@ -12,7 +19,7 @@ namespace troupe::storage {
 struct shards_tools {
   store_opener open_store{};
   copy_checker check_copy{};
-  replica_observer* observer = nullptr; ///< Of all replicas; may be null.
+  replica_observer* observer = nullptr; ///< Sees all replicas; may be null.
   memory_plan memory{};
   double long_ratio = 0; ///< See `replica_config`.
 };
@@ -24,4 +31,31 @@ struct shards_tools {
 /// Decides where the replicas are. Needs the shards; publishes `placer_actor`.
 [[nodiscard]] parts::part placement_part();
 
+/// Watches the disk, and frees space when it is short. Publishes `disk_room*`. Refills the
+/// `ballast*` in the locator, if there is one.
+[[nodiscard]] parts::part space_part();
+
+/// The actions of the shell command `shard`, such as `shard transfer`.
+struct shard_action {
+  std::string_view name;  ///< The first argument of the command.
+  std::string_view usage; ///< For errors: "shard transfer SHARD [NODE]".
+  /// The arguments still begin with the name.
+  parts::command_run run;
+};
+
+/// Returns the actions that check and repair replicas: `rejoin`, `digest`, `compact` and `lost`.
+[[nodiscard]] std::vector<shard_action> maintenance_actions();
+[[nodiscard]] std::vector<parts::rpc> maintenance_rpcs();
+
+/// Returns the number of a shard that somebody has typed.
+[[nodiscard]] expected<std::uint32_t> shard_number(const std::string& text);
+
 } // namespace troupe::storage
+
+namespace troupe::clocks {
+
+/// Compares wall clocks. Needs the `guarded_clock*` that all parts read in the locator. Must
+/// start before the shards.
+[[nodiscard]] parts::part clocks_part();
+
+} // namespace troupe::clocks

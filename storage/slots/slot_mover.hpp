@@ -19,21 +19,37 @@
 /// reports the outcome of each exactly once. Source: docs/internals/decisions/0017.
 #pragma once
 
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
 #include "actors/base/time.hpp"
 #include "storage/catalog/slot_plan.hpp"
 #include "storage/model/slot_request.hpp"
-#include "storage/slots/mover_config.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace troupe::storage {
+
+/// The settings for moving slots. `keys()` describes them. The cluster uses the values of
+/// the node that hosts the catalog's master.
+struct mover_config {
+  std::uint32_t slots_at_once = 128;
+  byte_size page_bytes = kib(256);
+  byte_size rate = mib(32); ///< Per second.
+  std::chrono::milliseconds step_max{3'000};
+  std::chrono::milliseconds retry_after{500};
+
+  /// The settings with their descriptions and ranges.
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
 
 /// What the catalog says about slots.
 struct slot_entries {
   slot_plan plan;
-  std::uint64_t version = 0; ///< Of the plan.
+  std::uint64_t version = 0; ///< Version of the plan.
   std::optional<slot_map> wanted{};
   std::uint64_t wanted_version = 0;
 };
@@ -98,13 +114,13 @@ private:
 
   /// How far the data of the move is copied.
   struct progress {
-    export_kind kind = export_kind::rows; // Of the last export.
+    export_kind kind = export_kind::rows; // Kind of the last export.
     export_cursor cursor{};
-    bool more = false; // Of that kind.
+    bool more = false; // More pages of that kind follow.
     bool has_all_rows = false;
     time_point rows_at = time_point::min(); // When the rate allows the next page of rows.
     std::uint64_t page_count = 0;
-    position received_at{}; // Of the last page, in the target's log.
+    position received_at{}; // Position of the last page, in the target's log.
     std::optional<lsn> frozen_at{};
     std::uint64_t version_max = 0;
     std::uint32_t target_format = 0; // The level that the target was asked for.

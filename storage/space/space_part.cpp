@@ -3,8 +3,8 @@
 #include "actors/parts/alerts.hpp"
 #include "actors/parts/own_name.hpp"
 #include "storage/model/disk_room.hpp"
+#include "storage/shards/parts.hpp"
 #include "storage/shards/reluctance.hpp"
-#include "storage/space/parts.hpp"
 #include "storage/space/posix_ballast.hpp"
 
 #include <algorithm>
@@ -34,10 +34,9 @@ std::uint64_t whole_mib(std::uint64_t bytes) { return bytes >> 20U; }
 class disk_watch {
 public:
   explicit disk_watch(parts::environment& in)
-      : context_{in.context}, files_{*in.locator->get<disk*>()},
-        room_{*in.locator->get<disk_room*>()}, ballast_{in.locator->get<ballast*>()},
-        troubles_{parts::alerts_of(*in.locator)}, reluctance_{reluctance_of(*in.locator)},
-        node_{in.locator->get<parts::own_name>().text},
+      : context_{in.context}, files_{*in.get<disk*>()}, room_{*in.get<disk_room*>()},
+        ballast_{in.get<ballast*>()}, alerts_{parts::alerts_of(*in.locator)},
+        reluctance_{reluctance_of(*in.locator)}, node_{in.get<parts::own_name>().text},
         size_{in.context.metrics->make_gauge(
           "troupe_limits_disk_bytes", "Size of the disk with the data directory.")},
         free_{in.context.metrics->make_gauge(
@@ -76,10 +75,10 @@ public:
         "they can. Check the device, and whether its file system is frozen or full.",
         node_, to_text(duration{hangs_after}));
       context_.log.error("the disk hangs", "why", text);
-      troubles_->raise({disk_hangs, node_, text, true});
+      alerts_->raise({disk_hangs, node_, text, true});
     } else {
       context_.log.info("the disk works again");
-      troubles_->end(disk_hangs, node_);
+      alerts_->end(disk_hangs, node_);
     }
     return idle_disk_interval;
   }
@@ -108,7 +107,7 @@ private:
     reluctance_->set(disk_reserve, level != disk_level::ample);
     if (level == disk_level::ample) {
       context_.log.info("the disk has room again", "free_bytes", space.free_bytes);
-      troubles_->end(disk_reserve, node_);
+      alerts_->end(disk_reserve, node_);
       return;
     }
     const auto text = fmt::format(
@@ -120,14 +119,14 @@ private:
         : "Its replicas store nothing but deletes, and may fall behind.");
     context_.log.warn(
       "the disk is nearly full", "free_bytes", space.free_bytes, "why", text);
-    troubles_->raise({disk_reserve, node_, text, true});
+    alerts_->raise({disk_reserve, node_, text, true});
   }
 
   const actors::actor_context& context_;
   disk& files_;
   disk_room& room_;
   ballast* ballast_;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   std::shared_ptr<reluctance> reluctance_;
   std::string node_;
   gauge& size_;
@@ -142,7 +141,7 @@ private:
 class store_compactor {
 public:
   explicit store_compactor(parts::environment& in)
-      : context_{in.context}, room_{*in.locator->get<disk_room*>()},
+      : context_{in.context}, room_{*in.get<disk_room*>()},
         compactions_{in.context.metrics->make_counter(
           "troupe_limits_compactions_total",
           "Stores that were compacted to free disk space.")} {}
@@ -195,7 +194,7 @@ private:
 
 // Replicas must know the level before they take their first record.
 void prepare_space(parts::environment& in) {
-  const auto space = in.locator->get<disk*>()->space();
+  const auto space = in.get<disk*>()->space();
   auto* room = in.make<disk_room>(plan_disk(
     space ? space->bytes : 0, in.config_of<actors::limits_config>().disk_reserve.bytes));
   if (space && space->bytes > 0)

@@ -1,9 +1,10 @@
 #include "storage/store/directory.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "storage/model/block.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <string_view>
 
@@ -22,15 +23,11 @@ std::string in(const std::string& directory, std::string_view name) {
 
 /// Returns the text in a file that has one block; none if the file does not exist.
 expected<std::optional<std::string>> read_text(disk& files, const std::string& path) {
-  auto block = read_file(files, path, note_bytes_max);
-  if (!block) {
-    if (code_of(block.error()) == ec::not_found)
-      return std::optional<std::string>{};
-    return std::move(block.error());
-  }
-  auto bytes = unseal(*block);
+  const auto bytes = read_sealed(files, path, note_bytes_max);
+  if (!bytes && code_of(bytes.error()) == ec::not_found)
+    return std::optional<std::string>{};
   if (!bytes)
-    return fail(ec::corrupt, path + ": " + sentence_of(bytes.error()));
+    return bytes.error();
   return std::optional{std::string{as_text(*bytes)}};
 }
 
@@ -47,12 +44,10 @@ std::string store_name(store_number number) {
 
 /// Returns 0 if the name is not that of a store.
 store_number number_of_store(std::string_view name) {
-  auto result = std::uint64_t{0};
-  if (is_store(name)) {
-    name.remove_prefix(directory_prefix.size());
-    std::from_chars(name.data(), name.data() + name.size(), result);
-  }
-  return store_number{result};
+  if (!is_store(name))
+    return store_number{0};
+  name.remove_prefix(directory_prefix.size());
+  return store_number{take_number<std::uint64_t>(name).value_or(0)};
 }
 
 } // namespace
@@ -103,7 +98,7 @@ current_store(disk& files, const std::string& directory, store_number number) {
   auto names = files.list(directory);
   if (!names)
     return std::move(names.error());
-  if (!is_store(**name) || std::ranges::find(*names, **name) == names->end())
+  if (!is_store(**name) || !has_element(*names, **name))
     return fail(
       ec::corrupt, directory + ": " + (is_first ? "CURRENT_DB" : "the log") + " names "
                      + **name + ", which does not exist");
@@ -111,13 +106,10 @@ current_store(disk& files, const std::string& directory, store_number number) {
 }
 
 expected<store_number> next_store(disk& files, const std::string& directory) {
-  auto names = files.list(directory);
-  if (!names)
-    return std::move(names.error());
-  auto last = first_store;
-  for (const auto& name : *names)
-    last = std::max(last, number_of_store(name));
-  return last.next();
+  const auto newest = newest_store(files, directory);
+  if (!newest)
+    return newest.error();
+  return std::max(newest->value_or(first_store), first_store).next();
 }
 
 expected<std::string> make_first_store(disk& files, const std::string& directory) {
@@ -139,7 +131,7 @@ error set_stores_aside(disk& files, const std::string& directory) {
     if (!is_store(name))
       continue;
     auto aside = "aside-" + name;
-    while (std::ranges::find(*names, aside) != names->end())
+    while (has_element(*names, aside))
       aside += "~";
     const auto path = in(directory, name);
     const auto content = files.list(path);

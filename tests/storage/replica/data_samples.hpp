@@ -1,9 +1,9 @@
-/// Commands, requests and askers for tests.
+/// Commands, requests and callers for tests.
 #pragma once
 
 #include "storage/log/replica_files.hpp"
 #include "storage/model/data.hpp"
-#include "storage/model/precedence.hpp"
+#include "storage/model/evaluator.hpp"
 
 #include <chrono>
 #include <cstdint>
