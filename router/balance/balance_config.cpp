@@ -45,6 +45,4 @@ const std::vector<config_key>& balance_config::keys() {
   return result;
 }
 
-error balance_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router

@@ -47,9 +47,6 @@ struct balance_config {
   std::chrono::milliseconds remembered{5'000};
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router

@@ -1,5 +1,7 @@
 #include "router/balance/balancer.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/balance/app_balancer.hpp"
 #include "router/balance/consistent_hash.hpp"
 #include "router/balance/least_active.hpp"
@@ -13,7 +15,6 @@
 #include <algorithm>
 #include <array>
 #include <string>
-#include <utility>
 
 namespace troupe::router {
 
@@ -84,9 +85,7 @@ const target* pick_from(balancer how, const target_set& from, pick_request& x) {
 
 } // namespace
 
-bool pick_request::was_tried(const target& x) const {
-  return std::find(tried.begin(), tried.end(), x.load) != tried.end();
-}
+bool pick_request::was_tried(const target& x) const { return has_element(tried, x.load); }
 
 bool pick_request::allows(const target& x) const {
   return (allow_ejected || x.load->ejected() == ejection_reason::none)
@@ -101,12 +100,9 @@ bool pick_request::draws(const target& x) const {
 }
 
 expected<balancer> find_balancer(std::string_view name) {
-  auto names = std::string{};
-  for (const auto& x : balancers) {
+  for (const auto& x : balancers)
     if (x.name == name)
       return x.pick;
-    names += (names.empty() ? "" : ", ") + std::string{x.name};
-  }
   if (const auto found = find_app_balancer(name))
     return *found;
   // Last, because an app may have given one of these names to a balancer of its own.
@@ -114,8 +110,8 @@ expected<balancer> find_balancer(std::string_view name) {
   if (aliased != balancers.end())
     return aliased->pick;
   return fail(
-    ec::invalid_config,
-    "there is no balancer '" + std::string{name} + "'; use one of " + names);
+    ec::invalid_config, "there is no balancer '" + std::string{name} + "'; use one of "
+                          + join(balancers, ", ", [](const auto& x) { return x.name; }));
 }
 
 std::string_view name_in_routes(std::string_view name) {

@@ -1,6 +1,7 @@
 /// Keeps what was measured about targets when their list changes.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "router/balance/target_group.hpp"
 
 #include <map>
@@ -28,10 +29,9 @@ public:
     auto result = std::vector<std::shared_ptr<target_load>>{};
     auto next = std::map<Key, std::shared_ptr<target_load>>{};
     for (const auto& x : members) {
-      const auto known = loads_.find(x.key);
+      const auto* known = find_or_null(loads_, x.key);
       result.push_back(
-        known != loads_.end() ? known->second
-                              : std::make_shared<target_load>(group_, x.warm_up));
+        known != nullptr ? *known : std::make_shared<target_load>(group_, x.warm_up));
       next.emplace(x.key, result.back());
     }
     loads_ = std::move(next);

@@ -44,8 +44,6 @@ const std::vector<config_key>& retry_budget_config::keys() {
   return result;
 }
 
-error retry_budget_config::validate() const { return check_ranges(keys(), *this); }
-
 retry_budget::retry_budget(retry_budget_config config)
     : config_{config}, earned_each_{static_cast<std::int64_t>(config.ratio * one_retry)},
       saved_max_{config.saved_max * one_retry} {

@@ -27,14 +27,11 @@ struct retry_budget_config {
   std::uint32_t saved_max = 100;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 class retry_budget {
 public:
-  /// @pre `config.validate()` is none.
+  /// @pre `config` is valid.
   explicit retry_budget(retry_budget_config config);
 
   /// A request was sent for the first time.

@@ -1,6 +1,7 @@
 #include "router/balance/target_group.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -110,10 +111,10 @@ bool target_group::judge_times(target_load& x, time_point now) const {
 }
 
 duration target_group::slow_from(std::uint64_t kind) const {
-  const auto found = typical_by_kind_.find(kind);
-  if (found == typical_by_kind_.end())
+  const auto* found = find_or_null(typical_by_kind_, kind);
+  if (found == nullptr)
     return duration::max();
-  const auto typical = static_cast<double>(found->second.count());
+  const auto typical = static_cast<double>(found->count());
   return std::max<duration>(
     duration{static_cast<duration::rep>(typical * health_.slow_factor)},
     health_.slow_min);

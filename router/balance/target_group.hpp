@@ -27,7 +27,7 @@ namespace troupe::router {
 
 class target_group {
 public:
-  /// @pre `validate()` of both is none.
+  /// @pre Both configs are valid.
   target_group(balance_config balancing, health_config health);
 
   [[nodiscard]] const balance_config& balancing() const { return balancing_; }

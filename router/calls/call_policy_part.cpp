@@ -11,7 +11,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -46,7 +45,7 @@ expected<policy_texts> load_policy(disk& files) {
 }
 
 void prepare_call_policy(parts::environment& in) {
-  auto stored = load_policy(*in.locator->get<disk*>());
+  auto stored = load_policy(*in.get<disk*>());
   if (!stored && stored.error() != ec::not_found)
     in.context.log.error(
       "the stored rules for calls cannot be used; this node refuses calls until it has "
@@ -57,37 +56,30 @@ void prepare_call_policy(parts::environment& in) {
 }
 
 call_policy_environment call_policy_environment_of(parts::environment& in) {
-  const auto self = in.locator->get<cluster::stored_identity>();
-  const auto founders = in.locator->get<cluster::charter>().founders;
+  const auto self = in.get<cluster::stored_identity>();
+  const auto founders = in.get<cluster::charter>().founders;
   // The others may have finished the founding, and set rules, since an earlier life of this node.
   const auto is_first_life = self.incarnation == incarnation{}.next();
   return {
     .context = &in.context,
-    .registry = in.locator->get<registry::registry_actor>(),
-    .router = in.locator->get<const service_client_environment*>()->router,
-    .catalog = in.locator->get<data_client_actor>(),
-    .file = in.locator->get<policy_file_actor>(),
-    .texts = in.locator->get<std::shared_ptr<policy_texts>>(),
+    .registry = in.get<registry::registry_actor>(),
+    .router = in.get<const service_client_environment*>()->router,
+    .catalog = in.get<data_client_actor>(),
+    .file = in.get<policy_file_actor>(),
+    .texts = in.get<std::shared_ptr<policy_texts>>(),
     .troubles = parts::alerts_of(*in.locator),
     .node = self.name.value(),
     .has_founded = is_first_life && std::ranges::count(founders, self.id) > 0};
 }
 
 std::vector<actors::child_spec> call_policy_children(parts::environment& in) {
-  const auto start_file = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto actor
-      = in.spawn_blocking(make_policy_file, &in.context, in.locator->get<disk*>());
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+  const auto file
+    = [&in] { return in.spawn_blocking(make_policy_file, &in.context, in.get<disk*>()); };
+  // To read the largest rules takes too long for the loop.
+  const auto policy = [&in] {
+    return in.spawn_blocking(make_call_policy, call_policy_environment_of(in));
   };
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    // To read the largest rules takes too long for the loop.
-    const auto actor
-      = in.spawn_blocking(make_call_policy, call_policy_environment_of(in));
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {{"call-policy-file", start_file}, {"call-policy", start}};
+  return {in.child("call-policy-file", file), in.child("call-policy", policy)};
 }
 
 error run_rules(

@@ -1,6 +1,7 @@
 #include "router/calls/call_table.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "router/balance/rendezvous.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/call_key.hpp"
@@ -253,7 +254,7 @@ std::vector<choice> call_table::choose_several(
       info.tried = tried;
       auto next = choose(routes_, info, caller_, now, random_);
       const auto& at = next.request.target();
-      if (!at || std::ranges::find(tried, at) != tried.end())
+      if (!at || has_element(tried, at))
         break; // There are no more.
       tried.push_back(at);
       result.push_back(std::move(next));

@@ -3,9 +3,8 @@
 // A provider of 0c2b9207 does not see the replies to calls with `answered_below`, and would
 // execute such a call again. So a call carries the number only if no such provider is known, and
 // then never goes to one. See docs/internals/decisions/0021-replies-of-entities.md.
+#include "actors/base/containers.hpp"
 #include "router/calls/call_table.hpp"
-
-#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -30,7 +29,7 @@ void call_table::prepare_entity_call(std::uint64_t number, pending& x) {
   } else if (x.trims_replies) {
     // The balancer avoids the providers that were tried. The last one stays the last.
     for (const auto& each : routes_->providers())
-      if (!each.trims_replies && std::ranges::find(x.tried, each.load) == x.tried.end())
+      if (!each.trims_replies && !has_element(x.tried, each.load))
         x.tried.insert(x.tried.begin(), each.load);
   }
 }

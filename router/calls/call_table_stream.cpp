@@ -1,4 +1,6 @@
 // The calls of a `call_table` whose provider sends a stream, or reports its progress.
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/calls/call_table.hpp"
 #include "router/calls/stream_window.hpp"
@@ -65,7 +67,7 @@ void call_table::stream_answered(
 void call_table::report_progress(pending& x, call_progress what, output& out) {
   if (!x.request.passed || !x.request.passed->progressed)
     return;
-  const auto has_fields = what.metadata.find(':') != std::string::npos;
+  const auto has_fields = has_substring(what.metadata, ":");
   x.is_committed = x.is_committed || has_fields || what.uploaded > 0;
   out.progress.push_back({x.request.passed, std::move(what)});
 }
@@ -73,7 +75,7 @@ void call_table::report_progress(pending& x, call_progress what, output& out) {
 // The balancer avoids the providers that were tried. The last one stays the last.
 void call_table::prepare_upload(pending& x) const {
   for (const auto& each : routes_->providers())
-    if (!each.takes_metadata && std::ranges::find(x.tried, each.load) == x.tried.end())
+    if (!each.takes_metadata && !has_element(x.tried, each.load))
       x.tried.insert(x.tried.begin(), each.load);
 }
 

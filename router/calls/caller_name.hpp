@@ -1,6 +1,7 @@
 /// Who makes a call, as far as that is proven.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "router/calls/call.hpp"
 
 #include <string>
@@ -30,8 +31,8 @@ key_of_caller(const std::string& key, const std::string& name) {
 [[nodiscard]] inline std::string_view caller_of(const invocation& x) {
   if (!x.from.empty())
     return x.from;
-  const auto found = x.attachments.find(caller_attachment);
-  return found == x.attachments.end() ? std::string_view{} : found->second;
+  const auto* found = find_or_null(x.attachments, caller_attachment);
+  return found == nullptr ? std::string_view{} : *found;
 }
 
 } // namespace troupe::router

@@ -10,6 +10,7 @@
 #include "registry/admin.pb.h"
 #include "router/calls/admin.pb.h"
 #include "router/calls/call_wire.hpp"
+#include "router/calls/command_views.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/calls/outside_attachments.hpp"
@@ -17,7 +18,6 @@
 #include "router/calls/routing_config.hpp"
 
 #include <chrono>
-#include <sstream>
 
 #include <fmt/format.h>
 
@@ -30,7 +30,7 @@ using parts::tone;
 /// This node, as rules see it.
 call_side side_of(const parts::environment& in) {
   return {
-    in.locator->get<cluster::stored_identity>().name.value(),
+    in.get<cluster::stored_identity>().name.value(),
     in.config_of<cluster::link_config>().advertise.host, "",
     in.config_of<routing_config>().tag_map()};
 }
@@ -41,9 +41,9 @@ struct call_tools {
       : for_router{
         .context = &in.context,
         .directory = in.names,
-        .links = in.locator->get<cluster::links_actor>(),
-        .registry = in.locator->get<registry::registry_actor>(),
-        .self = in.locator->get<cluster::stored_identity>().id,
+        .links = in.get<cluster::links_actor>(),
+        .registry = in.get<registry::registry_actor>(),
+        .self = in.get<cluster::stored_identity>().id,
         .calls = in.config_of<call_config>().settings(),
         .balancing = in.config_of<balance_config>(),
         .health = in.config_of<health_config>(),
@@ -54,7 +54,7 @@ struct call_tools {
           .router = {},
           .calls = in.config_of<call_config>(),
           .here = side_of(in),
-          .data = in.locator->get<const snapshot_cell*>(),
+          .data = in.get<const snapshot_cell*>(),
           .names = in.names} {
   }
 
@@ -76,16 +76,13 @@ std::vector<actors::child_spec> calls_children(parts::environment& in) {
     in.locator->put(static_cast<const service_client_environment*>(&tools->for_clients));
     return actors::child_handle{tools->for_clients.router};
   };
-  const auto start_external
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto external = [&in] {
     // Translating a large JSON text takes long, and the node must not wait for it.
-    const auto calls = actors::spawn_at(
-      actors::home_for_app(in.loops), engine, make_external_calls,
-      in.locator->get<const service_client_environment*>(), "", in.random.fork());
-    in.locator->put(calls);
-    return actors::child_handle{calls};
+    return actors::spawn_at(
+      actors::home_for_app(in.loops), *in.engine, make_external_calls,
+      in.get<const service_client_environment*>(), "", in.random.fork());
   };
-  return {{"service-router", start_router}, {"external-calls", start_external}};
+  return {{"service-router", start_router}, in.child("external-calls", external)};
 }
 
 std::string type_of(const google::protobuf::FieldDescriptor& x) {
@@ -125,18 +122,6 @@ v1::DescribeQuery::Reply rows_of(const service_description& x) {
   return result;
 }
 
-/// The actor that calls services for `in`. Null before the node has joined its cluster.
-external_calls_actor calls_of(const parts::rpc_context& in) {
-  return in.node->locator->get<external_calls_actor>();
-}
-
-error not_joined() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status "
-    "is ready");
-}
-
 /// Sends `x`, and passes the answer to `done`.
 template <class Query>
 void call_for(
@@ -145,10 +130,7 @@ void call_for(
   if (auto wrong = check_outside_attachments(x.attachments))
     return to.fail(wrong);
   x.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
-  if (const auto calls = calls_of(in))
-    in.self->request(calls, in.deadline, std::move(x)).then(std::move(done), to.failed());
-  else
-    to.fail(not_joined());
+  in.request<external_calls_actor>(to, std::move(x), std::move(done));
 }
 
 /// Returns the end of an error message for a service without providers, else nothing.
@@ -209,7 +191,7 @@ void call(
       auto reply = v1::CallCommand::Reply{};
       reply.set_json(answer.content);
       reply.set_attempts(answer.attempts);
-      reply.set_took_seconds(std::chrono::duration<double>{answer.took}.count());
+      reply.set_took_seconds(to_seconds(answer.took));
       reply.set_trace(trace);
       reply.set_stored(answer.stored);
       to(std::move(reply));
@@ -220,15 +202,11 @@ void invoke(
   const parts::rpc_context& in, const v1::InvokeCommand& x,
   const parts::answer<v1::InvokeCommand>& to) {
   auto what = protobuf_call_of(x);
-  if (!cluster::uuid_from_wire(x.ticket(), what.ticket)) {
-    to.fail(fail(ec::malformed, "a ticket has 16 bytes"));
-    return;
-  }
+  if (!cluster::uuid_from_wire(x.ticket(), what.ticket))
+    return to.fail(fail(ec::malformed, "a ticket has 16 bytes"));
   call_for(in, std::move(what), to, [to](const external_answer& answer) {
-    if (answer.why) {
-      to.fail(answer.why);
-      return;
-    }
+    if (answer.why)
+      return to.fail(answer.why);
     auto reply = v1::InvokeCommand::Reply{};
     reply.set_reply(answer.content);
     to(std::move(reply));
@@ -239,7 +217,7 @@ void cancel(
   const parts::rpc_context& in, const v1::CancelCommand& x,
   const parts::answer<v1::CancelCommand>& to) {
   auto ticket = uuid{};
-  if (const auto calls = calls_of(in);
+  if (const auto calls = in.get<external_calls_actor>();
       calls && cluster::uuid_from_wire(x.ticket(), ticket))
     in.self->send(calls, cancel_external_call{ticket});
   to({});
@@ -248,11 +226,9 @@ void cancel(
 void describe(
   const parts::rpc_context& in, const v1::DescribeQuery& x,
   const parts::answer<v1::DescribeQuery>& to) {
-  const auto calls = calls_of(in);
-  if (!calls) {
-    to.fail(not_joined());
+  const auto calls = in.need<external_calls_actor>(to);
+  if (!calls)
     return;
-  }
   in.self->request(calls, in.deadline, describe_service{x.service()})
     .then(
       [to, service = x.service()](const description_ptr& found) {
@@ -311,10 +287,7 @@ view_call(const v1::CallCommand::Reply& x, const parts::invocation&) {
     return why;
   if (!parts::is_json(x.json()))
     return fail(ec::malformed, "the service's reply is not JSON");
-  auto text = parts::text_table{{{}}, {}, {}};
-  auto lines = std::istringstream{parts::indented_json(x.json())};
-  for (auto line = std::string{}; std::getline(lines, line);)
-    text.rows.push_back({{line}});
+  auto text = table_of_lines(parts::indented_json(x.json()));
   if (x.stored())
     text.rows.push_back({{stored_note}});
   const auto tries

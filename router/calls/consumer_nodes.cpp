@@ -1,12 +1,14 @@
 #include "router/calls/consumer_nodes.hpp"
 
+#include "actors/base/containers.hpp"
+
 namespace troupe::router {
 
 bool consumer_nodes::admit(std::string_view node, std::uint32_t max, time_point now) {
   if (last_calls_.size() > max)
     last_calls_.clear(); // The limit was lowered.
-  if (const auto known = last_calls_.find(node); known != last_calls_.end()) {
-    known->second = now;
+  if (auto* known = find_or_null(last_calls_, node)) {
+    *known = now;
     return true;
   }
   if (last_calls_.size() >= max)

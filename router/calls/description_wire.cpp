@@ -1,11 +1,12 @@
 #include "router/calls/description_wire.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "actors/remote/json_wire.hpp"
 #include "router/balance/rendezvous.hpp"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -60,17 +61,10 @@ std::vector<std::string> field_names(const Descriptor& x) {
   return result;
 }
 
-std::string joined(const std::vector<std::string>& words) {
-  auto result = std::string{};
-  for (const auto& word : words)
-    result += (result.empty() ? "" : ", ") + word;
-  return result;
-}
-
 std::string unknown_field(const Descriptor& in, const std::string& name) {
   const auto known = field_names(in);
   return in.full_name() + " has no field '" + name + "'; "
-         + (known.empty() ? "it has none" : "it has: " + joined(known));
+         + (known.empty() ? "it has none" : "it has: " + join(known, ", "));
 }
 
 const protobuf::FieldDescriptor*
@@ -121,7 +115,7 @@ std::string why_not(const std::string& json, const Descriptor& type) {
 }
 
 void add_messages(const Descriptor& x, std::vector<const Descriptor*>& out) {
-  if (std::ranges::find(out, &x) != out.end())
+  if (has_element(out, &x))
     return;
   if (!x.options().map_entry())
     out.push_back(&x);
@@ -236,7 +230,7 @@ service_description::find(const std::string& method) const {
   return fail(
     ec::not_found,
     service_->full_name() + " has no method '" + method + "'; "
-      + (guess.empty() ? "it has: " + joined(known) : "did you mean '" + guess + "'?"));
+      + (guess.empty() ? "it has: " + join(known, ", ") : "did you mean '" + guess + "'?"));
 }
 
 expected<std::string> service_description::request_from_json(

@@ -1,11 +1,11 @@
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_member_actor.hpp"
 #include "router/calls/admin.pb.h"
+#include "router/calls/command_views.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/calls/parts.hpp"
 
-#include <sstream>
 #include <utility>
 
 namespace troupe::router {
@@ -16,37 +16,25 @@ using explained = parts::answer<v1::ExplainQuery>;
 
 void explain_here(
   const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
-  const auto calls = in.node->locator->get<external_calls_actor>();
-  if (!calls) {
-    to.fail(fail(
-      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
-                       "status is ready"));
-    return;
-  }
-  in.self
-    ->request(
-      calls, in.deadline,
-      explain_call{
-        x.service(),
-        x.method(),
-        x.caller(),
-        x.json(),
-        {x.attachments().begin(), x.attachments().end()}})
-    .then(
-      [to](std::string& text) {
-        auto reply = v1::ExplainQuery::Reply{};
-        reply.set_text(std::move(text));
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<external_calls_actor>(
+    to,
+    explain_call{
+      x.service(),
+      x.method(),
+      x.caller(),
+      x.json(),
+      {x.attachments().begin(), x.attachments().end()}},
+    [to](std::string& text) {
+      auto reply = v1::ExplainQuery::Reply{};
+      reply.set_text(std::move(text));
+      to(std::move(reply));
+    });
 }
 
 void explain(
   const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
-  if (x.from().empty()) {
-    explain_here(in, x, to);
-    return;
-  }
+  if (x.from().empty())
+    return explain_here(in, x, to);
   auto question = x;
   question.clear_from();
   cluster::ask_member(in, x.from(), question, to);
@@ -75,11 +63,7 @@ expected<v1::ExplainQuery> ask_explain(const parts::invocation& typed) {
 }
 
 parts::shown view_explain(const v1::ExplainQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{{{}}, {}, {}};
-  auto lines = std::istringstream{x.text()};
-  for (auto line = std::string{}; std::getline(lines, line);)
-    text.rows.push_back({{line}});
-  return {parts::to_json(x), std::move(text)};
+  return {parts::to_json(x), table_of_lines(x.text())};
 }
 
 } // namespace

@@ -1,5 +1,6 @@
 #include "router/calls/external_calls_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/balance/rendezvous.hpp"
 #include "router/calls/caller_name.hpp"
 #include "router/calls/collected_stream_wire.hpp"
@@ -49,8 +50,8 @@ void take_traits(const choice_table* routes, call_request& x) {
   if (routes == nullptr || x.form != content_form::json)
     return;
   const auto& methods = routes->traits().methods;
-  if (const auto found = methods.find(x.method); found != methods.end())
-    x.idempotent = x.idempotent || found->second.idempotent;
+  if (const auto* found = find_or_null(methods, x.method))
+    x.idempotent = x.idempotent || found->idempotent;
 }
 
 duration limited_deadline(
@@ -173,8 +174,8 @@ void external_calls_state::call(
     if (!what.ticket.nil())
       by_ticket_[what.ticket] = {};
     const auto id = send(what.service, what.key, request(), end);
-    if (const auto found = by_ticket_.find(what.ticket); found != by_ticket_.end())
-      found->second = id; // It has not ended yet.
+    if (auto* found = find_or_null(by_ticket_, what.ticket))
+      *found = id; // It has not ended yet.
     return;
   }
   const auto refuse = [this, begun, end](const error& why) {
@@ -213,14 +214,14 @@ void external_calls_state::call(
 }
 
 void external_calls_state::cancel(const uuid& ticket) {
-  if (const auto found = by_ticket_.find(ticket); found != by_ticket_.end())
-    calls_->cancel(call_id{found->second}); // A copy: this erases the entry.
+  if (const auto* found = find_or_null(by_ticket_, ticket))
+    calls_->cancel(call_id{*found}); // A copy: this erases the entry.
   tell_idle();
 }
 
 void external_calls_state::credit(const credit_external_stream& x) {
-  if (const auto found = by_ticket_.find(x.ticket); found != by_ticket_.end())
-    calls_->credit(found->second, x.consumed);
+  if (const auto* found = find_or_null(by_ticket_, x.ticket))
+    calls_->credit(*found, x.consumed);
 }
 
 void external_calls_state::describe(
@@ -228,9 +229,11 @@ void external_calls_state::describe(
   const auto now = environment_->context->clock->now();
   const auto* routes = calls_->routes_of(service);
   const auto hash = routes != nullptr ? routes->traits().description_hash : 0;
-  if (const auto known = descriptions_.find(service);
-      known != descriptions_.end() && (hash != 0 && known->second.hash != 0 ? hash == known->second.hash : now - known->second.since < description_age_max)) {
-    done(known->second.what);
+  if (
+    const auto* known = find_or_null(descriptions_, service);
+    known != nullptr
+    && (hash != 0 && known->hash != 0 ? hash == known->hash : now - known->since < description_age_max)) {
+    done(known->what);
     return;
   }
   const auto parsed = registry::parse_service_name(service);

@@ -11,16 +11,16 @@ namespace troupe::router {
 [[nodiscard]] inline service_host_environment
 host_environment_of(const parts::environment& in) {
   return {
-    .calls = in.locator->get<const service_client_environment*>(),
-    .registry = in.locator->get<registry::registry_actor>(),
-    .data = in.locator->get<data_client_actor>(),
+    .calls = in.get<const service_client_environment*>(),
+    .registry = in.get<registry::registry_actor>(),
+    .data = in.get<data_client_actor>(),
     .config = in.config_of<service_host_config>(),
-    .node = in.locator->get<cluster::stored_identity>().id,
-    .incarnation = in.locator->get<cluster::stored_identity>().incarnation,
+    .node = in.get<cluster::stored_identity>().id,
+    .incarnation = in.get<cluster::stored_identity>().incarnation,
     .authorizers = in.config_of<authorizer_config>(),
     .troubles = parts::alerts_of(*in.locator),
     .awaits_rules = true,
-    .shards = in.locator->get<const data_client_environment*>()};
+    .shards = in.get<const data_client_environment*>()};
 }
 
 } // namespace troupe::router

@@ -1,6 +1,7 @@
 #include "router/calls/keyed_calls.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/sip_hash.hpp"
 
 namespace troupe::router {
@@ -12,8 +13,8 @@ std::size_t size_of(const invocation_result& x) {
 }
 
 std::uint64_t credentials_hash(const invocation& x) {
-  const auto found = x.attachments.find(credentials_attachment);
-  return found == x.attachments.end() ? 0 : request_hash(found->second);
+  const auto* found = find_or_null(x.attachments, credentials_attachment);
+  return found == nullptr ? 0 : request_hash(*found);
 }
 
 } // namespace
@@ -33,10 +34,10 @@ error key_reused() {
 
 keyed_calls::known_call keyed_calls::find(const invocation& x) const {
   // An entrance that lacks the description of the service passes JSON on as it is.
-  const auto first = requests_.find(x.id);
+  const auto* first = find_or_null(requests_, x.id);
   if (
-    first == requests_.end() || (first->second.credentials == credentials_hash(x) && (first->second.form != x.form
-    || first->second.hash == request_hash(x.content))))
+    first == nullptr
+    || (first->credentials == credentials_hash(x) && (first->form != x.form || first->hash == request_hash(x.content))))
     return find(x.id);
   const auto why = key_reused();
   auto result = invocation_result{.id = x.id, .outcome = outcome::failed};
@@ -54,10 +55,10 @@ void keyed_calls::started(const invocation& x) {
 }
 
 keyed_calls::known_call keyed_calls::find(const call_id& x) const {
-  const auto found = calls_.find(x);
-  if (found == calls_.end())
+  const auto* found = find_or_null(calls_, x);
+  if (found == nullptr)
     return {};
-  return {found->second ? verdict::finished : verdict::running, found->second};
+  return {*found ? verdict::finished : verdict::running, *found};
 }
 
 void keyed_calls::started(const call_id& x) {

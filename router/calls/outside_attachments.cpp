@@ -4,11 +4,9 @@
 #include "router/calls/caller_name.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include <fmt/format.h>
 
@@ -18,10 +16,8 @@ namespace {
 
 bool is_attachment_name(std::string_view text) {
   return !text.empty() && text.size() <= attachment_name_bytes_max
-         && std::ranges::all_of(text, [](char x) {
-              return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z')
-                     || (x >= '0' && x <= '9') || x == '.' || x == '_' || x == '-';
-            });
+         && std::ranges::all_of(
+           text, [](char x) { return is_alnum(x) || x == '.' || x == '_' || x == '-'; });
 }
 
 // Other bytes could not travel to other nodes.
@@ -49,7 +45,7 @@ bool is_reserved_attachment(std::string_view name) {
   const auto lower = lower_case(name);
   return lower == caller_attachment || lower == "job-run"
          || lower == client_address_attachment || lower.starts_with("troupe-")
-         || lower.starts_with("troupe.") || lower.find(' ') != std::string::npos;
+         || lower.starts_with("troupe.") || has_substring(lower, " ");
 }
 
 error check_outside_attachments(const attachments& x) {
@@ -126,10 +122,8 @@ error check_outside_deadline(duration x) {
 // The Connect protocol allows ten digits. That many milliseconds fit into a `duration`.
 expected<duration> parse_deadline_ms(std::string_view text, std::string_view what) {
   constexpr auto digits_max = std::size_t{10};
-  auto count = std::int64_t{0};
-  const auto* end = text.data() + text.size();
-  const auto [rest, wrong] = std::from_chars(text.data(), end, count);
-  if (wrong != std::errc{} || rest != end || count <= 0 || text.size() > digits_max)
+  const auto count = parse_number<std::int64_t>(text).value_or(0);
+  if (count <= 0 || text.size() > digits_max)
     return fail(
       ec::invalid_argument,
       fmt::format("{} must be a number of milliseconds above zero, such as 4000", what));

@@ -1,6 +1,7 @@
 #include "router/calls/policy_texts.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "router/documents/catalog_copy.hpp"
 
 #include <fmt/format.h>
@@ -18,12 +19,12 @@ std::string policy_file_head(std::string_view body) {
 // The registry passes versions on in their order, and a read returns the newest one. Versions can
 // also go down, when a catalog was rebuilt, so they are compared only across sources.
 bool policy_texts::accepts(std::string_view document, const entry& x) const {
-  const auto held = all_.find(document);
-  if (held == all_.end())
+  const auto* held = find_or_null(all_, document);
+  if (held == nullptr)
     return true;
-  if (held->second.from == source::registry)
-    return x.from == source::registry || x.version > held->second.version;
-  return x.from == source::catalog || x.version >= held->second.version;
+  if (held->from == source::registry)
+    return x.from == source::registry || x.version > held->version;
+  return x.from == source::catalog || x.version >= held->version;
 }
 
 std::string policy_texts::encode() const {

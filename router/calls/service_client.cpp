@@ -1,6 +1,7 @@
 #include "router/calls/service_client.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
 #include "router/calls/batcher_actor.hpp"
 #include "router/calls/call_key.hpp"
@@ -96,8 +97,7 @@ service_client::find(const std::string& service, time_point now) {
 }
 
 service_client::called_service* service_client::find(const caller_id& x) {
-  const auto found = callers_.find(x);
-  return found != callers_.end() ? found->second : nullptr;
+  return find_or(callers_, x);
 }
 
 void service_client::find_entities(call_table& with) const {
@@ -363,9 +363,9 @@ void service_client::send(
       caf::anon_send(caf::actor_cast<callee>(service.routes->references[i]), x.what);
   for (auto& [provider, what] : out.sends) {
     if (what.keyed)
-      if (const auto mark = what.attachments.find(sender_attachment);
-          mark != what.attachments.end() && mark->second.ends_with('@'))
-        mark->second += std::to_string(
+      if (auto* mark = find_or_null(what.attachments, sender_attachment);
+          mark != nullptr && mark->ends_with('@'))
+        *mark += std::to_string(
           storage::to_wall_ms(environment_->context->clock->wall_time()));
     sender_->send(service.routes->references[provider], std::move(what), now);
   }

@@ -1,7 +1,9 @@
 #include "router/calls/service_commands.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/call_documents.hpp"
 #include "router/rules/rule_names.hpp"
@@ -40,7 +42,7 @@ std::optional<error> run_document(
   if (x.arguments.size() == 1)
     return run_document_action(of, in, x, to);
   const auto known = {"show", "history", "diff", "rollback"};
-  if (std::ranges::find(known, x.arguments.front()) == known.end())
+  if (!has_element(known, x.arguments.front()))
     return std::nullopt;
   return wrong_use(
     std::string{of.name} + " " + x.arguments.front() + " takes no arguments");
@@ -63,7 +65,7 @@ error check_spelling(const parts::invocation& x) {
   const auto& target = x.arguments[1];
   if (const auto found = service_mistake(target))
     return wrong_use(*found);
-  if (target.find('*') != std::string::npos)
+  if (has_substring(target, "*"))
     return wrong_use(
       "'" + target + "' is a pattern; a setting is for one service or method");
   constexpr auto hash_field = std::string_view{"hash_field="};
@@ -85,7 +87,7 @@ error check_target(const known_services& x, const std::string& target) {
     for (const auto& method : row.methods())
       known.push_back(row.service() + '.' + method);
   }
-  if (std::ranges::find(known, target) != known.end())
+  if (has_element(known, target))
     return {};
   return unknown("no node provides the service or method", target, known);
 }
@@ -223,7 +225,7 @@ expected<std::string> change_provider(
     }
     if (nodes.empty())
       return unknown("no node provides the service", service, names);
-    if (std::ranges::find(nodes, node) == nodes.end()) {
+    if (!has_element(nodes, node)) {
       for (const auto& row : known.providers())
         if (row.service() == service && (row.address() == node || row.node() == node))
           return fail(
@@ -246,7 +248,7 @@ error run_provider(
   if (auto done = run_document(provider_document, in, x, to))
     return std::move(*done);
   const auto actions = {"weight", "drain", "maint", "ready"};
-  if (std::ranges::find(actions, action) == actions.end())
+  if (!has_element(actions, action))
     return unknown_action(
       x,
       "add, remove, list, weight, drain, maint, ready, show, history, diff or rollback");

@@ -1,5 +1,6 @@
 #include "router/calls/service_host_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "registry/registry_wire.hpp"
 #include "router/calls/held_request.hpp"
 #include "router/calls/java_name_wire.hpp"
@@ -452,8 +453,8 @@ std::uint64_t service_host_state::number_of(const call_id& x) const {
 }
 
 void service_host_state::on(const cancellation& x) {
-  if (const auto stream = streams_.find(x.id); stream != streams_.end())
-    return stop_stream(stream->second, {});
+  if (const auto* stream = find_or_null(streams_, x.id))
+    return stop_stream(*stream, {});
   const auto* call = running_.find(number_of(x.id));
   if (call != nullptr && call->method->cancel)
     call->method->cancel(x.id);

@@ -39,6 +39,4 @@ const std::vector<config_key>& service_host_config::keys() {
   return result;
 }
 
-error service_host_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router

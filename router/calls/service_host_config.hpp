@@ -25,9 +25,6 @@ struct service_host_config {
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// None, or ec::invalid_config naming key, value and range.
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router

@@ -18,9 +18,10 @@ service_response failed(const error& why, const std::string& trace) {
   const auto name
     = code == ec::app_failed ? subject_of(why) : std::string{to_string(code)};
   return {
-    status_of(code), R"({"code":)" + parts::json_text(name) + R"(,"why":)"
-                       + parts::json_text(troupe::sentence_of(why)) + R"(,"trace":)"
-                       + parts::json_text(trace) + "}\n"};
+    status_of(code),
+    parts::json_object(
+      {{"code", name}, {"why", troupe::sentence_of(why)}, {"trace", trace}})
+      + '\n'};
 }
 
 // Other bytes could not travel to other nodes: texts in messages are UTF-8.

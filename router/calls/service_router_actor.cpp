@@ -1,9 +1,9 @@
 #include "router/calls/service_router_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "registry/registry_wire.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -68,9 +68,6 @@ ramp warm_up_of(const registry::provider_entry& x, const actors::node_clock& clo
 
 template <class Providers>
 service_traits traits_of(const Providers& all) {
-  const auto has = [](const std::vector<std::string>& names, const std::string& x) {
-    return std::ranges::find(names, x) != names.end();
-  };
   auto result = service_traits{};
   auto hashes = std::set<std::uint64_t>{};
   for (const auto& [key, x] : all) {
@@ -80,9 +77,10 @@ service_traits traits_of(const Providers& all) {
     for (const auto& name : x.entry.methods) {
       auto& method
         = result.methods.try_emplace(name, method_traits{true, false}).first->second;
-      method.idempotent = method.idempotent && has(x.entry.idempotent_methods, name);
-      method.streams = method.streams || has(x.entry.stream_methods, name);
-      method.uploads = method.uploads || has(x.entry.upload_methods, name);
+      method.idempotent
+        = method.idempotent && has_element(x.entry.idempotent_methods, name);
+      method.streams = method.streams || has_element(x.entry.stream_methods, name);
+      method.uploads = method.uploads || has_element(x.entry.upload_methods, name);
     }
   }
   if (!hashes.contains(0))
@@ -230,12 +228,12 @@ void service_router_state::look_up(const std::string& service, const provider_ke
   }
   services_.at(service).looking_up.insert(key);
   const auto end = [this, service, key](const caf::strong_actor_ptr& reference) {
-    const auto known = services_.find(service);
-    if (known == services_.end())
+    auto* known = find_or_null(services_, service);
+    if (known == nullptr)
       return;
-    known->second.looking_up.erase(key);
+    known->looking_up.erase(key);
     found(service, key, reference);
-    publish(service, known->second);
+    publish(service, *known);
   };
   self_
     ->request(environment_->links, snapshot_deadline, cluster::refer{key.node, key.actor})
@@ -249,16 +247,16 @@ void service_router_state::look_up(const std::string& service, const provider_ke
 void service_router_state::found(
   const std::string& service, const provider_key& key, caf::strong_actor_ptr what) {
   auto& providers = services_.at(service).providers;
-  const auto provider = providers.find(key);
-  if (provider == providers.end() || !what)
+  auto* provider = find_or_null(providers, key);
+  if (provider == nullptr || !what)
     return;
   const auto address = caf::actor_cast<caf::actor_addr>(what);
   if (!is_monitored(address))
     self_->monitor(what);
   monitored_[address].emplace(service, key);
-  provider->second.reference = std::move(what);
-  provider->second.look_up_pause = {};
-  provider->second.look_up_at = {};
+  provider->reference = std::move(what);
+  provider->look_up_pause = {};
+  provider->look_up_at = {};
 }
 
 // -- who can be reached
@@ -318,11 +316,10 @@ void service_router_state::on(const caf::down_msg& x) {
     return;
   auto ended = std::map<std::string, std::vector<provider_key>>{};
   for (const auto& [called, key] : monitored.mapped())
-    if (const auto service = services_.find(called); service != services_.end()) {
+    if (auto* service = find_or_null(services_, called)) {
       ended[called].push_back(key);
-      if (const auto provider = service->second.providers.find(key);
-          provider != service->second.providers.end())
-        provider->second.reference = nullptr;
+      if (auto* provider = find_or_null(service->providers, key))
+        provider->reference = nullptr;
     }
   const auto left = x.reason == ec::unreachable; // As `link::news` says it.
   for (const auto& [called, keys] : ended) {
@@ -341,9 +338,9 @@ void service_router_state::on(const caf::down_msg& x) {
 void service_router_state::tell_lost(
   const std::string& service, const provider_key& key, const error& why) {
   const auto& from = services_.at(service);
-  if (const auto load = from.used.find(key); load != from.used.end())
+  if (const auto* load = find_or_null(from.used, key))
     for (const auto& [address, listener] : from.listeners)
-      self_->send(listener, provider_lost{service, load->second, why});
+      self_->send(listener, provider_lost{service, *load, why});
 }
 
 // Waits for look-ups under way, so that the first that callers hear of is whole.
@@ -377,7 +374,7 @@ void service_router_state::publish(const std::string& called, watched_service& s
           *environment_->context->metrics, call_party::caller, called, method);
     // Providers of two versions may declare different fields.
     for (const auto& field : x.entry.routable)
-      if (std::ranges::find(info.routable, field) == info.routable.end())
+      if (!has_element(info.routable, field))
         info.routable.push_back(field);
     if (!x.reference || x.cut_off || info.lacks_rules)
       continue;

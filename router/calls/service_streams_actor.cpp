@@ -1,4 +1,5 @@
 // The part of a service host that sends streams.
+#include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/calls/stream_window.hpp"
@@ -43,8 +44,8 @@ error service_host_state::form_error(
 }
 
 void service_host_state::open_stream(std::uint64_t number, const invocation& x) {
-  if (const auto earlier = streams_.find(x.id); earlier != streams_.end())
-    stop_stream(earlier->second, "the stream is opened again");
+  if (const auto* earlier = find_or_null(streams_, x.id))
+    stop_stream(*earlier, "the stream is opened again");
   const auto to = running_.find(number)->first;
   auto source = running_.find(number)->method->open(x);
   if (!source) {
@@ -96,8 +97,8 @@ void service_host_state::open_stream(std::uint64_t number, const invocation& x) 
 }
 
 void service_host_state::on(const stream_credit& x) {
-  const auto found = streams_.find(x.id);
-  const auto* call = found != streams_.end() ? running_.find(found->second) : nullptr;
+  const auto* found = find_or_null(streams_, x.id);
+  const auto* call = found != nullptr ? running_.find(*found) : nullptr;
   if (call == nullptr || call->first.attempt != x.attempt) {
     reply( // The reader ignores this if the end of the stream has reached it.
       asker{self_->current_sender(), x.attempt},
@@ -114,18 +115,17 @@ void service_host_state::on(const stream_credit& x) {
 }
 
 void service_host_state::on(const upload_part& x) {
-  const auto found = streams_.find(x.id);
-  const auto* call = found != streams_.end() ? running_.find(found->second) : nullptr;
+  const auto* found = find_or_null(streams_, x.id);
+  const auto* call = found != nullptr ? running_.find(*found) : nullptr;
   if (
     call != nullptr && call->first.attempt == x.attempt
     && !call->stream->source().take(x))
-    stop_stream(found->second, "requests of the stream were lost");
+    stop_stream(*found, "requests of the stream were lost");
 }
 
 void service_host_state::report_progress(const call_id& x, const std::string& metadata) {
-  const auto found = streams_.find(x);
-  const auto* call
-    = running_.find(found != streams_.end() ? found->second : number_of(x));
+  const auto* found = find_or_null(streams_, x);
+  const auto* call = running_.find(found != nullptr ? *found : number_of(x));
   if (call == nullptr)
     return;
   auto result
@@ -139,8 +139,8 @@ void service_host_state::report_progress(const call_id& x, const std::string& me
 
 void service_host_state::room_came() {
   for (const auto& id : std::exchange(streams_without_room_, {}))
-    if (const auto found = streams_.find(id); found != streams_.end())
-      running_.find(found->second)->stream->go_on();
+    if (const auto* found = find_or_null(streams_, id))
+      running_.find(*found)->stream->go_on();
 }
 
 void service_host_state::beat_streams() {

@@ -24,12 +24,8 @@ error read_stream_ticket(
   if (!cluster::uuid_from_wire(bytes, result) || result.nil())
     return fail(ec::malformed, "the ticket of a stream has 16 random bytes");
   parts::demand(*in.node->locator, "streams");
-  if (
-    !in.node->locator->get<stream_relay_actor>()
-    || !in.node->locator->get<external_calls_actor>())
-    return fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready");
+  if (!in.get<stream_relay_actor>() || !in.get<external_calls_actor>())
+    return parts::not_joined();
   return {};
 }
 
@@ -47,11 +43,9 @@ void open_stream_for(
     wrong = check_outside_deadline(*what.deadline);
   if (wrong)
     return to.fail(wrong);
-  in.self
-    ->request(
-      in.node->locator->get<stream_relay_actor>(), in.deadline,
-      open_relayed{in.node->locator->get<external_calls_actor>(), std::move(what)})
-    .then([to](caf::ok_atom) { to({}); }, to.failed());
+  in.request<stream_relay_actor>(
+    to, open_relayed{in.get<external_calls_actor>(), std::move(what)},
+    [to](caf::ok_atom) { to({}); });
 }
 
 void read_stream_for(
@@ -60,26 +54,19 @@ void read_stream_for(
   auto wanted = read_relayed{{}, x.consumed(), x.only_credit()};
   if (const auto wrong = read_stream_ticket(in, x.ticket(), wanted.ticket))
     return to.fail(wrong);
-  in.self->request(in.node->locator->get<stream_relay_actor>(), in.deadline, wanted)
-    .then(
-      [to](relayed_messages& got) {
-        auto reply = v1::ReadStreamCommand::Reply{};
-        for (auto& message : got.messages)
-          reply.add_messages(std::move(message));
-        reply.set_ended(got.ended);
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<stream_relay_actor>(to, wanted, [to](relayed_messages& got) {
+    auto reply = v1::ReadStreamCommand::Reply{};
+    for (auto& message : got.messages)
+      reply.add_messages(std::move(message));
+    reply.set_ended(got.ended);
+    to(std::move(reply));
+  });
 }
 
 std::vector<actors::child_spec> stream_children(parts::environment& in) {
   parts::start_on_demand(*in.locator, "streams");
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto relay = spawn_stream_relay(engine, &in.context);
-    in.locator->put(relay);
-    return actors::child_handle{relay};
-  };
-  return {{"stream-relay", start}};
+  return {in.child(
+    "stream-relay", [&in] { return spawn_stream_relay(*in.engine, &in.context); })};
 }
 
 } // namespace

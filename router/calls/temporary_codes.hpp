@@ -1,9 +1,9 @@
 /// Says which failed calls may succeed when they are repeated.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
 
-#include <algorithm>
 #include <array>
 
 namespace troupe::router {
@@ -14,7 +14,7 @@ inline constexpr auto temporary_codes = std::array{
   ec::cancelled, ec::provider_limit, ec::consumer_limit,    ec::caller_limit};
 
 [[nodiscard]] constexpr bool is_temporary(ec x) {
-  return std::ranges::find(temporary_codes, x) != temporary_codes.end();
+  return has_element(temporary_codes, x);
 }
 
 } // namespace troupe::router

@@ -1,6 +1,7 @@
 #include "router/entities/activation.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "router/entities/outbox_keys.hpp"
 
 #include <algorithm>
@@ -150,7 +151,7 @@ activation::output activation::threw(error why, time_point now) {
 
 // Otherwise the repeats of one message would make the entity refuse everybody.
 bool activation::is_new_exception(const call_id& of) {
-  if (std::ranges::find(thrown_, of) != thrown_.end())
+  if (has_element(thrown_, of))
     return false;
   if (thrown_.size() < thrown_calls_max)
     thrown_.push_back(of);
@@ -570,11 +571,11 @@ activation::output activation::failed(const error& why, time_point now) {
 }
 
 const std::optional<std::string>* activation::changed_row(const std::string& key) const {
-  if (const auto found = ended_.rows.find(key); found != ended_.rows.end())
-    return &found->second;
+  if (const auto* found = find_or_null(ended_.rows, key))
+    return found;
   if (sent_)
-    if (const auto found = sent_->rows.find(key); found != sent_->rows.end())
-      return &found->second;
+    if (const auto* found = find_or_null(sent_->rows, key))
+      return found;
   return nullptr;
 }
 

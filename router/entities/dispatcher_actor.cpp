@@ -1,5 +1,6 @@
 #include "router/entities/dispatcher_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/call_key.hpp"
@@ -83,9 +84,9 @@ void dispatcher_state::start(
 std::function<void(const dispatcher_state::event&)>
 dispatcher_state::reporter(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
-    const auto found = shards_.find(shard);
-    if (found != shards_.end() && found->second.mastership == mastership)
-      perform(shard, what(*found->second.queue, now()));
+    auto* found = find_or_null(shards_, shard);
+    if (found != nullptr && found->mastership == mastership)
+      perform(shard, what(*found->queue, now()));
   };
 }
 
@@ -94,8 +95,8 @@ void dispatcher_state::on(const storage::outbox_owned& x) {
     if (listener)
       self_->send(listener, x);
   if (x.slots_now) {
-    if (const auto found = shards_.find(x.shard); found != shards_.end())
-      perform(x.shard, found->second.queue->slots_moved(*x.slots_now, x.arrived, now()));
+    if (auto* found = find_or_null(shards_, x.shard))
+      perform(x.shard, found->queue->slots_moved(*x.slots_now, x.arrived, now()));
     return;
   }
   shards_.erase(x.shard);
@@ -119,9 +120,9 @@ void dispatcher_state::on(storage::outbox_grew& x) {
       of_jobs.added.push_back(each);
     else if (each.key.starts_with(failed_mark))
       set_aside.added.push_back(each);
-  const auto found = shards_.find(x.shard);
-  if (auto messages = messages_of(x.added); found != shards_.end() && !messages.empty())
-    perform(x.shard, found->second.queue->added(std::move(messages), now()));
+  auto* found = find_or_null(shards_, x.shard);
+  if (auto messages = messages_of(x.added); found != nullptr && !messages.empty())
+    perform(x.shard, found->queue->added(std::move(messages), now()));
   if (jobs_ && !of_jobs.added.empty())
     self_->send(jobs_, std::move(of_jobs));
   if (failed_ && !set_aside.added.empty())
@@ -199,10 +200,10 @@ void dispatcher_state::check_ages() {
       if (x.age >= limit)
         texts[service] = fmt::format(
           "messages for {} have waited for more than {}{}{}; 'outbox' lists them",
-          service, parts::readable_seconds(std::chrono::duration<double>{limit}.count()),
+          service, parts::readable_seconds(to_seconds(limit)),
           x.last_error.empty() ? "" : ": ", parts::printable(x.last_error));
     }
-  metrics_->oldest.set(std::chrono::duration<double>{longest}.count());
+  metrics_->oldest.set(to_seconds(longest));
   overdue_->show(texts);
 }
 

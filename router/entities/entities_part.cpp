@@ -1,5 +1,6 @@
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "router/calls/command_views.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/entities/admin.pb.h"
@@ -12,9 +13,6 @@
 #include "router/entities/receipts_actor.hpp"
 #include "router/entities/subscription.hpp"
 
-#include <algorithm>
-#include <chrono>
-#include <memory>
 #include <utility>
 
 #include <caf/actor_cast.hpp>
@@ -28,9 +26,9 @@ using parts::tone;
 struct dispatcher_tools {
   explicit dispatcher_tools(const parts::environment& in)
       : environment{
-        in.locator->get<const service_client_environment*>(),
-        in.locator->get<data_client_actor>(), in.locator->get<storage::shards_actor>(),
-        in.config_of<outbox_config>(), parts::alerts_of(*in.locator)} {}
+        in.get<const service_client_environment*>(), in.get<data_client_actor>(),
+        in.get<storage::shards_actor>(), in.config_of<outbox_config>(),
+        parts::alerts_of(*in.locator)} {}
 
   void release() {
     environment.data = nullptr;
@@ -41,35 +39,27 @@ struct dispatcher_tools {
 };
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto dispatcher = [&in] {
     const auto* tools = in.make<dispatcher_tools>(in);
-    const auto dispatcher
-      = engine.spawn(make_dispatcher, &tools->environment, in.random.fork());
-    in.locator->put(dispatcher);
-    in.names->put(
-      std::string{dispatcher_name}, caf::actor_cast<caf::strong_actor_ptr>(dispatcher));
-    return actors::child_handle{dispatcher};
+    return in.engine->spawn(make_dispatcher, &tools->environment, in.random.fork());
   };
-  const auto start_failed
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto failed = [&in] {
     const auto* tools = in.make<dispatcher_tools>(in);
-    const auto failed = engine.spawn(
-      make_failed_messages, &tools->environment, in.locator->get<dispatcher_actor>(),
+    return in.engine->spawn(
+      make_failed_messages, &tools->environment, in.get<dispatcher_actor>(),
       parts::journal_writer{
         [&in](parts::journal_note x) { parts::note(*in.locator, std::move(x)); }});
-    in.locator->put(failed);
-    return actors::child_handle{failed};
   };
-  const auto start_receipts
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    return actors::child_handle{engine.spawn(
+  const auto receipts = [&in] {
+    return in.engine->spawn(
       make_receipts,
       receipts_environment{
-        &in.context, in.locator->get<const snapshot_cell*>(),
-        in.locator->get<data_client_actor>(), in.config_of<entity_config>().retention})};
+        &in.context, in.get<const snapshot_cell*>(), in.get<data_client_actor>(),
+        in.config_of<entity_config>().retention});
   };
   return {
-    {"courier", start}, {"failed-messages", start_failed}, {"receipts", start_receipts}};
+    in.child("courier", dispatcher, dispatcher_name), in.child("failed-messages", failed),
+    in.child("receipts", receipts)};
 }
 
 // -- questions
@@ -101,10 +91,8 @@ void own_entities(
   const parts::rpc_context& in, const v1::OwnEntitiesQuery& x,
   const parts::answer<v1::OwnEntitiesQuery>& to) {
   const auto service = registry::parse_service_name(x.service());
-  if (!service) {
-    to.fail(service.error());
-    return;
-  }
+  if (!service)
+    return to.fail(service.error());
   const auto all = parts::gathering<v1::OwnEntitiesQuery::Reply>::make(
     1, [to](v1::OwnEntitiesQuery::Reply& reply) { to(std::move(reply)); });
   for (const auto& host : hosts_of(in, *service)) {
@@ -129,35 +117,26 @@ void own_entities(
 void list(
   const parts::rpc_context& in, const v1::SubscriptionsQuery&,
   const parts::answer<v1::SubscriptionsQuery>& to) {
-  const auto dispatcher = in.node->locator->get<dispatcher_actor>();
-  if (!dispatcher) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
-  in.self->request(dispatcher, in.deadline, list_subscriptions{})
-    .then(
-      [to](const subscription_list& x) {
-        auto reply = v1::SubscriptionsQuery::Reply{};
-        for (const auto& [event, receivers] : x.all)
-          for (const auto& each : receivers) {
-            auto& row = *reply.add_subscriptions();
-            row.set_event(event);
-            row.set_service(each.service);
-            row.set_method(each.method);
-          }
-        to(std::move(reply));
-      },
-      to.failed());
+  in.request<dispatcher_actor>(
+    to, list_subscriptions{}, [to](const subscription_list& x) {
+      auto reply = v1::SubscriptionsQuery::Reply{};
+      for (const auto& [event, receivers] : x.all)
+        for (const auto& each : receivers) {
+          auto& row = *reply.add_subscriptions();
+          row.set_event(event);
+          row.set_service(each.service);
+          row.set_method(each.method);
+        }
+      to(std::move(reply));
+    });
 }
 
 void unsubscribe(
   const parts::rpc_context& in, const v1::UnsubscribeCommand& x,
   const parts::answer<v1::UnsubscribeCommand>& to) {
   in.ask(
-    v1::SubscriptionsQuery{}, [in, to, service = x.service()](
-                                const expected<v1::SubscriptionsQuery::Reply>& known) {
-      if (!known)
-        return to.fail(known.error());
+    to, v1::SubscriptionsQuery{},
+    [in, to, service = x.service()](const v1::SubscriptionsQuery::Reply& known) {
       const auto ended = parts::gathering<error>::make(1, [to](const error& why) {
         if (why)
           to.fail(why);
@@ -166,14 +145,14 @@ void unsubscribe(
       });
       ended->state = fail(
         ec::not_found, service + " has no subscription; 'subscriptions' lists all");
-      for (const auto& row : known->subscriptions()) {
+      for (const auto& row : known.subscriptions()) {
         if (row.service() != service)
           continue;
         ended->state = {};
         ++ended->missing;
         in.self
           ->request(
-            in.node->locator->get<data_client_actor>(), 2 * in.deadline,
+            in.get<data_client_actor>(), 2 * in.deadline,
             write_catalog(
               subscription_prefix,
               storage::catalog_delete{subscription_key(row.event(), service), {}},
@@ -200,59 +179,43 @@ expected<v1::EntitiesQuery> ask_entities(const parts::invocation& typed) {
 
 parts::shown
 view_entities(const v1::EntitiesQuery::Reply& x, const parts::invocation& typed) {
-  auto text = parts::text_table{
-    {{"KEY"}, {"NODE"}, {"VERSION", true}, {"CALLS", true}, {"LAST ERROR"}},
-    {},
+  auto text = parts::empty_table(
     typed.arguments.size() > 1
       ? typed.arguments[1] + " is in the memory of no node; its next call brings it there"
-      : "no entity of " + typed.arguments[0] + " is in the memory of a node"};
+      : "no entity of " + typed.arguments[0] + " is in the memory of a node");
   for (const auto& row : x.entities())
-    text.rows.push_back(
-      {{row.key()},
-       {row.node()},
-       {row.has_version() ? std::to_string(row.version()) : "-"},
-       {std::to_string(row.calls())},
-       {row.last_error(), tone::warning}});
+    text.add(
+      {{"KEY", row.key()},
+       {"NODE", row.node()},
+       {">VERSION", row.has_version() ? std::to_string(row.version()) : "-"},
+       {"CALLS", row.calls()},
+       {"LAST ERROR", row.last_error(), tone::warning}});
   add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.entities()), std::move(text)};
 }
 
 parts::shown view_subscriptions(const v1::SubscriptionsQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"EVENT"}, {"SERVICE"}, {"METHOD"}}, {}, "no service receives events"};
+  auto text = parts::empty_table("no service receives events");
   for (const auto& row : x.subscriptions())
-    text.rows.push_back({{row.event()}, {row.service()}, {row.method()}});
+    text.add(
+      {{"EVENT", row.event()}, {"SERVICE", row.service()}, {"METHOD", row.method()}});
   return {parts::to_json_array(x.subscriptions()), std::move(text)};
 }
 
 error run_subscriptions(
   const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
-  if (x.arguments.empty()) {
-    in.ask(
-      v1::SubscriptionsQuery{}, [done](const expected<v1::SubscriptionsQuery::Reply>& y) {
-        if (y)
-          done(view_subscriptions(*y));
-        else
-          done(y.error());
-      });
-    return {};
-  }
+  if (x.arguments.empty())
+    return ask_and_show(in, v1::SubscriptionsQuery{}, done, view_subscriptions);
   if (x.arguments.size() != 2 || x.arguments[0] != "end")
     return fail(
       ec::invalid_argument, "write 'subscriptions' or 'subscriptions end SERVICE'");
   auto question = v1::UnsubscribeCommand{};
   question.set_service(x.arguments[1]);
-  in.ask(
-    question,
-    [done, service = x.arguments[1]](const expected<v1::UnsubscribeCommand::Reply>& y) {
-      if (y)
-        done(parts::shown{
-          parts::json_text(service), {{{}}, {{{service + " receives no events"}}}, {}}});
-      else
-        done(y.error());
-    });
-  return {};
+  return ask_and_show(in, question, done, [service = x.arguments[1]](const auto&) {
+    return parts::shown{
+      parts::json_text(service), parts::one_line(service + " receives no events")};
+  });
 }
 
 } // namespace

@@ -46,6 +46,4 @@ const std::vector<config_key>& entity_config::keys() {
   return result;
 }
 
-error entity_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router

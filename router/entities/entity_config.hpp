@@ -23,9 +23,6 @@ struct entity_config {
 
   /// The settings with their descriptions and ranges.
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/entities/admin.pb.h"
@@ -80,8 +81,8 @@ void entity_host::take(
   if (!std::exchange(cleaning_, true))
     with_.runtime.after(clean_period, [this] { clean_up(); });
   auto hash = has_client_key(arrived) ? hash_of_request(*request.content) : std::string{};
-  if (const auto known = entity.asked.find(arrived.id); known != entity.asked.end()) {
-    auto& asked = known->second;
+  if (auto* known = find_or_null(entity.asked, arrived.id)) {
+    auto& asked = *known;
     if (!hash.empty() && !asked.hash.empty() && asked.hash != hash)
       return asker.respond(key_reused());
     return asked.others.push_back(std::move(asker));

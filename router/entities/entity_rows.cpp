@@ -1,11 +1,11 @@
 #include "router/entities/entity_rows.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/data/table_key_mark.hpp"
 #include "router/entities/outgoing_message.hpp"
 #include "storage/model/receipt_keys.hpp"
 
 #include <algorithm>
-#include <concepts>
 #include <utility>
 
 namespace troupe::router {
@@ -14,23 +14,17 @@ namespace {
 
 using storage::space;
 
-template <std::unsigned_integral T>
-void append_big_endian(std::string& out, T x) {
-  for (auto shift = 8 * sizeof(T); shift > 0; shift -= 8)
-    out += static_cast<char>(static_cast<std::uint8_t>(x >> (shift - 8)));
-}
-
 std::string call_key(const entity_name& of, char part, const call_id& call) {
   auto result = state_key(of) + part;
   const auto& caller = call.caller.value().value();
   result.append(caller.begin(), caller.end());
-  append_big_endian(result, call.number);
+  append_big_endian(result, call.number, 8);
   return result;
 }
 
 std::string message_key(const entity_name& of, const outbox_message& x) {
   auto result = call_key(of, 'm', x.from);
-  append_big_endian(result, x.number);
+  append_big_endian(result, x.number, 4);
   return result;
 }
 
@@ -43,7 +37,7 @@ constexpr auto waiting_timer_byte = '\0';
 
 std::string waiting_timer_key(const entity_name& of, const entity_timer& x) {
   auto result = first_timer_key(x.due_ms);
-  append_big_endian(result, x.id);
+  append_big_endian(result, x.id, 8);
   return result + state_key(of);
 }
 
@@ -113,7 +107,7 @@ std::string state_key(const entity_name& of) {
   auto result = std::string{};
   result.reserve(of.service.size() + of.key.size() + 7); // With the letter of a part.
   result.append(1, 'e').append(of.service).append(1, '/');
-  append_big_endian(result, static_cast<std::uint32_t>(of.key.size()));
+  append_big_endian(result, of.key.size(), 4);
   result += of.key;
   return result;
 }
@@ -140,7 +134,7 @@ std::string timers_key(const entity_name& of) { return state_key(of) + 't'; }
 
 std::string first_timer_key(std::uint64_t due_ms) {
   auto result = std::string(1, timer_mark);
-  append_big_endian(result, due_ms);
+  append_big_endian(result, due_ms, 8);
   return result;
 }
 

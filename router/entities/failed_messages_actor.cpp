@@ -1,5 +1,6 @@
 #include "router/entities/failed_messages_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/data/ask_data.hpp"
@@ -126,10 +127,10 @@ void failed_messages_state::on(const storage::outbox_owned& x) {
 }
 
 void failed_messages_state::on(storage::outbox_grew& x) {
-  const auto found = shards_.find(x.shard);
-  if (found == shards_.end())
+  auto* found = find_or_null(shards_, x.shard);
+  if (found == nullptr)
     return;
-  auto& shard = found->second;
+  auto& shard = *found;
   for (const auto& row : failed_in(x.added)) {
     shard.services[row.what.service].add(row.what);
     if (shard.counting && row.where < shard.counting->passed)
@@ -152,14 +153,14 @@ void failed_messages_state::count_again(shard_id shard) {
     go_on(true);
   };
   const auto done = [this, shard, made](const error& why) {
-    const auto found = shards_.find(shard);
-    if (found == shards_.end() || found->second.counting != made)
+    auto* found = find_or_null(shards_, shard);
+    if (found == nullptr || found->counting != made)
       return;
-    found->second.counting.reset();
+    found->counting.reset();
     if (why)
-      found->second.count_at = clock().now() + count_delay;
+      found->count_at = clock().now() + count_delay;
     else
-      found->second.services = std::move(made->so_far);
+      found->services = std::move(made->so_far);
     show();
   };
   read_page(std::make_shared<walk>(walk{{{shard, owned.reader}}, {}, visit, done}), {});

@@ -1,5 +1,6 @@
 #include "router/entities/message_details_wire.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/entities/outbox_keys.hpp"
@@ -43,9 +44,7 @@ v1::MessageDetails details_of(std::string_view key, const outgoing_message& x) {
   if (auto trace = uuid{}; cluster::uuid_from_wire(x.trace, trace) && !trace.nil())
     result.set_trace(to_string(trace));
   result.set_failure_method(failure_method_of(x));
-  for (const auto byte : x.content)
-    *result.mutable_content_hex()
-      += fmt::format("{:02x}", static_cast<std::uint8_t>(byte));
+  result.set_content_hex(to_hex(x.content));
   for (const auto& [name, value] : x.attachments) {
     auto& row = *result.add_attachments();
     row.set_name(name);

@@ -1,12 +1,14 @@
 #include "router/entities/message_marks.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/calls/call_key.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "storage/model/byte_fields.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <string>
 #include <string_view>
@@ -20,28 +22,6 @@ namespace {
 constexpr auto predecessor_name = std::string_view{"entity after"};
 constexpr auto failed_message_name = std::string_view{"entity failed"};
 
-// Attachments are texts.
-std::string as_hex_digits(std::string_view bytes) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
-  auto result = std::string{};
-  result.reserve(2 * bytes.size());
-  for (const auto each : bytes) {
-    result += digits[static_cast<std::uint8_t>(each) >> 4U];
-    result += digits[static_cast<std::uint8_t>(each) & 15U];
-  }
-  return result;
-}
-
-std::string from_hex_digits(std::string_view text) {
-  auto result = std::string{};
-  for (; text.size() >= 2; text.remove_prefix(2)) {
-    auto each = std::uint8_t{0};
-    std::from_chars(text.data(), text.data() + 2, each, 16);
-    result += static_cast<char>(each);
-  }
-  return result;
-}
-
 } // namespace
 
 void mark_predecessor(attachments& to, const call_id& which, const call_id& earlier) {
@@ -53,18 +33,17 @@ void mark_predecessor(attachments& to, const call_id& which, const call_id& earl
 
 std::optional<call_id> predecessor_in(const attachments& x, const call_id& of) {
   constexpr auto caller_digits = std::size_t{32};
-  const auto found = x.find(predecessor_name);
+  const auto* found = find_or_null(x, predecessor_name);
   if (
-    found == x.end() || found->second.size() <= 2 * caller_digits
-    || !found->second.starts_with(to_string(of.caller.value())))
+    found == nullptr || found->size() <= 2 * caller_digits
+    || !found->starts_with(to_string(of.caller.value())))
     return std::nullopt;
-  const auto text = std::string_view{found->second}.substr(caller_digits);
+  const auto text = std::string_view{*found}.substr(caller_digits);
   auto caller = uuid{};
   if (!parse(text.substr(0, caller_digits), caller))
     return std::nullopt;
-  auto result = call_id{caller_id{caller}, 0};
-  std::from_chars(text.data() + caller_digits, text.data() + text.size(), result.number);
-  return result;
+  auto digits = text.substr(caller_digits);
+  return call_id{caller_id{caller}, take_number<std::uint64_t>(digits).value_or(0)};
 }
 
 void mark_sender(attachments& to, const call_id& which, const sender_row& x) {
@@ -74,27 +53,27 @@ void mark_sender(attachments& to, const call_id& which, const sender_row& x) {
     out.number(x.time_ms);
   });
   to.insert_or_assign(
-    std::string{sender_attachment},
-    to_string(which.caller.value()) + as_hex_digits(bytes));
+    std::string{sender_attachment}, to_string(which.caller.value()) + to_hex(bytes));
 }
 
 std::optional<sender_row> sender_of(const invocation& x, wall_point now) {
   const auto caller = to_string(x.id.caller.value());
-  const auto found = x.attachments.find(sender_attachment);
+  const auto* found = find_or_null(x.attachments, sender_attachment);
   // A call that has inherited the attachment has another caller.
-  if (found == x.attachments.end() || !found->second.starts_with(caller))
+  if (found == nullptr || !found->starts_with(caller))
     return has_client_key(x) ? std::nullopt : std::optional{sender_row{}};
-  const auto text = std::string_view{found->second}.substr(caller.size());
+  const auto text = std::string_view{*found}.substr(caller.size());
   if (text.starts_with('@')) {
     auto first = sender_row{place_of_stored_call(x.id)};
-    std::from_chars(text.data() + 1, text.data() + text.size(), first.time_ms);
+    auto digits = text.substr(1);
+    first.time_ms = take_number<std::uint64_t>(digits).value_or(0);
     const auto rest
       = std::min<duration>(x.remaining, std::chrono::years{1}) + 2 * store_delay_max;
     first.stored_by_ms = std::max(first.time_ms, storage::to_wall_ms(now))
                          + storage::to_wall_ms(wall_point{rest});
     return first;
   }
-  const auto bytes = from_hex_digits(text);
+  const auto bytes = from_hex(text).value_or("");
   auto in = storage::byte_reader{as_bytes(bytes)};
   auto result = sender_row{
     {slot{in.number<std::uint16_t>()}, std::string{in.text()}},
@@ -115,14 +94,14 @@ void mark_failed_message(attachments& to, const outgoing_message& failed) {
     .method = failed.method,
     .content = failed.content,
     .failure = failed.failure};
-  to.insert_or_assign(std::string{failed_message_name}, as_hex_digits(encode(told)));
+  to.insert_or_assign(std::string{failed_message_name}, to_hex(encode(told)));
 }
 
 std::optional<outgoing_message> failed_message_in(const attachments& x) {
-  const auto found = x.find(failed_message_name);
-  if (found == x.end())
+  const auto* found = find_or_null(x, failed_message_name);
+  if (found == nullptr)
     return std::nullopt;
-  auto result = decode_message(from_hex_digits(found->second));
+  auto result = decode_message(from_hex(*found).value_or(""));
   return result && result->failure ? result : std::nullopt;
 }
 

@@ -1,9 +1,9 @@
 #include "router/entities/message_place.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "storage/model/record.hpp"
 
-#include <charconv>
 #include <cstdint>
 
 #include <fmt/format.h>
@@ -18,8 +18,7 @@ std::optional<slot> slot_of_message(std::string_view id) {
   if (
     id.size() != 12 || id.find_first_not_of("0123456789abcdef") != std::string_view::npos)
     return std::nullopt;
-  auto number = std::uint16_t{0};
-  std::from_chars(id.data(), id.data() + 4, number, 16);
+  const auto number = *parse_number<std::uint16_t>(id.substr(0, 4), 16);
   return number < storage::slot_count ? std::optional{slot{number}} : std::nullopt;
 }
 

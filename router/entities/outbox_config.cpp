@@ -61,6 +61,4 @@ duration outbox_config::pause_after(std::uint32_t failures) const {
   return std::min(result, duration{retry_after_max});
 }
 
-error outbox_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router

@@ -8,8 +8,9 @@
 ///     "t" ...     a timer of an entity that is not due yet
 #pragma once
 
+#include "actors/base/bytes.hpp"
+
 #include <cstddef>
-#include <cstdint>
 #include <string_view>
 
 namespace troupe::router {
@@ -27,9 +28,7 @@ inline constexpr auto timer_mark = 't';
   const auto slash = key.find('/');
   if (!key.starts_with('e') || slash == std::string_view::npos)
     return {};
-  auto size = std::size_t{0};
-  for (const auto byte : key.substr(slash + 1, size_bytes))
-    size = size << 8 | static_cast<std::uint8_t>(byte);
+  const auto size = load_big_endian(key.substr(slash + 1, size_bytes));
   const auto end = slash + 1 + size_bytes + size;
   return end <= key.size() ? key.substr(0, end) : std::string_view{};
 }

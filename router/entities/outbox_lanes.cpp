@@ -1,5 +1,6 @@
 #include "router/entities/outbox_lanes.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/subscription.hpp"
 
@@ -29,8 +30,8 @@ outbox_lanes::lane lane_for(const message_place& where, const outgoing_message& 
 } // namespace
 
 outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
-  const auto known = messages_.find(x.where);
-  if (known != messages_.end() && known->second.version >= x.version)
+  const auto* known = find_or_null(messages_, x.where);
+  if (known != nullptr && known->version >= x.version)
     return nullptr;
   auto what = decode_message(x.bytes);
   const auto readable = what.has_value();
@@ -39,7 +40,7 @@ outbox_lanes::lane* outbox_lanes::add(stored_message x, time_point now) {
   auto wanted = lane_for(x.where, message);
   auto* to = find_lane(wanted.name);
   // The earlier row with this key is about to be forgotten.
-  const auto must_wait = known != messages_.end();
+  const auto must_wait = known != nullptr;
   if (to != nullptr && (must_wait || order >= to->missing_from)) {
     note_missing(*to, order, now);
     return nullptr;
@@ -113,17 +114,15 @@ void outbox_lanes::close(lane& x, time_point now) {
 }
 
 outbox_lanes::lane* outbox_lanes::find_lane(const message_place& name) {
-  const auto found = lanes_.find(name);
-  return found == lanes_.end() ? nullptr : &found->second;
+  return find_or_null(lanes_, name);
 }
 
 // -- memory
 
 bool outbox_lanes::has_room_for(const std::string& service) const {
-  const auto found = services_.find(service);
-  return found == services_.end()
-         || (found->second.count < config_->messages_max / 8
-             && found->second.bytes < config_->bytes_max.bytes / 8);
+  const auto* found = find_or_null(services_, service);
+  return found == nullptr
+         || (found->count < config_->messages_max / 8 && found->bytes < config_->bytes_max.bytes / 8);
 }
 
 outbox_lanes::changed outbox_lanes::make_room(time_point now) {

@@ -1,5 +1,6 @@
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
+#include "router/calls/command_views.hpp"
 #include "router/entities/admin.pb.h"
 #include "router/entities/failed_messages_actor.hpp"
 #include "router/entities/message_details_wire.hpp"
@@ -24,18 +25,6 @@ constexpr auto failed_deadline = duration{std::chrono::seconds{4}};
 constexpr auto description_wait_max = duration{std::chrono::seconds{1}};
 
 constexpr auto messages_in = [](auto& reply) { return reply.mutable_messages(); };
-
-/// Passes `request` to an actor of this node, and its answer to `done`.
-template <class Actor, class Request, class Query, class Done>
-void ask_own(
-  const parts::rpc_context& in, Request request, const parts::answer<Query>& to,
-  Done done) {
-  if (const auto actor = in.node->locator->get<Actor>())
-    in.self->request(actor, in.deadline, std::move(request))
-      .then(std::move(done), to.failed());
-  else
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-}
 
 double seconds_since_failure(const parts::rpc_context& in, const message_failure& x) {
   const auto now_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
@@ -64,15 +53,15 @@ void outbox(
 void own_outbox(
   const parts::rpc_context& in, const v1::OwnOutboxQuery&,
   const parts::answer<v1::OwnOutboxQuery>& to) {
-  ask_own<dispatcher_actor>(
-    in, list_outbox{listed_messages_max}, to, [to](const outbox_list& x) {
+  in.request<dispatcher_actor>(
+    to, list_outbox{listed_messages_max}, [to](const outbox_list& x) {
       auto reply = v1::OwnOutboxQuery::Reply{};
       reply.set_count(x.count);
       for (const auto& each : x.messages) {
         auto& row = *reply.add_messages();
         row.set_id(each.id);
         row.set_to(each.to);
-        row.set_age_seconds(std::chrono::duration<double>{each.age}.count());
+        row.set_age_seconds(to_seconds(each.age));
         row.set_failures(each.failures);
         row.set_last_error(each.last_error);
       }
@@ -110,13 +99,13 @@ void drop_own_message(
   const parts::answer<v1::DropOwnMessage>& to) {
   if (x.id().empty()) // That would mean all failed ones.
     return to.fail(no_such_message({}, {}));
-  ask_own<failed_messages_actor>(
-    in, change_failed{x.id(), false}, to, [in, to, id = x.id()](const failed_changed& y) {
+  in.request<failed_messages_actor>(
+    to, change_failed{x.id(), false}, [in, to, id = x.id()](const failed_changed& y) {
       if (y.count > 0)
         to({});
       else
-        ask_own<dispatcher_actor>(
-          in, drop_from_outbox{id}, to, [to](caf::ok_atom) { to({}); });
+        in.request<dispatcher_actor>(
+          to, drop_from_outbox{id}, [to](caf::ok_atom) { to({}); });
     });
 }
 
@@ -131,8 +120,8 @@ void failed_messages(
 void own_failed_messages(
   const parts::rpc_context& in, const v1::OwnFailedMessagesQuery&,
   const parts::answer<v1::OwnFailedMessagesQuery>& to) {
-  ask_own<failed_messages_actor>(
-    in, list_failed{{}, listed_messages_max}, to, [in, to](const failed_list& x) {
+  in.request<failed_messages_actor>(
+    to, list_failed{{}, listed_messages_max}, [in, to](const failed_list& x) {
       auto reply = v1::OwnFailedMessagesQuery::Reply{};
       reply.set_count(x.count);
       for (const auto& each : x.newest) {
@@ -191,8 +180,8 @@ void change_failed_messages(
 void change_own_failed_messages(
   const parts::rpc_context& in, const v1::ChangeOwnFailedMessages& x,
   const parts::answer<v1::ChangeOwnFailedMessages>& to) {
-  ask_own<failed_messages_actor>(
-    in, change_failed{x.id(), x.retry()}, to, [to](const failed_changed& y) {
+  in.request<failed_messages_actor>(
+    to, change_failed{x.id(), x.retry()}, [to](const failed_changed& y) {
       auto reply = v1::ChangeOwnFailedMessages::Reply{};
       reply.set_count(y.count);
       reply.set_more(y.more);
@@ -240,7 +229,7 @@ void answer_with_content(
   };
   const auto content
     = content_as_json(what, *google::protobuf::DescriptorPool::generated_pool());
-  const auto calls = in.node->locator->get<external_calls_actor>();
+  const auto calls = in.get<external_calls_actor>();
   if (!content.empty() || !calls)
     return answer(content);
   const auto service = provider_of({what.service, what.method}).service;
@@ -255,13 +244,13 @@ void answer_with_content(
 void show_waiting_message(
   const parts::rpc_context& in, const std::string& id,
   const parts::answer<v1::OwnMessageQuery>& to) {
-  ask_own<dispatcher_actor>(
-    in, show_in_outbox{id}, to, [in, to](const waiting_message& x) {
+  in.request<dispatcher_actor>(
+    to, show_in_outbox{id}, [in, to](const waiting_message& x) {
       const auto what = unwrapped_timer(x.what).value_or(x.what);
       auto details = details_of(x.key, what);
       details.set_id(x.status.id);
       details.set_state("waiting");
-      details.set_age_seconds(std::chrono::duration<double>{x.status.age}.count());
+      details.set_age_seconds(to_seconds(x.status.age));
       details.set_failures(x.status.failures);
       details.set_why(x.status.last_error);
       answer_with_content(in, what, details, to);
@@ -273,8 +262,8 @@ void show_own_message(
   const parts::answer<v1::OwnMessageQuery>& to) {
   if (x.id().empty())
     return to.fail(no_such_message({}, {}));
-  ask_own<failed_messages_actor>(
-    in, list_failed{x.id()}, to, [in, to, id = x.id()](const failed_list& found) {
+  in.request<failed_messages_actor>(
+    to, list_failed{x.id()}, [in, to, id = x.id()](const failed_list& found) {
       if (found.newest.empty())
         return show_waiting_message(in, id, to);
       const auto& row = found.newest.front();
@@ -294,18 +283,15 @@ void show_own_message(
 // -- the command
 
 parts::shown view_outbox(const v1::OutboxQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"ID"}, {"TO"}, {"NODE"}, {"AGE", true}, {"FAILURES", true}, {"LAST ERROR"}},
-    {},
-    "no message waits"};
+  auto text = parts::empty_table("no message waits");
   for (const auto& row : x.messages())
-    text.rows.push_back(
-      {{row.id()},
-       {row.to()},
-       {row.node()},
-       {parts::readable_seconds(row.age_seconds())},
-       {std::to_string(row.failures())},
-       {row.last_error(), parts::tone::warning}});
+    text.add(
+      {{"ID", row.id()},
+       {"TO", row.to()},
+       {"NODE", row.node()},
+       {">AGE", parts::readable_seconds(row.age_seconds())},
+       {"FAILURES", row.failures()},
+       {"LAST ERROR", row.last_error(), parts::tone::warning}});
   add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.messages()), std::move(text)};
 }
@@ -314,31 +300,27 @@ parts::shown view_failed(v1::FailedMessagesQuery::Reply x) {
   std::stable_sort(
     x.mutable_messages()->begin(), x.mutable_messages()->end(),
     [](const auto& a, const auto& b) { return a.age_seconds() < b.age_seconds(); });
-  auto text = parts::text_table{
-    {{"ID"}, {"TO"}, {"FROM"}, {"AGE", true}, {"FAILURE METHOD"}, {"CODE"}, {"WHY"}},
-    {},
-    "no message has failed"};
+  auto text = parts::empty_table("no message has failed");
   for (const auto& row : x.messages())
-    text.rows.push_back(
-      {{row.id()},
-       {row.to()},
-       {row.from()},
-       {parts::readable_seconds(row.age_seconds())},
-       {row.failure_method()},
-       {row.code(), parts::tone::warning},
-       {row.why()}});
+    text.add(
+      {{"ID", row.id()},
+       {"TO", row.to()},
+       {"FROM", row.from()},
+       {">AGE", parts::readable_seconds(row.age_seconds())},
+       {"FAILURE METHOD", row.failure_method()},
+       {"CODE", row.code(), parts::tone::warning},
+       {"WHY", row.why()}});
   add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.messages()), std::move(text)};
 }
 
 parts::shown view_one_change(const std::string& done, const std::string& id) {
-  return {parts::json_text(id), {{{}}, {{{fmt::format("{} {}", done, id)}}}, {}}};
+  return {parts::json_text(id), parts::one_line(fmt::format("{} {}", done, id))};
 }
 
 parts::shown
 view_changes(const std::string& done, const v1::ChangeFailedMessages::Reply& x) {
-  auto text = parts::text_table{
-    {{}}, {{{fmt::format("failed messages {}: {}", done, x.count())}}}, {}};
+  auto text = parts::one_line(fmt::format("failed messages {}: {}", done, x.count()));
   if (x.more())
     text.rows.push_back(
       {{"there may be more; repeat the command", parts::tone::warning}});
@@ -350,13 +332,7 @@ error run_outbox(
   const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
   const auto ask = [&](const auto& question, auto view) {
-    in.ask(question, [done, view](const auto& y) {
-      if (y)
-        done(view(*y));
-      else
-        done(y.error());
-    });
-    return error{};
+    return ask_and_show(in, question, done, view);
   };
   const auto action = x.first_argument();
   const auto id = x.arguments.size() > 1 ? x.arguments[1] : "";

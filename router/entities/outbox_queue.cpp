@@ -1,5 +1,6 @@
 #include "router/entities/outbox_queue.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/entities/delivery_errors.hpp"
 
@@ -16,8 +17,8 @@ constexpr auto burst_bytes_max = std::size_t{256} << 10;
 const std::vector<receiver>&
 subscribers_of(const outgoing_message& x, const subscriptions& all) {
   static const auto none = std::vector<receiver>{};
-  const auto found = all.find(x.event);
-  return found == all.end() ? none : found->second;
+  const auto* found = find_or_null(all, x.event);
+  return found == nullptr ? none : *found;
 }
 
 /// Returns null if the service of the event has unsubscribed.

@@ -1,5 +1,7 @@
 #include "router/entities/outbox_reading.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
@@ -32,8 +34,8 @@ void outbox_reading::lane_left_unsure(slot in, const std::string& service) {
 }
 
 bool outbox_reading::may_lack_lane(slot in, const std::string& service) const {
-  const auto found = absent_.find(in);
-  return found != absent_.end() && found->second.contains(service);
+  const auto* found = find_or_null(absent_, in);
+  return found != nullptr && found->contains(service);
 }
 
 bool outbox_reading::is_unread(slot in) const {

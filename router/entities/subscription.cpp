@@ -1,6 +1,8 @@
 #include "router/entities/subscription.hpp"
 
-#include <charconv>
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
+
 #include <utility>
 
 namespace troupe::router {
@@ -35,10 +37,9 @@ subscriptions subscriptions_in(const std::map<std::string, std::string>& entries
     if (!key.starts_with(subscription_prefix) || end == std::string::npos)
       continue;
     auto made = receiver{key.substr(end + 1), method};
-    if (const auto field = entries.find(entity_field_key(made.service));
-        field != entries.end()) {
-      const auto& digits = field->second;
-      std::from_chars(digits.data(), digits.data() + digits.size(), made.entity_field);
+    if (const auto* field = find_or_null(entries, entity_field_key(made.service))) {
+      auto digits = std::string_view{*field};
+      made.entity_field = take_number<std::uint32_t>(digits).value_or(0);
     }
     result[key.substr(begin, end - begin)].push_back(std::move(made));
   }

@@ -1,5 +1,6 @@
 #include "router/entities/timer_plan_wire.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/sip_hash.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "registry/entries.hpp"
@@ -42,9 +43,8 @@ to_new_timer(const timer_terms& with, v1::DueTimer what, outgoing_message envelo
 } // namespace
 
 bool is_stored(const v1::DueTimer& x, const timer_table& in) {
-  const auto found = in.find(x.name());
-  return found != in.end() && found->second.id == x.id()
-         && found->second.due_ms == x.due_ms();
+  const auto* found = find_or_null(in, x.name());
+  return found != nullptr && found->id == x.id() && found->due_ms == x.due_ms();
 }
 
 new_timer erasure_timer(const timer_terms& with, const std::string& key, wall_point now) {

@@ -1,5 +1,6 @@
 #include "router/entities/timer_queue.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/entities/entity_rows.hpp"
 
 #include <algorithm>
@@ -48,8 +49,8 @@ void timer_queue::keep_only(const std::function<bool(slot)>& is_here) {
 void timer_queue::finish(slot in, std::optional<std::uint64_t> next_ms) {
   if (const auto ended = busy_.extract(in); next_ms && !ended.mapped().has_left)
     plan(in, *next_ms);
-  else if (const auto added = due_.find(in); added != due_.end())
-    order_.emplace(added->second, in);
+  else if (const auto* added = find_or_null(due_, in))
+    order_.emplace(*added, in);
 }
 
 timer_queue::output timer_queue::scanned(

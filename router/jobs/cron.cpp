@@ -1,14 +1,13 @@
 #include "router/jobs/cron.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstddef>
 #include <string>
 #include <system_error>
-#include <utility>
 #include <vector>
 
 namespace troupe::jobs {
@@ -81,34 +80,17 @@ constexpr auto nicknames = std::array<nickname, 7>{
 
 bool has(std::uint64_t numbers, unsigned x) { return (numbers >> x & 1U) != 0; }
 
-std::string lower_case(std::string_view text) {
-  auto result = std::string{text};
-  for (auto& c : result)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-  return result;
-}
-
 error wrong(const field_rule& of, std::string_view text, const std::string& why) {
   return fail(
     ec::invalid_argument,
     "the " + std::string{of.name} + " '" + std::string{text} + "' " + why);
 }
 
-std::optional<unsigned> read_digits(std::string_view text) {
-  auto result = 0U;
-  const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, result);
-  if (text.empty() || read.ec != std::errc{} || read.ptr != end)
-    return std::nullopt;
-  return result;
-}
-
 expected<unsigned> read_one(const field_rule& of, std::string_view text) {
   const auto named = std::ranges::find(of.names, lower_case(text));
   if (named != of.names.end())
     return of.low + static_cast<unsigned>(named - of.names.begin());
-  const auto result = read_digits(text);
+  const auto result = parse_number<unsigned>(text);
   if (!result || *result < of.low || *result > of.high)
     return wrong(
       of, text,
@@ -123,7 +105,7 @@ expected<std::uint64_t> read_item(const field_rule& of, std::string_view text) {
   const auto range = text.substr(0, slash);
   auto step = std::optional{1U};
   if (slash != std::string_view::npos)
-    step = read_digits(text.substr(slash + 1));
+    step = parse_number<unsigned>(text.substr(slash + 1));
   if (!step || *step == 0)
     return wrong(of, text, "needs a step of at least 1 after the '/'");
   auto low = of.low;
@@ -164,7 +146,7 @@ expected<std::uint64_t> read_weekday(const field_rule& of, std::string_view text
   auto which = each_weekday;
   auto days = text;
   if (const auto hash = text.find('#'); hash != std::string_view::npos) {
-    const auto number = read_digits(text.substr(hash + 1));
+    const auto number = parse_number<unsigned>(text.substr(hash + 1));
     if (!number || *number < 1 || *number > 5)
       return wrong(of, text, "needs a number from 1 to 5 after the '#'");
     which = std::uint64_t{1} << *number;
@@ -197,24 +179,13 @@ expected<std::uint64_t> read_field(const field_rule& of, std::string_view text) 
   }
 }
 
-std::vector<std::string_view> words_of(std::string_view text) {
-  auto result = std::vector<std::string_view>{};
-  for (auto begin = text.find_first_not_of(" \t"); begin != std::string_view::npos;
-       begin = text.find_first_not_of(" \t")) {
-    text.remove_prefix(begin);
-    result.push_back(text.substr(0, text.find_first_of(" \t")));
-    text.remove_prefix(result.back().size());
-  }
-  return result;
-}
-
 } // namespace
 
 expected<cron_expression> cron_expression::parse(std::string_view text) {
   for (const auto& x : nicknames)
     if (lower_case(text) == x.name)
       return parse(x.expression);
-  auto words = words_of(text);
+  auto words = split_words(text, " \t");
   if (words.size() == 6 || words.size() == 7)
     return fail(
       ec::invalid_argument,

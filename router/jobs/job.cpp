@@ -66,7 +66,7 @@ std::string run_id(std::string_view name, wall_point due, std::uint32_t attempt)
 
 duration delay_of(std::string_view name, const job_spec& x) {
   using std::chrono::milliseconds;
-  const auto window = std::chrono::duration_cast<milliseconds>(x.spread).count();
+  const auto window = to_milliseconds(x.spread);
   return milliseconds{window > 0 ? crc32c(as_bytes(name)) % window : 0};
 }
 

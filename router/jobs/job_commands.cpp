@@ -1,14 +1,17 @@
 #include "router/jobs/job_commands.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
+#include "router/calls/command_views.hpp"
+#include "router/entities/node_rows_actor.hpp"
 #include "router/jobs/job.hpp"
 #include "router/jobs/job_text.hpp"
 #include "router/jobs/job_words.hpp"
 #include "router/jobs/jobs.pb.h"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -33,7 +36,7 @@ std::string readable_wait(const std::string& next, wall_point now) {
   auto then = job_spec{};
   if (read_time(next, now, zones, then))
     return next;
-  const auto left = std::chrono::duration<double>{then.at - now}.count();
+  const auto left = to_seconds(then.at - now);
   return "in " + parts::readable_seconds(std::max(left, 0.0));
 }
 
@@ -41,25 +44,21 @@ parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
   const auto rows = parts::sorted_rows(
     x.jobs(), [](const auto&) { return true; },
     [](const auto& row) { return parts::natural_key{{row.name()}}; });
-  auto text = parts::text_table{
-    {{"NAME"}, {"WHEN"}, {"WHAT"}, {"NEXT"}, {"LAST"}, {"LATE", true}, {"NODE"}},
-    {},
+  auto text = parts::empty_table(
     x.missing_shards().empty() ? "no jobs; 'help jobs' shows how to add one"
-                               : "no jobs are known"};
+                               : "no jobs are known");
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{row.name()},
-       {row.when()},
-       {row.what()},
-       {row.state() != "waiting" ? row.state() : readable_wait(row.next(), now)},
-       {row.has_last_outcome() ? row.last_outcome() : "-", tone_of(row.last_outcome())},
-       {row.has_last_outcome() ? parts::readable_seconds(row.last_late_seconds()) : "-"},
-       {row.node()}});
-  if (x.count() > rows.size())
-    text.notes.push_back(
-      {"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint});
-  for (const auto& node : x.silent_nodes())
-    text.notes.push_back({node + " does not answer", tone::warning});
+    text.add(
+      {{"NAME", row.name()},
+       {"WHEN", row.when()},
+       {"WHAT", row.what()},
+       {"NEXT", row.state() != "waiting" ? row.state() : readable_wait(row.next(), now)},
+       {"LAST", row.has_last_outcome() ? row.last_outcome() : "-",
+        tone_of(row.last_outcome())},
+       {">LATE",
+        row.has_last_outcome() ? parts::readable_seconds(row.last_late_seconds()) : "-"},
+       {"NODE", row.node()}});
+  router::add_node_notes(x.count(), x.silent_nodes(), text);
   for (const auto shard : x.missing_shards())
     text.notes.push_back(
       {"the list may lack jobs of shard " + std::to_string(shard) + "; try again",
@@ -68,32 +67,28 @@ parts::shown view_jobs(const v1::JobsQuery::Reply& x, wall_point now) {
 }
 
 parts::shown view_history(const v1::JobHistoryQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"DUE"}, {"RESULT"}, {"LATE", true}, {"TOOK", true}, {"ATTEMPT", true}, {}},
-    {},
-    x.job().name() + " has not run yet"};
+  auto text = parts::empty_table(x.job().name() + " has not run yet");
   for (const auto& row : x.runs())
-    text.rows.push_back(
-      {{row.due()},
-       {row.outcome(), tone_of(row.outcome())},
-       {parts::readable_seconds(row.late_seconds())},
-       {row.has_took_seconds() ? parts::readable_seconds(row.took_seconds()) : "-"},
-       {std::to_string(row.attempt())},
-       {row.text()}});
+    text.add(
+      {{"DUE", row.due()},
+       {"RESULT", row.outcome(), tone_of(row.outcome())},
+       {">LATE", parts::readable_seconds(row.late_seconds())},
+       {">TOOK",
+        row.has_took_seconds() ? parts::readable_seconds(row.took_seconds()) : "-"},
+       {"ATTEMPT", row.attempt()},
+       {"", row.text()}});
   return {parts::to_json_array(x.runs()), std::move(text)};
 }
 
 /// What was ordered, in the words of `jobs add`, and when it starts.
 parts::shown view_job(const v1::JobHistoryQuery::Reply& x) {
   const auto& row = x.job();
-  auto action = std::string{};
-  for (const auto& word : x.order().action())
-    action += (action.empty() ? "" : " ") + word;
+  auto action = join(x.order().action(), " ");
   if (x.order().protobuf_bytes() > 0)
     action += " (" + std::to_string(x.order().protobuf_bytes()) + " bytes of Protobuf)";
-  auto options = std::string{};
-  for (const auto& flag : x.order().flags())
-    options += (options.empty() ? "--" : " --") + flag.name() + " " + flag.value();
+  const auto options = join(x.order().flags(), " ", [](const auto& flag) {
+    return "--" + flag.name() + " " + flag.value();
+  });
   auto text = parts::text_table{{{}, {}}, {}, {}};
   const auto add = [&](std::string name, std::string value, tone meaning = tone::plain) {
     if (!value.empty())
@@ -119,24 +114,10 @@ parts::shown view_change(const std::string& action, const v1::JobRow& x) {
                     : action == "remove" ? "removed " + x.name()
                     : action == "pause"  ? x.name() + " is paused"
                                          : x.name() + ": " + x.when() + next;
-  auto text = parts::text_table{{{}}, {{{said}}}, {}};
+  auto text = parts::one_line(said);
   if (!x.warning().empty())
     text.rows.push_back({{x.warning(), tone::warning}});
   return {parts::to_json(x), std::move(text)};
-}
-
-/// Asks `query`, and shows the reply with `view`.
-template <class Query, class View>
-error ask(
-  const parts::rpc_context& in, const Query& query,
-  const parts::receiver<parts::shown>& done, View view) {
-  in.ask(query, [done, view](const expected<typename Query::Reply>& x) {
-    if (x)
-      done(view(*x));
-    else
-      done(x.error());
-  });
-  return {};
 }
 
 error run_add(
@@ -151,7 +132,7 @@ error run_add(
   query.set_order(encode(job{.order = typed->order}));
   query.set_replace(typed->may_replace);
   query.set_author(x.user);
-  return ask(
+  return router::ask_and_show(
     in, query, done, [](const auto& reply) { return view_change("add", reply.job()); });
 }
 
@@ -164,7 +145,7 @@ error run_jobs(
     auto query = v1::JobsQuery{};
     query.set_part(words.size() == 2 ? words[1] : "");
     query.set_may_wait(true);
-    return ask(
+    return router::ask_and_show(
       in, query, done, [clock = in.node->context.clock](const v1::JobsQuery::Reply& all) {
         return view_jobs(all, clock->wall_time());
       });
@@ -172,7 +153,7 @@ error run_jobs(
   if (action == "add")
     return run_add(in, x, done);
   const auto changes = {"run", "pause", "resume", "remove"};
-  const auto is_change = std::ranges::find(changes, action) != changes.end();
+  const auto is_change = has_element(changes, action);
   const auto is_query = action == "show" || action == "history";
   if (words.size() != 2 || (!is_change && !is_query))
     return fail(
@@ -182,13 +163,14 @@ error run_jobs(
   if (is_query) {
     auto query = v1::JobHistoryQuery{};
     query.set_name(words[1]);
-    return ask(in, query, done, action == "show" ? view_job : view_history);
+    return router::ask_and_show(
+      in, query, done, action == "show" ? view_job : view_history);
   }
   auto query = v1::ChangeJob{};
   query.set_name(words[1]);
   query.set_action(action);
   query.set_author(x.user);
-  return ask(in, query, done, [action](const auto& reply) {
+  return router::ask_and_show(in, query, done, [action](const auto& reply) {
     return view_change(action, reply.job());
   });
 }

@@ -2,10 +2,10 @@
 
 #include "actors/base/config_value.hpp"
 #include "actors/base/iso_time.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <optional>
@@ -28,16 +28,15 @@ std::optional<local_milliseconds> read_local(std::string_view text) {
   auto parts = std::array<int, 7>{};
   constexpr auto separators
     = std::array<std::string_view, 7>{"-", "-", "T ", ":", ":", ".", ""};
-  constexpr auto last_digits = 3;
+  constexpr auto last_digits = std::size_t{3};
   auto count = std::size_t{0};
   while (count < parts.size() && !text.empty()) {
-    const auto* end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, parts.at(count));
-    if (read.ec != std::errc{} || parts.at(count) < 0)
+    const auto size = text.size();
+    parts.at(count) = take_number<int>(text).value_or(-1);
+    if (parts.at(count) < 0)
       return std::nullopt;
-    if (count + 1 == parts.size() && read.ptr - text.data() != last_digits)
+    if (count + 1 == parts.size() && size - text.size() != last_digits)
       return std::nullopt;
-    text.remove_prefix(static_cast<std::size_t>(read.ptr - text.data()));
     const auto separator = separators.at(count++);
     if (text.empty())
       break;
@@ -56,7 +55,7 @@ std::optional<local_milliseconds> read_local(std::string_view text) {
 /// Refuses a text that is neither a time nor an expression.
 error check_form(std::string_view text, time_zones& zones) {
   const auto last = text.substr(text.rfind(' ') + 1);
-  if (last.find('/') != std::string_view::npos && zones.find(std::string{last}))
+  if (has_substring(last, "/") && zones.find(std::string{last}))
     return fail(
       ec::invalid_argument,
       "write the time zone behind the time, as --zone " + std::string{last});

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <limits>
 
 namespace troupe::jobs {
 
@@ -11,14 +10,12 @@ namespace {
 
 using std::chrono::milliseconds;
 
-std::uint64_t to_ms(duration x) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<milliseconds>(x).count());
-}
+std::uint64_t to_ms(duration x) { return static_cast<std::uint64_t>(to_milliseconds(x)); }
 std::uint64_t to_ms(wall_point x) { return to_ms(x.time_since_epoch()); }
 
 /// Damaged rows must not cause an overflow.
 duration from_ms(std::uint64_t x) {
-  constexpr auto high = std::chrono::duration_cast<milliseconds>(duration::max()).count();
+  constexpr auto high = to_milliseconds(duration::max());
   return milliseconds{
     static_cast<std::int64_t>(std::min(x, static_cast<std::uint64_t>(high)))};
 }

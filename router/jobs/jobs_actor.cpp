@@ -1,5 +1,6 @@
 #include "router/jobs/jobs_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/entities/delivery_errors.hpp"
@@ -145,9 +146,9 @@ void jobs_state::on(const storage::outbox_owned& x) {
   if (!x.owned)
     return;
   auto master = mastership{&environment_->config, (*random_)(), {}};
-  const auto vacant = vacant_since_.find(x.shard);
-  if (vacant != vacant_since_.end() && vacant->second != time_point::min())
-    master.vacancy = std::max(now().now - vacant->second, duration::zero());
+  const auto* vacant = find_or_null(vacant_since_, x.shard);
+  if (vacant != nullptr && *vacant != time_point::min())
+    master.vacancy = std::max(now().now - *vacant, duration::zero());
   shards_.emplace(
     x.shard,
     owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& order) {
@@ -178,24 +179,23 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
           find_timers(shard, x.rows);
           return jobs.read(jobs_of(x.rows), at);
         });
-        const auto found = shards_.find(shard);
-        if (found == shards_.end() || found->second.mastership != mastership)
+        auto* found = find_or_null(shards_, shard);
+        if (found == nullptr || found->mastership != mastership)
           return;
-        found->second.is_read = !x.next;
+        found->is_read = !x.next;
         if (x.next)
           read_page(shard, *x.next);
         else
           answer_lists();
       },
       [this, shard, mastership, from](const error& why) {
-        const auto found = shards_.find(shard);
-        if (found == shards_.end() || found->second.mastership != mastership)
+        auto* found = find_or_null(shards_, shard);
+        if (found == nullptr || found->mastership != mastership)
           return;
         environment_->context->log.warn(
           "jobs cannot be read; it is tried again", "shard", shard, "why", why);
-        found->second.unread = from;
-        found->second.read_again_at
-          = now().now + duration{environment_->config.retry_after};
+        found->unread = from;
+        found->read_again_at = now().now + duration{environment_->config.retry_after};
         plan_tick();
       });
 }
@@ -210,10 +210,10 @@ void jobs_state::on(storage::outbox_grew& x) {
 
 jobs_state::reporter jobs_state::report_to(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
-    const auto found = shards_.find(shard);
-    if (found == shards_.end() || found->second.mastership != mastership)
+    auto* found = find_or_null(shards_, shard);
+    if (found == nullptr || found->mastership != mastership)
       return;
-    perform(shard, what(found->second.jobs, now()));
+    perform(shard, what(found->jobs, now()));
     plan_tick();
   };
 }

@@ -33,6 +33,4 @@ const std::vector<config_key>& jobs_config::keys() {
   return result;
 }
 
-error jobs_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::jobs

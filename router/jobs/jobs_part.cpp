@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/engine/asio_loop.hpp"
@@ -61,11 +62,11 @@ struct jobs_tools {
   explicit jobs_tools(const parts::environment& in)
       : environment{
         .context = &in.context,
-        .self = in.locator->get<cluster::stored_identity>().id,
-        .dispatcher = in.locator->get<router::dispatcher_actor>(),
-        .router = in.locator->get<router::data_router_actor>(),
-        .data = in.locator->get<router::data_client_actor>(),
-        .calls = in.locator->get<router::external_calls_actor>(),
+        .self = in.get<cluster::stored_identity>().id,
+        .dispatcher = in.get<router::dispatcher_actor>(),
+        .router = in.get<router::data_router_actor>(),
+        .data = in.get<router::data_client_actor>(),
+        .calls = in.get<router::external_calls_actor>(),
         .config = in.config_of<jobs_config>(),
         .sockets = in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr,
         .note =
@@ -85,21 +86,17 @@ struct jobs_tools {
 };
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto start = [&in] {
     const auto* tools = in.make<jobs_tools>(in);
-    const auto jobs = engine.spawn(make_jobs, &tools->environment, in.random.fork());
-    in.locator->put(jobs);
-    return actors::child_handle{jobs};
+    return in.engine->spawn(make_jobs, &tools->environment, in.random.fork());
   };
-  return {{"jobs", start}};
+  return {in.child("jobs", start)};
 }
 
 // -- questions
 
-double seconds_of(duration x) { return std::chrono::duration<double>{x}.count(); }
-
 double late_seconds(const std::string& name, const job& of, const job_run& x) {
-  return std::max(seconds_of(x.began - x.due - delay_of(name, of.order)), 0.0);
+  return std::max(to_seconds(x.began - x.due - delay_of(name, of.order)), 0.0);
 }
 
 v1::JobRow row_of(const std::string& name, const job& x) {
@@ -138,22 +135,12 @@ job without_tokens(job x) {
   return x;
 }
 
-/// Sends `x` to the actor of this node, and passes the answer to `done`.
-template <class Query, class Request, class Done>
-void ask_actor(
-  const parts::rpc_context& in, Request x, const parts::answer<Query>& to, Done done) {
-  if (const auto jobs = in.node->locator->get<jobs_actor>())
-    in.self->request(jobs, in.deadline, std::move(x)).then(std::move(done), to.failed());
-  else
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-}
-
 void list_own(
   const parts::rpc_context& in, const v1::OwnJobsQuery& x,
   const parts::answer<v1::OwnJobsQuery>& to) {
   const auto question
     = list_jobs{x.part(), listed_max, x.may_wait() ? reading_timeout : duration::zero()};
-  ask_actor(in, question, to, [to, hides = in.is_viewer](const job_list& found) {
+  in.request<jobs_actor>(to, question, [to, hides = in.is_viewer](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
     for (const auto& [name, each] : found.jobs)
@@ -202,16 +189,17 @@ void list(
 void list_failing(
   const parts::rpc_context& in, const parts::v1::JobFailuresQuery&,
   const parts::answer<parts::v1::JobFailuresQuery>& to) {
-  ask_actor(in, list_failing_jobs{failing_max}, to, [to](const failing_jobs& found) {
-    auto reply = parts::v1::JobFailuresQuery::Reply{};
-    reply.set_count(found.count);
-    for (const auto& [name, why] : found.jobs) {
-      auto& row = *reply.add_jobs();
-      row.set_name(name);
-      row.set_why(without_url_tokens(why));
-    }
-    to(std::move(reply));
-  });
+  in.request<jobs_actor>(
+    to, list_failing_jobs{failing_max}, [to](const failing_jobs& found) {
+      auto reply = parts::v1::JobFailuresQuery::Reply{};
+      reply.set_count(found.count);
+      for (const auto& [name, why] : found.jobs) {
+        auto& row = *reply.add_jobs();
+        row.set_name(name);
+        row.set_why(without_url_tokens(why));
+      }
+      to(std::move(reply));
+    });
 }
 
 v1::RunRow run_row(const std::string& name, const job& of, const job_run& x, bool runs) {
@@ -220,7 +208,7 @@ v1::RunRow run_row(const std::string& name, const job& of, const job_run& x, boo
   result.set_outcome(runs ? "running" : std::string{to_string(x.outcome)});
   result.set_late_seconds(late_seconds(name, of, x));
   if (!runs)
-    result.set_took_seconds(std::max(seconds_of(x.ended - x.began), 0.0));
+    result.set_took_seconds(std::max(to_seconds(x.ended - x.began), 0.0));
   result.set_attempt(x.attempt);
   result.set_text(x.text);
   return result;
@@ -245,13 +233,12 @@ v1::JobWords words_of(const job_spec& x) {
 void history(
   const parts::rpc_context& in, const v1::JobHistoryQuery& x,
   const parts::answer<v1::JobHistoryQuery>& to) {
-  ask_actor(
-    in, find_job{x.name()}, to,
+  in.request<jobs_actor>(
+    to, find_job{x.name()},
     [to, name = x.name(), hides = in.is_viewer](const found_job& found) {
-      if (!found.what) {
-        to.fail(fail(ec::not_found, "there is no job '" + name + "'; 'jobs' lists them"));
-        return;
-      }
+      if (!found.what)
+        return to.fail(
+          fail(ec::not_found, "there is no job '" + name + "'; 'jobs' lists them"));
       const auto job = hides ? without_tokens(*found.what) : *found.what;
       auto reply = v1::JobHistoryQuery::Reply{};
       *reply.mutable_job() = row_of(name, job);
@@ -274,12 +261,13 @@ void change(
   const auto name = x.name;
   const auto note
     = parts::journal_note{"jobs", what + " " + name, parts::author_of(in, author)};
-  ask_actor(in, std::move(x), to, [in, to, name, note](const found_job& changed) {
-    parts::note(in, note);
-    auto reply = typename Query::Reply{};
-    *reply.mutable_job() = row_of(name, *changed.what);
-    to(std::move(reply));
-  });
+  in.request<jobs_actor>(
+    to, std::move(x), [in, to, name, note](const found_job& changed) {
+      parts::note(in, note);
+      auto reply = typename Query::Reply{};
+      *reply.mutable_job() = row_of(name, *changed.what);
+      to(std::move(reply));
+    });
 }
 
 /// Says why no provider could execute the job now; empty if one can. A typing mistake
@@ -293,7 +281,7 @@ missing_provider(const job_spec& x, const registry::v1::ServicesQuery::Reply& al
       methods.insert(methods.end(), row.methods().begin(), row.methods().end());
   if (methods.empty())
     return "no node provides " + x.service + " now; it must be there when the job runs";
-  if (std::ranges::find(methods, x.method) != methods.end())
+  if (has_element(methods, x.method))
     return {};
   const auto guess = nearest(x.method, methods);
   return x.service + " has no method '" + x.method + "' now"
@@ -323,14 +311,10 @@ void order(
   const parts::rpc_context& in, const v1::OrderJob& x,
   const parts::answer<v1::OrderJob>& to) {
   const auto what = decode_job(x.order());
-  if (!what) {
-    to.fail(fail(ec::malformed, "the order does not parse"));
-    return;
-  }
-  if (const auto why = check(x.name(), what->order)) {
-    to.fail(why);
-    return;
-  }
+  if (!what)
+    return to.fail(fail(ec::malformed, "the order does not parse"));
+  if (const auto why = check(x.name(), what->order))
+    return to.fail(why);
   const auto answer = with_warning(in, what->order, to);
   const auto change_to
     = [order = what->order, time = x.time(), may_replace = x.replace()](

@@ -1,5 +1,7 @@
 #include "router/jobs/posix_time_zones.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/jobs/time_zone_rules.hpp"
 
 #include <algorithm>
@@ -18,10 +20,8 @@ constexpr auto folder = "/usr/share/zoneinfo/";
 
 /// Whether it can only name a file in the folder.
 bool is_name(const std::string& x) {
-  const auto is_allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
-           || c == '/' || c == '_' || c == '-' || c == '+';
-  };
+  const auto is_allowed
+    = [](char c) { return is_alnum(c) || c == '/' || c == '_' || c == '-' || c == '+'; };
   return !x.starts_with('/') && std::ranges::all_of(x, is_allowed);
 }
 
@@ -87,8 +87,8 @@ expected<time_zone> read_time_zone(const std::string& path) {
 
 expected<time_zone_ptr> time_zones::find(const std::string& name) {
   const auto plain = plain_name(name);
-  if (const auto found = known_.find(plain); found != known_.end())
-    return found->second;
+  if (const auto* found = find_or_null(known_, plain))
+    return *found;
   auto result = time_zone{};
   if (!name.empty() && name != "UTC") {
     const auto file = zone_file_of(plain);

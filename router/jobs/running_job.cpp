@@ -1,6 +1,7 @@
 #include "router/jobs/running_job.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -111,10 +112,10 @@ void running_job::compare_runs(moment at, output& out) {
     return std::ranges::find(stored, each.first, &job_run::due) == stored.end();
   });
   for (const auto& x : stored) {
-    const auto found = runs_.find(x.due);
-    if (found == runs_.end()) {
+    auto* found = find_or_null(runs_, x.due);
+    if (found == nullptr) {
       adopt(x, at, out);
-    } else if (auto& run = found->second; run.next == x) {
+    } else if (auto& run = *found; run.next == x) {
       take_next(run, at);
       ask(run, at, out);
     }
@@ -192,12 +193,12 @@ bool running_job::may_repeat(const live_run& x, moment at) const {
 
 running_job::output running_job::answered(
   const job_run& to, request_result what, std::string text, moment at) {
-  const auto found = runs_.find(to.due);
+  auto* found = find_or_null(runs_, to.due);
   if (
-    found == runs_.end() || found->second.now != phase::asking
-    || found->second.what.attempt != to.attempt || found->second.what.server != to.server)
+    found == nullptr || found->now != phase::asking || found->what.attempt != to.attempt
+    || found->what.server != to.server)
     return {};
-  auto& x = found->second;
+  auto& x = *found;
   if (what == request_result::done)
     end(x, run_outcome::done, {}, at);
   else if (what == request_result::too_late)
@@ -258,7 +259,7 @@ void running_job::go_on(moment at, output& out) {
     if (x.now != phase::pausing || x.again_at > at.now)
       continue;
     // A late write of the former master can have stored the same.
-    if (x.next && std::ranges::find(what_.running, *x.next) != what_.running.end())
+    if (x.next && has_element(what_.running, *x.next))
       take_next(x, at);
     if (!x.next)
       ask(x, at, out);

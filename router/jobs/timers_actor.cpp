@@ -1,4 +1,5 @@
 // The part of the actor of jobs that performs the output of `router::timer_queue`.
+#include "actors/base/containers.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/jobs/jobs_actor.hpp"
 
@@ -26,10 +27,10 @@ void jobs_state::find_timers(
 jobs_state::timer_reporter jobs_state::report_to_timers(shard_id shard) {
   return
     [this, shard, mastership = shards_.at(shard).mastership](const timer_event& what) {
-      const auto found = shards_.find(shard);
-      if (found == shards_.end() || found->second.mastership != mastership)
+      auto* found = find_or_null(shards_, shard);
+      if (found == nullptr || found->mastership != mastership)
         return;
-      perform(shard, what(found->second.timers, now()));
+      perform(shard, what(found->timers, now()));
       plan_tick();
     };
 }

@@ -1,10 +1,10 @@
+#include "actors/base/text.hpp"
 #include "router/listing/parts.hpp"
 #include "router/listing/stored_values_wire.hpp"
 #include "router/listing/stored_view_wire.hpp"
 #include "router/types/admin.pb.h"
 #include "storage/model/row_scan.hpp"
 
-#include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -37,23 +37,20 @@ std::vector<std::string> stored_names(const v1::TypesQuery::Reply& x, std::strin
 }
 
 parts::shown view_stored_names(const v1::TypesQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"NAME"}, {"KIND"}, {"LIST IT WITH"}},
-    {},
-    "no program has declared entities or tables"};
-  auto json = std::string{};
+  auto text = parts::empty_table("no program has declared entities or tables");
+  auto json = std::vector<std::string>{};
   const auto add = [&](const std::string& name, const char* kind, const char* command) {
-    json += fmt::format(
-      R"({}{{"name":{},"kind":"{}"}})", json.empty() ? "" : ",", parts::json_text(name),
-      kind);
-    text.rows.push_back(
-      {{name}, {kind}, {fmt::format("{} {}", command, name), parts::tone::faint}});
+    json.push_back(parts::json_object({{"name", name}, {"kind", kind}}));
+    text.add(
+      {{"NAME", name},
+       {"KIND", kind},
+       {"LIST IT WITH", fmt::format("{} {}", command, name), parts::tone::faint}});
   };
   for (const auto& name : stored_names<false>(x, {}))
     add(name, "entity", "stored");
   for (const auto& name : stored_names<true>(x, {}))
     add(name, "table", "table");
-  return {"[" + json + "]", std::move(text)};
+  return {"[" + join(json, ",") + "]", std::move(text)};
 }
 
 // -- values
@@ -71,12 +68,8 @@ expected<v1::StoredQuery> ask_stored(const parts::invocation& x) {
   result.set_cursor(x.value_of("--cursor"));
   auto count = shell_page_size;
   if (x.has_flag("--count")) {
-    const auto text = x.value_of("--count");
-    const auto* end = text.data() + text.size();
-    const auto read = std::from_chars(text.data(), end, count);
-    if (
-      read.ec != std::errc{} || read.ptr != end || count == 0
-      || count > storage::scan_rows_max)
+    count = parse_number<std::uint32_t>(x.value_of("--count")).value_or(0);
+    if (count == 0 || count > storage::scan_rows_max)
       return fail(
         ec::invalid_argument,
         fmt::format("--count takes a number from 1 to {}", storage::scan_rows_max));

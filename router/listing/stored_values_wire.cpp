@@ -1,6 +1,8 @@
 #include "router/listing/stored_values_wire.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "registry/entries.hpp"
@@ -34,7 +36,7 @@ error check_declared(const v1::StoredQuery& x, const v1::TypesQuery::Reply& decl
   for (const auto& each : declared.types())
     if (each.name().starts_with(mark) == wants_table)
       names.push_back(each.name().substr(wants_table ? mark.size() : 0));
-  if (std::ranges::find(names, x.name()) != names.end())
+  if (has_element(names, x.name()))
     return {};
   const auto in_package = std::ranges::find_if(
     names, [&](const std::string& name) { return name.ends_with('.' + x.name()); });
@@ -200,7 +202,7 @@ private:
 expected<v1::StoredQuery> checked_query(v1::StoredQuery x) {
   if (x.what() == v1::StoredQuery::TABLE) {
     // The rest would be a prefix of keys in another table, for which the rights may be lacking.
-    if (x.name().find('/') != std::string::npos)
+    if (has_substring(x.name(), "/"))
       return fail(
         ec::invalid_argument,
         "the name of a table has no '/'; use --prefix for its keys");
@@ -230,10 +232,8 @@ void read_stored(
     return to.fail(fail(
       ec::unauthorized,
       fmt::format("the rights of {} do not include read={}", in.who, name)));
-  auto data = in.node->locator->get<data_client_actor>();
-  if (!data)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-  std::make_shared<stored_reading>(in, std::move(data), std::move(*query), to)->begin();
+  if (auto data = in.need<data_client_actor>(to))
+    std::make_shared<stored_reading>(in, std::move(data), std::move(*query), to)->begin();
 }
 
 } // namespace troupe::router

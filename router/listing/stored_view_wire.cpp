@@ -1,10 +1,12 @@
 #include "router/listing/stored_view_wire.hpp"
 
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
+#include "router/calls/command_views.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -18,13 +20,6 @@ using parts::json_text;
 using parts::tone;
 
 constexpr auto value_cell_bytes_max = std::size_t{100};
-
-std::string hex_of(std::string_view x) {
-  auto result = std::string{};
-  for (const auto c : x)
-    result += fmt::format("{:02x}", static_cast<std::uint8_t>(c));
-  return result;
-}
 
 /// JSON and tables cannot carry other texts. `json_text` puts U+FFFD in place of wrong bytes.
 bool is_unicode(std::string_view x) {
@@ -43,30 +38,26 @@ std::string cut_for_cell(std::string x) {
 std::string stored_json_of(const v1::StoredValue& x) {
   return fmt::format(
     R"({{"key":{},"key_hex":{},"version":{},"size":{},"value":{},"hex":{},"problem":{}}})",
-    json_text(x.key()), is_unicode(x.key()) ? "null" : json_text(hex_of(x.key())),
+    json_text(x.key()), is_unicode(x.key()) ? "null" : json_text(to_hex(x.key())),
     x.version(), x.size(), x.has_json() ? x.json() : "null",
-    x.has_json() ? "null" : json_text(hex_of(x.raw())),
+    x.has_json() ? "null" : json_text(to_hex(x.raw())),
     x.has_json() ? "null" : json_text(x.problem()));
 }
 
 } // namespace
 
 parts::shown view_page(const v1::StoredQuery::Reply& x, std::string when_empty) {
-  auto text = parts::text_table{
-    {{"KEY"}, {"VERSION", true}, {"SIZE", true}, {"VALUE"}}, {}, std::move(when_empty)};
-  auto items = std::string{};
-  for (const auto& item : x.items()) {
-    items += (items.empty() ? "" : ",") + stored_json_of(item);
-    text.rows.push_back(
-      {is_unicode(item.key())
-         ? parts::table_cell{item.key()}
-         : parts::table_cell{"0x" + hex_of(item.key()), tone::warning},
-       {std::to_string(item.version())},
-       {parts::readable_bytes(static_cast<double>(item.size()))},
-       item.has_json() ? parts::table_cell{cut_for_cell(item.json())}
-                       : parts::table_cell{item.problem(), tone::warning}});
-  }
-  // In the last column, so that the cursor does not widen the others.
+  auto text = parts::empty_table(std::move(when_empty));
+  const auto items = join(x.items(), ",", stored_json_of);
+  for (const auto& item : x.items())
+    text.add(
+      {{"KEY", is_unicode(item.key())
+                 ? parts::table_cell{item.key()}
+                 : parts::table_cell{"0x" + to_hex(item.key()), tone::warning}},
+       {"VERSION", item.version()},
+       {">SIZE", parts::readable_bytes(static_cast<double>(item.size()))},
+       {"VALUE", item.has_json() ? parts::table_cell{cut_for_cell(item.json())}
+                                 : parts::table_cell{item.problem(), tone::warning}}});
   if (!x.next().empty())
     text.notes.push_back({"for more, add --cursor " + x.next(), tone::faint});
   return {
@@ -75,11 +66,8 @@ parts::shown view_page(const v1::StoredQuery::Reply& x, std::string when_empty) 
 }
 
 parts::shown view_value(const v1::StoredValue& x) {
-  auto text = parts::text_table{{{}}, {}, {}};
-  auto lines
-    = std::istringstream{x.has_json() ? parts::indented_json(x.json()) : hex_of(x.raw())};
-  for (auto line = std::string{}; std::getline(lines, line);)
-    text.rows.push_back({{line}});
+  auto text
+    = table_of_lines(x.has_json() ? parts::indented_json(x.json()) : to_hex(x.raw()));
   if (!x.has_json())
     text.rows.push_back({{x.problem(), tone::warning}});
   text.rows.push_back(

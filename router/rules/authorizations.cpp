@@ -1,5 +1,7 @@
 #include "router/rules/authorizations.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -42,10 +44,9 @@ const std::vector<config_key>& authorizer_config::keys() {
 
 std::optional<authorizations::verdict>
 authorizations::find(const question& x, time_point now) const {
-  const auto found = answers_.find(x);
-  return found != answers_.end() && now < found->second.until
-           ? std::optional{found->second.what}
-           : std::nullopt;
+  const auto* found = find_or_null(answers_, x);
+  return found != nullptr && now < found->until ? std::optional{found->what}
+                                                : std::nullopt;
 }
 
 authorizations::step

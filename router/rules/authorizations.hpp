@@ -35,7 +35,6 @@ struct authorizer_config {
 
   /// Describes each setting, with its range.
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const { return check_ranges(keys(), *this); }
 };
 
 class authorizations {

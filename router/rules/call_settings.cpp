@@ -1,6 +1,7 @@
 #include "router/rules/call_settings.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "router/balance/balancer.hpp"
@@ -96,16 +97,14 @@ error apply(const std::string& name, std::string_view value, call_settings& to) 
     return wrong ? fail(ec::invalid_argument, name + ": " + sentence_of(wrong)) : error{};
   }
   auto names = std::vector<std::string>{};
-  auto listed = std::string{};
-  for (const auto& x : settings) {
+  names.reserve(settings.size());
+  for (const auto& x : settings)
     names.emplace_back(x.name);
-    listed += (listed.empty() ? "" : ", ") + names.back();
-  }
   const auto guess = nearest(name, names);
   return fail(
     ec::invalid_argument,
     "there is no setting '" + name + "'; "
-      + (guess.empty() ? "use one of " + listed : "did you mean '" + guess + "'?"));
+      + (guess.empty() ? "use one of " + join(names, ", ") : "did you mean '" + guess + "'?"));
 }
 
 /// Returns `value` in the form that nodes of all versions read: "1.5s" becomes "1500ms".
@@ -223,8 +222,8 @@ settings_changes::of(const std::string& service, const call_settings& defaults) 
     return x;
   };
   auto result = service_settings{defaults, {}};
-  if (const auto found = all_.find(service); found != all_.end()) {
-    result.all = change(defaults, found->second);
+  if (const auto* found = find_or_null(all_, service)) {
+    result.all = change(defaults, *found);
     // Settings of a service do not apply to the call that fetches its description.
     result.methods.emplace("troupe.describe", defaults);
   }

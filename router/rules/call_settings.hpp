@@ -10,6 +10,7 @@
 /// configuration of the calling node.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
 #include "router/rules/cluster_mode.hpp"
 
@@ -57,8 +58,8 @@ struct service_settings {
   [[nodiscard]] const call_settings& of(std::string_view method) const {
     if (methods.empty())
       return all;
-    const auto found = methods.find(method);
-    return found == methods.end() ? all : found->second;
+    const auto* found = find_or_null(methods, method);
+    return found == nullptr ? all : *found;
   }
 };
 

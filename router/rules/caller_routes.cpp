@@ -1,6 +1,7 @@
 #include "router/rules/caller_routes.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "router/balance/consistent_hash.hpp"
 #include "router/rules/app_rule.hpp"
 #include "router/rules/lane_maker.hpp"
@@ -9,7 +10,6 @@
 #include <cstddef>
 #include <iterator>
 #include <limits>
-#include <optional>
 #include <span>
 #include <utility>
 
@@ -225,8 +225,9 @@ void caller_routes::evaluate(const method_plan& plan, const call_info& call) {
   if (plan.has_scripts)
     run_scripts(plan, call);
   for (const auto name : plan.compared) {
-    const auto known = plan.provider_values.find(attachment_in(attached_, name));
-    applies_.push_back(known == plan.provider_values.end() ? 0 : known->second);
+    const auto* known
+      = find_or_null(plan.provider_values, attachment_in(attached_, name));
+    applies_.push_back(known == nullptr ? 0 : *known);
   }
 }
 
@@ -306,12 +307,12 @@ lane caller_routes::make_lane(const method_plan& plan, explanation* steps) const
   auto maker = lane_maker{providers, who_, attached_, steps};
   for (auto i = std::size_t{0}; i < plan.rules.size() && !providers.empty(); ++i) {
     const auto& rule = *plan.rules[i].rule;
-    const auto script = kept_by_scripts_.find(&rule);
+    const auto* script = find_or_null(kept_by_scripts_, &rule);
     if (!applies(i)) {
       if (steps)
         maker.tell(rule, why_not_applied(plan.rules[i]));
-    } else if (script != kept_by_scripts_.end()) {
-      maker.apply_script(rule, script->second);
+    } else if (script != nullptr) {
+      maker.apply_script(rule, *script);
     } else if (!rule.percent) {
       maker.apply(rule);
     } else if (has_drawn_) {

@@ -1,6 +1,7 @@
 #include "router/rules/choice_table.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -26,8 +27,8 @@ choice_table::choice_table(route_info info) : info_{std::move(info)} {
 std::shared_ptr<const target_list>
 choice_table::targets(const std::vector<bool>& kept) const {
   const auto guard = std::scoped_lock{mutex_};
-  if (const auto known = lists_.find(kept); known != lists_.end())
-    return known->second;
+  if (const auto* known = find_or_null(lists_, kept))
+    return *known;
   auto chosen = std::vector<target>{};
   for (auto i = std::size_t{0}; i < kept.size(); ++i)
     if (kept[i]) {

@@ -4,6 +4,7 @@
 /// Thread-safe.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "registry/entries.hpp"
 #include "router/balance/balancer.hpp"
 #include "router/balance/retry_budget.hpp"
@@ -101,8 +102,8 @@ public:
   [[nodiscard]] const std::shared_ptr<call_statistics>&
   statistics_of(std::string_view method) const {
     static const auto none = std::shared_ptr<call_statistics>{};
-    const auto found = info_.statistics.find(method);
-    return found == info_.statistics.end() ? none : found->second;
+    const auto* found = find_or_null(info_.statistics, method);
+    return found == nullptr ? none : *found;
   }
 
   /// Whether the node has never read the rules. Then the table has no providers, and the

@@ -1,6 +1,7 @@
 #include "router/rules/condition.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "router/rules/glob.hpp"
@@ -54,12 +55,12 @@ bool known_on(const key_form& x, side where) {
 condition_value value_of_word(std::string_view word) {
   using kind = condition_value::kind;
   auto result = condition_value{kind::literal, std::string{word}};
-  if (word.find('*') != std::string_view::npos) {
+  if (has_substring(word, "*")) {
     result.what = kind::glob;
   } else if (const auto numbers = read_range(word)) {
     result.what = kind::range;
     result.numbers = *numbers;
-  } else if (word.find('/') != std::string_view::npos) {
+  } else if (has_substring(word, "/")) {
     result.addresses = read_network(word);
     result.what = result.addresses ? kind::network : kind::literal;
   }
@@ -217,13 +218,12 @@ private:
 
   static std::string unknown_key(std::string_view word, side where) {
     auto names = std::vector<std::string>{};
-    auto list = std::string{};
     for (const auto& x : key_forms)
-      if (known_on(x, where)) {
+      if (known_on(x, where))
         names.emplace_back(x.text);
-        list += (list.empty() ? "" : ", ") + std::string{x.text}
-                + (x.text.ends_with('.') ? "NAME" : "");
-      }
+    const auto list = join(names, ", ", [](const std::string& x) {
+      return x.ends_with('.') ? x + "NAME" : x;
+    });
     if (word.empty())
       return "a key is missing; use one of " + list;
     const auto similar = nearest(word.substr(0, word.find('.') + 1), names);
@@ -356,8 +356,8 @@ std::string_view value_at(const call_side& side, const condition_key& key) {
     case condition_field::host:
       return side.host;
     case condition_field::tag: {
-      const auto found = side.tags.find(key.name);
-      return found == side.tags.end() ? std::string_view{} : found->second;
+      const auto* found = find_or_null(side.tags, key.name);
+      return found == nullptr ? std::string_view{} : *found;
     }
     case condition_field::method:
     case condition_field::request:

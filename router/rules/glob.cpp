@@ -1,14 +1,16 @@
 #include "router/rules/glob.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 
 namespace troupe::router {
 
 // If both have a star, a text can have all their middle parts. So only the two ends decide.
 bool globs_overlap(std::string_view a, std::string_view b) {
-  if (a.find('*') == std::string_view::npos)
+  if (!has_substring(a, "*"))
     return glob_matches(b, a);
-  if (b.find('*') == std::string_view::npos)
+  if (!has_substring(b, "*"))
     return glob_matches(a, b);
   const auto front = std::min(a.find('*'), b.find('*'));
   const auto back = std::min(a.size() - a.rfind('*'), b.size() - b.rfind('*')) - 1;

@@ -1,6 +1,7 @@
 #include "router/rules/lane_maker.hpp"
 
-#include <algorithm>
+#include "actors/base/containers.hpp"
+
 #include <cstddef>
 #include <utility>
 
@@ -10,9 +11,7 @@ namespace troupe::router {
 
 namespace {
 
-bool has_any(const lane_maker::selection& x) {
-  return std::find(x.begin(), x.end(), true) != x.end();
-}
+bool has_any(const lane_maker::selection& x) { return has_element(x, true); }
 
 lane_maker::selection in_both(lane_maker::selection a, const lane_maker::selection& b) {
   for (auto i = std::size_t{0}; i < a.size(); ++i)

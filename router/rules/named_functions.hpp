@@ -1,6 +1,8 @@
 /// Functions that apps have added, and that settings and rules name. Thread-safe.
 #pragma once
 
+#include "actors/base/containers.hpp"
+
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,8 +25,7 @@ public:
   /// Null if there is none.
   [[nodiscard]] std::shared_ptr<const Function> find(std::string_view name) {
     const auto guard = std::scoped_lock{mutex_};
-    const auto found = all_.find(name);
-    return found == all_.end() ? nullptr : found->second;
+    return find_or(all_, name);
   }
 
 private:

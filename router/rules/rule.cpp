@@ -1,5 +1,7 @@
 #include "router/rules/rule.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/built_in_methods.hpp"
@@ -8,7 +10,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 namespace troupe::router {
 
@@ -21,7 +22,7 @@ bool is_listed(const std::vector<std::string>& callers, std::string_view caller)
 }
 
 bool names_method(const access_rule& x, std::string_view method) {
-  return std::ranges::find(x.methods, method) != x.methods.end();
+  return has_element(x.methods, method);
 }
 
 bool applies_to(const access_rule& x, std::string_view method, bool by_name_only) {
@@ -130,8 +131,7 @@ authorizers_of(const std::vector<routing_rule>& rules, std::string_view method) 
       for (const auto& each : access.callers)
         if (
           each.starts_with(authorizer_mark)
-          && std::ranges::find(result, each.substr(authorizer_mark.size()))
-               == result.end())
+          && !has_element(result, each.substr(authorizer_mark.size())))
           result.push_back(each.substr(authorizer_mark.size()));
   }
   return result;
@@ -141,7 +141,7 @@ bool needs_second_syntax(const routing_rule& x) {
   if (const auto* tag = std::get_if<tag_rule>(&x.what))
     return !tag->attached.empty();
   if (const auto* script = std::get_if<script_rule>(&x.what))
-    return script->source.find("call.attached") != std::string::npos;
+    return has_substring(script->source, "call.attached");
   const auto* terms = std::get_if<condition>(&x.what);
   return terms != nullptr
          && (x.percent || std::ranges::any_of(terms->when, &condition_term::needs_second_syntax)

@@ -1,5 +1,6 @@
 #include "router/rules/rule_check.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/rules/term_logic.hpp"
 
 #include <algorithm>
@@ -141,8 +142,7 @@ public:
         if (is_plain(term))
           ++counts[term.values.front().text];
     for (std::size_t i = 0; i < all.size(); ++i) {
-      const auto service
-        = all[i]->service.find('*') == std::string::npos ? all[i]->service : "";
+      const auto service = !has_substring(all[i]->service, "*") ? all[i]->service : "";
       const condition_term* rarest = nullptr;
       for (const auto& term : when_of(*all[i]))
         if (is_plain(term)

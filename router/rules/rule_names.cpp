@@ -33,17 +33,13 @@ bool is_foreign_sign(std::uint32_t x) {
          || between(0xFF01, 0xFF65); // The wide forms of ASCII.
 }
 
-bool is_letter_or_digit(char x) {
-  return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9');
-}
-
 /// @param signs Those that are allowed beside letters and digits.
 name_mistake
 spelling_mistake(std::string_view text, std::string_view what, std::string_view signs) {
   if (auto found = punctuation_mistake(text))
     return found;
   const auto* const wrong = std::ranges::find_if(text, [signs](char x) {
-    return !is_letter_or_digit(x) && signs.find(x) == std::string_view::npos;
+    return !is_alnum(x) && signs.find(x) == std::string_view::npos;
   });
   if (!text.empty() && wrong == text.end())
     return std::nullopt;

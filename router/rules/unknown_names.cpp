@@ -113,8 +113,7 @@ private:
           "no node provides the service");
       else if (caller != anonymous_caller && lower_case(caller) == anonymous_caller)
         warn(fmt::format("'{}' is a name; did you mean '{}'?", caller, anonymous_caller));
-      else if (
-        caller.find('.') != std::string::npos && !suggestion(caller, services_).empty())
+      else if (has_substring(caller, ".") && !suggestion(caller, services_).empty())
         expect(caller, services_, "no node provides the caller"); // Else it may be a key.
   }
 

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "router/types/record_wire.hpp"
 #include "router/types/stored_json.hpp"
 
@@ -49,10 +50,10 @@ private:
   template <class T>
   static protobuf::util::Status
   look_up(const std::map<std::string, T>& in, const std::string& url, T& result) {
-    const auto found = in.find(url);
-    if (found == in.end())
+    const auto* found = find_or_null(in, url);
+    if (found == nullptr)
       return protobuf::util::NotFoundError(url);
-    result = found->second;
+    result = *found;
     return protobuf::util::OkStatus();
   }
 

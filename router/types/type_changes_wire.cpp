@@ -1,4 +1,5 @@
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "router/types/record_wire.hpp"
 #include "router/types/type_record.hpp"
 
@@ -172,7 +173,7 @@ private:
   }
 
   void complain(std::string problem) {
-    if (std::ranges::find(result_.problems, problem) == result_.problems.end())
+    if (!has_element(result_.problems, problem))
       result_.problems.push_back(std::move(problem));
   }
 

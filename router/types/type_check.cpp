@@ -1,5 +1,6 @@
 #include "router/types/type_check.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/types/type_keys.hpp"
 #include "router/types/type_record.hpp"
@@ -7,7 +8,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 
 #include <fmt/format.h>
 
@@ -264,9 +264,8 @@ std::vector<std::string> type_checks::unchecked() const {
 
 bool type_checks::knows(const declared_types& x) const {
   const auto lock = std::lock_guard{mutex_};
-  const auto found = known_.records.find(x.key);
-  return found != known_.records.end()
-         && is_covered(compare_types(found->second, x.record));
+  const auto* found = find_or_null(known_.records, x.key);
+  return found != nullptr && is_covered(compare_types(*found, x.record));
 }
 
 void type_checks::remember(const std::string& key, const std::string& record) {

@@ -12,6 +12,4 @@ const std::vector<config_key>& types_config::keys() {
   return result;
 }
 
-error types_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router

@@ -14,7 +14,6 @@ struct types_config {
   std::vector<std::string> allow_change;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router

@@ -1,4 +1,6 @@
+#include "actors/base/text.hpp"
 #include "actors/parts/view.hpp"
+#include "router/calls/command_views.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/policy_file_actor.hpp"
@@ -26,8 +28,7 @@ constexpr auto known_types_bytes_max = std::size_t{64} << 20U;
 known_types known_types_of(parts::environment& in) {
   auto result = known_types{};
   auto file = v1::KnownTypes{};
-  const auto bytes
-    = read_file(*in.locator->get<disk*>(), known_types_path, known_types_bytes_max);
+  const auto bytes = read_file(*in.get<disk*>(), known_types_path, known_types_bytes_max);
   if (bytes && file.ParseFromString(std::string{as_text(*bytes)}))
     for (const auto& x : file.entries())
       result.records.emplace(x.key(), x.record());
@@ -48,7 +49,7 @@ known_types known_types_of(parts::environment& in) {
 void publish_checks(parts::environment& in) {
   in.locator->put(std::make_shared<type_checks>(
     in.config_of<types_config>(), in.context.log, parts::alerts_of(*in.locator),
-    in.locator->get<refuse_program>(), known_types_of(in)));
+    in.get<refuse_program>(), known_types_of(in)));
 }
 
 // -- questions
@@ -57,9 +58,9 @@ template <class Request>
 void ask_for_types(
   const parts::rpc_context& in, Request x,
   const parts::receiver<storage::catalog_reply>& done) {
-  const auto data = in.node->locator->get<data_client_actor>();
+  const auto data = in.get<data_client_actor>();
   if (!data)
-    return done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+    return done(parts::not_joined());
   ask_data(in.self, data, std::move(x), [done](const expected<data_reply>& y) {
     done(catalog_reply_of(y));
   });
@@ -114,7 +115,7 @@ void list_unchecked(
   const parts::rpc_context& in, const v1::UncheckedTypesQuery&,
   const parts::answer<v1::UncheckedTypesQuery>& to) {
   auto reply = v1::UncheckedTypesQuery::Reply{};
-  for (const auto& x : in.node->locator->get<std::shared_ptr<type_checks>>()->unchecked())
+  for (const auto& x : in.get<std::shared_ptr<type_checks>>()->unchecked())
     reply.add_services(x);
   to(std::move(reply));
 }
@@ -140,42 +141,29 @@ void forget_types(
 // -- commands
 
 parts::shown view_types(const v1::TypesQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"NAME"}, {"PART"}, {"MESSAGE"}, {"FIELDS"}}, {}, "no service has stored types"};
+  auto text = parts::empty_table("no service has stored types");
   for (const auto& row : x.types())
-    text.rows.push_back(
-      {{row.name()},
-       {row.rows().empty() ? row.part() : row.part() + " " + row.rows()},
-       {row.message()},
-       {fmt::format("{}", fmt::join(row.fields(), "; "))}});
+    text.add(
+      {{"NAME", row.name()},
+       {"PART", row.rows().empty() ? row.part() : row.part() + " " + row.rows()},
+       {"MESSAGE", row.message()},
+       {"FIELDS", join(row.fields(), "; ")}});
   return {parts::to_json_array(x.types()), std::move(text)};
 }
 
 error run_types(
   const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
-  if (x.arguments.empty()) {
-    in.ask(v1::TypesQuery{}, [done](const expected<v1::TypesQuery::Reply>& y) {
-      if (y)
-        done(view_types(*y));
-      else
-        done(y.error());
-    });
-    return {};
-  }
+  if (x.arguments.empty())
+    return ask_and_show(in, v1::TypesQuery{}, done, view_types);
   if (x.arguments.size() != 2 || x.arguments[0] != "forget")
     return fail(ec::invalid_argument, "write 'types' or 'types forget NAME'");
   auto question = v1::ForgetTypes{};
   question.set_name(x.arguments[1]);
-  in.ask(
-    question, [done, name = x.arguments[1]](const expected<v1::ForgetTypes::Reply>& y) {
-      if (y)
-        done(parts::shown{
-          parts::json_text(name), {{{}}, {{{"forgot the types of " + name}}}, {}}});
-      else
-        done(y.error());
-    });
-  return {};
+  return ask_and_show(in, question, done, [name = x.arguments[1]](const auto&) {
+    return parts::shown{
+      parts::json_text(name), parts::one_line("forgot the types of " + name)};
+  });
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 #include "router/dubbo/import/terms.hpp"
 #include "router/dubbo/import/translators.hpp"
 
@@ -34,9 +35,9 @@ void translate_line(const yaml_value& x, const document_head& head, draft& out) 
   auto text = out.text_of(x);
   if (text.empty())
     return out.omit(x, "the condition is empty");
-  if (text.find("=>") == std::string::npos && text.find("->") != std::string::npos)
+  if (!has_substring(text, "=>") && has_substring(text, "->"))
     return out.omit(x, "the arrow of a condition is '=>'");
-  if (text.find("=>") == std::string::npos)
+  if (!has_substring(text, "=>"))
     text.insert(0, "=>");
   const auto arrow = text.find("=>");
   const auto when = calls_of(text.substr(0, arrow), x, head, out);

@@ -1,5 +1,6 @@
 #include "actors/base/address.hpp"
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 #include "registry/provider_controls.hpp"
 #include "router/dubbo/import/translators.hpp"
 #include "router/rules/call_settings.hpp"
@@ -83,7 +84,7 @@ services_of(const yaml_value& x, const document_head& head, draft& out) {
       x,
       fmt::format("settings belong to services: add --application {}=SERVICE", head.key));
   for (const auto& each : result)
-    if (each.find('*') != std::string::npos || each.starts_with('-'))
+    if (has_substring(each, "*") || each.starts_with('-'))
       out.omit(x, fmt::format("settings for '{}'; name each service", each));
   return result;
 }

@@ -1,6 +1,7 @@
 #include "router/dubbo/import/draft.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
@@ -55,7 +56,7 @@ void draft::expect_keys(
     return omit(
       x, fmt::format("{} must have keys: {}", name_of(x), fmt::join(known, ", ")));
   for (const auto& item : x.items)
-    if (std::ranges::find(known, item.key) == known.end()) {
+    if (!has_element(known, item.key)) {
       const auto guess
         = nearest(item.key, std::vector<std::string>(known.begin(), known.end()));
       omit(
@@ -161,8 +162,8 @@ translation draft::finish() {
     texts_, [&refused](const auto& x) { return refused.contains(x.second.at); });
   auto result = translation{.rule_count = texts_.size()};
   for (const auto& x : rules_)
-    if (const auto found = texts_.find(x.name); found != texts_.end())
-      result.rules += (result.rules.empty() ? "" : "\n") + found->second.text;
+    if (const auto* found = find_or_null(texts_, x.name))
+      result.rules += (result.rules.empty() ? "" : "\n") + found->text;
   for (const auto& [setting, x] : commands_)
     result.commands.push_back(x.text);
   // `provider` fails for a server that is not running, and the first error ends a script.

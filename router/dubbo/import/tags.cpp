@@ -5,8 +5,6 @@
 #include "router/dubbo/import/translators.hpp"
 #include "router/rules/rule_names.hpp"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 namespace troupe::dubbo {
@@ -17,11 +15,11 @@ constexpr auto cheap_tests_max = std::size_t{30};
 
 /// Has no apostrophe, which could end the script in TOML.
 std::string lua_text(std::string_view x) {
-  return fmt::format("{}", fmt::join(split(in_quotes(x), '\''), "\\039"));
+  return replace_all(in_quotes(x), "'", "\\039");
 }
 
 std::string lua_match(const std::string& value, const std::string& pattern) {
-  return pattern.find('*') == std::string::npos
+  return !has_substring(pattern, "*")
            ? fmt::format("{} == {}", value, lua_text(pattern))
            : fmt::format("({0} ~= nil and matches({0}, {1}))", value, lua_text(pattern));
 }
@@ -66,7 +64,7 @@ std::string parameter_test(const yaml_value& x, draft& out) {
        {router::punctuation_mistake(key), router::punctuation_mistake(text)})
     if (wrong)
       out.omit(x, *wrong);
-  const auto has_star = text.find('*') != std::string::npos;
+  const auto has_star = has_substring(text, "*");
   if (test.key == "exact")
     return fmt::format("{} == {}", tag, lua_text(text));
   if (test.key == "prefix" && !has_star)
@@ -115,7 +113,7 @@ std::string groups_of(const yaml_value& list, const document_head& head, draft& 
       out.omit(x, "each tag needs a 'name' of its own");
     if (const auto wrong = router::punctuation_mistake(name))
       out.omit(x, *wrong);
-    if (name.find('|') != std::string::npos)
+    if (has_substring(name, "|"))
       out.note(x, "a tag with levels is compared as a whole");
     if (const auto test = group_test(x, head, out); !test.empty())
       result += fmt::format("  [{}] = {},\n", lua_text(name), test);

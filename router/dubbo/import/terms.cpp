@@ -95,7 +95,7 @@ private:
   }
 
   std::string provider_key(const std::string& key) {
-    if (key == "method" || !becomes_tag(key) || key.find('[') != std::string::npos)
+    if (key == "method" || !becomes_tag(key) || has_substring(key, "["))
       out_.omit(at_, fmt::format("providers cannot be chosen by '{}'", key));
     if (key == "address" || key == "port" || key == "protocol")
       out_.note(
@@ -156,13 +156,11 @@ private:
       out_.omit(
         at_,
         fmt::format("Dubbo takes only the last '*' of '{}' as a wildcard; write one", x));
-    if (x.find('/') != std::string::npos && router::read_network(x))
+    if (has_substring(x, "/") && router::read_network(x))
       out_.omit(
         at_, fmt::format(
                "'{}' matches no address in Dubbo, but would be a network in troupe", x));
-    return x.find('$') != std::string::npos && x.find('*') == std::string::npos
-             ? in_quotes(x)
-             : x;
+    return has_substring(x, "$") && !has_substring(x, "*") ? in_quotes(x) : x;
   }
 
   condition_side side_;

@@ -1,5 +1,7 @@
 #include "router/dubbo/import/yaml_tree.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/dubbo/import/printable.hpp"
 
 #include <algorithm>
@@ -26,11 +28,11 @@ std::size_t line_of(const YAML::Mark& x) {
 }
 
 const char* likely_cause(const std::string& text) {
-  if (text.find("```") != std::string::npos)
+  if (has_substring(text, "```"))
     return "; remove the ``` of Markdown";
-  if (text.find("\u00a0") != std::string::npos)
+  if (has_substring(text, "\u00a0"))
     return "; replace the no-break spaces (U+00A0) with blanks";
-  return text.find("\n\t") == std::string::npos ? "" : "; indent with blanks, not tabs";
+  return !has_substring(text, "\n\t") ? "" : "; indent with blanks, not tabs";
 }
 
 /// The library's own tree has cycles and no limits. Only an exception stops its parser.
@@ -50,11 +52,11 @@ public:
   }
   void OnAlias(const YAML::Mark& at, YAML::anchor_t anchor) override {
     at_ = at;
-    const auto found = anchors_.find(anchor);
-    if (found == anchors_.end())
+    const auto* found = find_or_null(anchors_, anchor);
+    if (found == nullptr)
       stop("an alias is inside of its own anchor");
-    count(found->second, open_.size());
-    add(found->second, YAML::NullAnchor);
+    count(*found, open_.size());
+    add(*found, YAML::NullAnchor);
   }
   void OnScalar(
     const YAML::Mark& at, const std::string&, YAML::anchor_t anchor,

@@ -1,6 +1,8 @@
 #include "router/dubbo/registry/bridge.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/glob.hpp"
+#include "actors/base/text.hpp"
 #include "router/calls/java_name_wire.hpp"
 #include "router/dubbo/import/parameters.hpp"
 
@@ -59,8 +61,8 @@ add_server(const registration& x, const dubbo_config& config, planned_servers& t
     return fmt::format(
       "its URL has more than {} parameters that would be tags", tags_max);
   const auto key = std::array{spec.address, spec.group, spec.version};
-  if (const auto found = to.find(key); found != to.end()) {
-    spec = found->second;
+  if (const auto* found = find_or_null(to, key)) {
+    spec = *found;
   } else if (to.size() == adopted_max) {
     return fmt::format(
       "{} servers are adopted; name fewer services in dubbo.adopt", adopted_max);
@@ -76,11 +78,11 @@ add_server(const registration& x, const dubbo_config& config, planned_servers& t
 /// The service itself if it has no other valid name in Java.
 registry::service_name java_name_of(const registry::provider_entry& x) {
   auto result = x.service;
-  if (const auto tag = x.tags.find(router::java_name_tag);
-      tag != x.tags.end()
-      && tag->second.ends_with('.' + router::grpc::without_package(result.interface_name))
-      && !router::grpc::check_spec({.address = "localhost:1", .services = {tag->second}}))
-    result.interface_name = tag->second;
+  if (const auto* tag = find_or_null(x.tags, router::java_name_tag);
+      tag != nullptr
+      && tag->ends_with('.' + router::grpc::without_package(result.interface_name))
+      && !router::grpc::check_spec({.address = "localhost:1", .services = {*tag}}))
+    result.interface_name = *tag;
   return result;
 }
 
@@ -97,8 +99,7 @@ trusted_in(const std::vector<std::string>& patterns, bool has_keys) {
     return {};
   auto result = std::set<std::string>{};
   for (const auto& x : patterns)
-    if (const auto name = registry::parse_service_name(x);
-        name && x.find('*') == std::string::npos)
+    if (const auto name = registry::parse_service_name(x); name && !has_substring(x, "*"))
       result.insert(name->interface_name);
   return {std::move(result)};
 }

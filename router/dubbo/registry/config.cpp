@@ -1,5 +1,6 @@
 #include "router/dubbo/registry/config.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/grpc/providers/server_spec.hpp"
 #include "router/rules/rule_names.hpp"
 
@@ -33,8 +34,8 @@ const std::vector<config_key>& dubbo_config::keys() {
 
 error dubbo_config::validate() const {
   if (
-    router::method_mistake(root) || root.find('*') != std::string::npos
-    || root.starts_with('.') || root == "services" || root == "zookeeper")
+    router::method_mistake(root) || has_substring(root, "*") || root.starts_with('.')
+    || root == "services" || root == "zookeeper")
     return invalid_setting(
       "dubbo.root",
       "must be one name without a slash, and neither services nor zookeeper");

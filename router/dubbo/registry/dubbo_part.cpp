@@ -35,14 +35,14 @@ void add_registered(
   };
   in.self
     ->request(
-      in.node->locator->get<registry::registry_actor>(), in.deadline,
+      in.get<registry::registry_actor>(), in.deadline,
       registry::lookup{registry::entry_kind::config, port_entry})
     .then(
       [in, add, do_without](const std::vector<registry::view_entry>& ports) {
         if (ports.empty())
           return add({});
         parts::demand(*in.node->locator, "dubbo");
-        if (const auto bridge = in.node->locator->get<bridge_actor>())
+        if (const auto bridge = in.get<bridge_actor>())
           in.self->request(bridge, in.deadline, caf::get_atom_v).then(add, do_without);
         else
           do_without(fail(ec::wrong_state, "this node is not ready"));
@@ -58,17 +58,15 @@ std::vector<actors::child_spec> dubbo_children(parts::environment& in) {
   if (!has_port && config.adopt.empty() && config.announce.empty())
     parts::start_on_demand(*in.locator, "dubbo");
   in.locator->put(registry::outside_rows{add_registered});
-  const auto start
-    = [&in, has_port](caf::actor_system&) -> expected<actors::child_handle> {
+  const auto start = [&in, has_port] {
     const auto actor = spawn_bridge(in, !in.config_of<dubbo_config>().adopt.empty());
-    in.locator->put(actor);
     if (has_port)
       caf::anon_send(
-        in.locator->get<registry::registry_actor>(),
+        in.get<registry::registry_actor>(),
         registry::put_entry{{registry::entry_kind::config, port_entry, {}}, {}});
-    return actors::child_handle{actor};
+    return actor;
   };
-  return {{"dubbo", start}};
+  return {in.child("dubbo", start)};
 }
 
 /// Announcements are drained as a port is, so that they end before the node does.

@@ -1,9 +1,10 @@
 #include "router/dubbo/registry/url.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "router/dubbo/import/printable.hpp"
 #include "router/http/characters.hpp"
-
-#include <cctype>
 
 #include <fmt/format.h>
 
@@ -23,23 +24,11 @@ std::string_view take_until(char sign, std::string_view& rest) {
 } // namespace
 
 std::string url::operator[](std::string_view name) const {
-  const auto found = parameters.find(name);
-  return found == parameters.end() ? std::string{} : found->second;
+  return find_or(parameters, name);
 }
 
 std::string url_decoded(std::string_view text) {
-  using router::hex_digit;
-  auto result = std::string{};
-  for (auto i = std::size_t{0}; i < text.size(); ++i)
-    if (
-      text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0
-      && hex_digit(text[i + 2]) >= 0) {
-      result += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
-      i += 2;
-    } else {
-      result += text[i] == '+' ? ' ' : text[i];
-    }
-  return printable(result);
+  return printable(percent_decode_leniently(replace_all(text, "+", " ")));
 }
 
 std::optional<url> url_of_znode(std::string_view name) {
@@ -68,14 +57,7 @@ std::string znode_of(const url& x) {
   for (const auto& [name, value] : x.parameters)
     text += fmt::format("{}={}&", name, value);
   text.pop_back();
-  auto result = std::string{};
-  for (const auto each : text)
-    if (const auto byte = static_cast<unsigned char>(each);
-        std::isalnum(byte) != 0 || each == '.' || each == '-' || each == '_')
-      result += each;
-    else
-      result += fmt::format("%{:02X}", byte);
-  return result;
+  return percent_encode(text, ".-_");
 }
 
 } // namespace troupe::dubbo

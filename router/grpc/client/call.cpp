@@ -1,6 +1,7 @@
 #include "router/grpc/client/call.hpp"
 
-#include <charconv>
+#include "actors/base/text.hpp"
+
 #include <utility>
 
 #include <fmt/format.h>
@@ -48,7 +49,7 @@ void call::take_field(std::string_view name, std::string_view value, bool is_tra
     return refuse_response(fail(ec::too_large, "its metadata has more than 48 KiB"));
   has_status_ = has_status_ || name == "grpc-status";
   if (name == ":status")
-    std::from_chars(value.data(), value.data() + value.size(), http_status_);
+    http_status_ = take_number<unsigned>(value).value_or(http_status_);
   else if (name == "content-type")
     is_grpc_ = value.starts_with("application/grpc");
   else

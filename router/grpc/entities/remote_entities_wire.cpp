@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 namespace troupe::router::grpc {
 
 namespace {
@@ -104,7 +102,7 @@ private:
 entity_node entity_node_of(parts::environment& in) {
   return {
     &in.context, in.config_of<entity_config>(), in.random.fork(),
-    in.locator->get<std::shared_ptr<type_checks>>()};
+    in.get<std::shared_ptr<type_checks>>()};
 }
 
 expected<service_definition>

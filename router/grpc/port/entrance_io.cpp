@@ -33,13 +33,13 @@ entrance::entrance(const parts::environment& in) : in_{in} {
 
 void entrance::leave() const {
   for (const auto form : {content_form::protobuf, content_form::json})
-    send_to_worker(in_.locator->get<workers>(), form, atom::drain_v);
+    send_to_worker(in_.get<workers>(), form, atom::drain_v);
 }
 
 void entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
-  in_.locator->get<service_aliases>().resolve(x.what.interface_name);
+  in_.get<service_aliases>().resolve(x.what.interface_name);
   auto& loop = in_.loops->of_node();
-  const auto workers = in_.locator->get<grpc::workers>();
+  const auto workers = in_.get<grpc::workers>();
   if (!workers.reflection)
     return loop.post([to = std::move(to)] {
       deliver(
@@ -73,15 +73,15 @@ void entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
 }
 
 void entrance::cancel(content_form form, rpc_cancel x) {
-  send_to_worker(in_.locator->get<workers>(), form, x);
+  send_to_worker(in_.get<workers>(), form, x);
 }
 
 void entrance::credit(content_form form, rpc_credit x) {
-  send_to_worker(in_.locator->get<workers>(), form, x);
+  send_to_worker(in_.get<workers>(), form, x);
 }
 
 void entrance::upload(rpc_upload&& x) {
-  caf::anon_send(in_.locator->get<workers>().protobuf, std::move(x));
+  caf::anon_send(in_.get<workers>().protobuf, std::move(x));
 }
 
 void entrance::ended(grpc_code how) {
@@ -94,6 +94,6 @@ void entrance::ended(grpc_code how) {
   calls->add();
 }
 
-bool entrance::is_ready() const { return in_.locator->get<parts::health>().ready; }
+bool entrance::is_ready() const { return in_.get<parts::health>().ready; }
 
 } // namespace troupe::router::grpc

@@ -1,5 +1,6 @@
 #include "router/grpc/port/gateway_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/calls/caller_name.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/data/snapshot_cell.hpp"
@@ -48,8 +49,7 @@ void gateway_state::start(
 }
 
 gateway_state::open_order* gateway_state::find(std::uint64_t ticket) {
-  const auto found = orders_.find(ticket);
-  return found != orders_.end() ? &found->second : nullptr;
+  return find_or_null(orders_, ticket);
 }
 
 void gateway_state::on(rpc_order&& x) {
@@ -93,9 +93,8 @@ void gateway_state::advance(open_order& x) {
     if (what.method == keys_method && routes->entity_field() != 0)
       return begin(x, *routes, {.idempotent = true});
     const auto& traits = routes->traits();
-    if (const auto found = traits.methods.find(what.method);
-        found != traits.methods.end())
-      return begin(x, *routes, found->second);
+    if (const auto* found = find_or_null(traits.methods, what.method))
+      return begin(x, *routes, *found);
   }
   // A node that has not reached its cluster cannot know that a service does not exist.
   if (const auto* data = environment_->data;

@@ -17,6 +17,4 @@ const std::vector<config_key>& config::keys() {
   return result;
 }
 
-error config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router::grpc

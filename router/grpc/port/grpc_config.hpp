@@ -15,7 +15,6 @@ struct config {
   std::chrono::milliseconds deadline = std::chrono::hours{1};
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router::grpc

@@ -14,10 +14,10 @@ std::vector<actors::child_spec> grpc_children(parts::environment& in) {
     return [&in, which](caf::actor_system& engine) -> expected<actors::child_handle> {
       const auto actor = actors::spawn_at(
         which == &workers::json ? actors::home_for_app(in.loops) : nullptr, engine,
-        make_grpc_gateway, in.locator->get<const service_client_environment*>(),
-        in.locator->get<external_calls_actor>(),
-        duration{in.config_of<config>().deadline}, in.random.fork());
-      auto all = in.locator->get<workers>();
+        make_grpc_gateway, in.get<const service_client_environment*>(),
+        in.get<external_calls_actor>(), duration{in.config_of<config>().deadline},
+        in.random.fork());
+      auto all = in.get<workers>();
       all.*which = actor;
       in.locator->put(all);
       return actors::child_handle{actor};
@@ -25,11 +25,10 @@ std::vector<actors::child_spec> grpc_children(parts::environment& in) {
   };
   const auto reflection
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    auto all = in.locator->get<workers>();
+    auto all = in.get<workers>();
     all.reflection = actors::spawn_at(
       actors::home_for_app(in.loops), engine, make_grpc_reflection, &in.context,
-      in.locator->get<registry::registry_actor>(),
-      in.locator->get<external_calls_actor>());
+      in.get<registry::registry_actor>(), in.get<external_calls_actor>());
     in.locator->put(all);
     return actors::child_handle{all.reflection};
   };

@@ -146,8 +146,7 @@ status read_rpc_request(const request_head& head, rpc_request& result) {
   const auto lists_keys
     = result.method == keys_method && result.dialect.form == content_form::protobuf;
   if (
-    result.interface_name.empty()
-    || (result.method.find('.') != std::string::npos && !lists_keys)
+    result.interface_name.empty() || (has_substring(result.method, ".") && !lists_keys)
     || !is_rpc_name(result.interface_name) || !is_rpc_name(result.method)
     || !is_rpc_name(result.group) || !is_rpc_name(result.version)
     || result.group.size() + slash + result.version.size() > rpc_name_bytes_max)

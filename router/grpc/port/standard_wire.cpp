@@ -2,6 +2,7 @@
 
 #include "actors/base/encoding.hpp"
 #include "actors/base/saved_text.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/command.hpp"
 #include "actors/remote/json_wire.hpp"
 #include "router/grpc/protocol/standard.pb.h"
@@ -9,7 +10,6 @@
 #include <vector>
 
 #include <fmt/format.h>
-#include <google/protobuf/stubs/strutil.h>
 #include <google/protobuf/util/json_util.h>
 
 namespace troupe::router::grpc {
@@ -35,12 +35,9 @@ std::string connect_details(std::string_view field) {
   auto all = std::vector<std::string>{};
   if (status.ParseFromString(from_any_base64(field).value_or("")))
     for (const auto& x : status.details()) {
-      auto value = std::string{};
-      google::protobuf::Base64Escape(x.value(), &value);
-      all.push_back(fmt::format(
-        R"({{"type":{},"value":"{}"}})",
-        parts::json_text(x.type_url().substr(x.type_url().rfind('/') + 1)),
-        value.substr(0, value.find('='))));
+      const auto type = x.type_url().substr(x.type_url().rfind('/') + 1);
+      all.push_back(parts::json_object(
+        {{"type", type}, {"value", trimmed(to_base64(x.value()), "=")}}));
     }
   return fmt::format("[{}]", fmt::join(all, ","));
 }

@@ -1,5 +1,6 @@
 #include "router/grpc/protocol/framing.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/http/gzip.hpp"
 
 #include <utility>
@@ -19,10 +20,7 @@ bool fill_to(std::size_t size, std::string& text, std::string_view& input) {
 }
 
 std::size_t announced_size(std::string_view prefix) {
-  auto result = std::size_t{0};
-  for (const auto x : prefix.substr(1, prefix_bytes - 1))
-    result = result << 8U | static_cast<std::uint8_t>(x);
-  return result;
+  return load_big_endian(prefix.substr(1, prefix_bytes - 1));
 }
 
 } // namespace
@@ -34,8 +32,7 @@ bool is_one_grpc_message(std::string_view body) {
 void append_grpc_message(
   std::string_view payload, std::string& result, std::uint8_t flags) {
   result += static_cast<char>(flags);
-  for (const auto shift : {24U, 16U, 8U, 0U})
-    result += static_cast<char>(payload.size() >> shift);
+  append_big_endian(result, payload.size(), prefix_bytes - 1);
   result += payload;
 }
 

@@ -1,5 +1,6 @@
 #include "router/grpc/protocol/metadata.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "cluster/keys/prefixes.hpp"
@@ -74,14 +75,13 @@ void append_single_value(
 } // namespace
 
 bool is_transport_field(std::string_view name) {
-  return std::ranges::find(transport_fields, name) != transport_fields.end()
-         || std::ranges::find(protocol_fields, name) != protocol_fields.end();
+  return has_element(transport_fields, name) || has_element(protocol_fields, name);
 }
 
 bool is_attachment_field(std::string_view name) {
-  return std::ranges::find(unattached_fields, name) == unattached_fields.end()
-         && !is_transport_field(name) && !name.starts_with("grpc-")
-         && !name.starts_with("connect-") && !name.starts_with("sec-");
+  return !has_element(unattached_fields, name) && !is_transport_field(name)
+         && !name.starts_with("grpc-") && !name.starts_with("connect-")
+         && !name.starts_with("sec-");
 }
 
 bool has_troupe_key(std::string_view name, std::string_view value) {
@@ -96,7 +96,7 @@ void append_metadata(std::string_view name, std::string_view value, std::string&
   if (name == "cookie" && value.find(login_cookie) != std::string_view::npos) {
     if (const auto others = without_login(value); !others.empty())
       append_single_value(name, others, result);
-  } else if (name.ends_with("-bin") && value.find(',') != std::string_view::npos) {
+  } else if (name.ends_with("-bin") && has_substring(value, ",")) {
     for (auto& each : split(value, ',')) // Repeated fields that were joined.
       append_single_value(name, each.erase(0, each.find_first_not_of(' ')), result);
   } else {
@@ -115,8 +115,7 @@ std::string credentials_in(std::string_view lines) {
 
 bool is_grpc_metadata(std::string_view name, std::string_view value) {
   const auto fits_name = [](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= '0' && x <= '9') || x == '_' || x == '.'
-           || x == '-';
+    return (x >= 'a' && x <= 'z') || is_digit(x) || x == '_' || x == '.' || x == '-';
   };
   return !name.empty() && std::ranges::all_of(name, fits_name)
          && std::ranges::all_of(value, [](char x) { return x >= ' ' && x <= '~'; });

@@ -1,11 +1,11 @@
 #include "router/grpc/protocol/status.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -68,12 +68,9 @@ std::string_view to_string(grpc_code x) {
 }
 
 grpc_code parse_grpc_code(std::string_view digits) {
-  auto number = 0U;
-  const auto* end = digits.data() + digits.size();
-  const auto [rest, wrong] = std::from_chars(digits.data(), end, number);
-  return wrong == std::errc{} && rest == end && number < code_names.size()
-           ? static_cast<grpc_code>(number)
-           : grpc_code::unknown;
+  const auto number = parse_number<unsigned>(digits);
+  return number && *number < code_names.size() ? static_cast<grpc_code>(*number)
+                                               : grpc_code::unknown;
 }
 
 grpc_code code_of_http(unsigned status) {
@@ -136,15 +133,7 @@ std::string encode_grpc_text(std::string_view text) {
 }
 
 std::string decode_grpc_text(std::string_view field) {
-  auto result = std::string{};
-  while (!field.empty()) {
-    const auto is_encoded = field.size() > 2 && field[0] == '%'
-                            && hex_digit(field[1]) >= 0 && hex_digit(field[2]) >= 0;
-    result += is_encoded
-                ? static_cast<char>(hex_digit(field[1]) * 16 + hex_digit(field[2]))
-                : field[0];
-    field.remove_prefix(is_encoded ? 3 : 1);
-  }
+  auto result = percent_decode_leniently(field);
   for (auto i = std::size_t{0}; i < result.size();)
     if (const auto size = utf8_size(std::string_view{result}.substr(i)); size > 0)
       i += size;

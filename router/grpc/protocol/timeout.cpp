@@ -1,8 +1,9 @@
 #include "router/grpc/protocol/timeout.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 
@@ -24,12 +25,11 @@ std::optional<duration> parse_grpc_timeout(std::string_view text) {
     = text.empty() ? std::string_view::npos : timeout_letters.find(text.back());
   if (index == std::string_view::npos)
     return std::nullopt;
-  auto count = std::int64_t{0};
-  const auto [rest, wrong] = std::from_chars(text.data(), &text.back(), count);
-  if (wrong != std::errc{} || rest != &text.back() || text.front() == '-')
+  const auto count = parse_number<std::int64_t>(text.substr(0, text.size() - 1));
+  if (!count || text.front() == '-')
     return std::nullopt;
   const auto unit = timeout_units.at(index);
-  return unit * std::min<std::int64_t>(count, timeout_max / unit);
+  return unit * std::min<std::int64_t>(*count, timeout_max / unit);
 }
 
 std::string timeout_text(duration x) {

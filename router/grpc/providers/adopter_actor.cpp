@@ -1,5 +1,6 @@
 #include "router/grpc/providers/adopter_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/calls/java_name_wire.hpp"
 #include "router/grpc/providers/forwarding_wire.hpp"
@@ -76,8 +77,8 @@ expected<lease_state> adopter_state::lease(const lease_request& x) {
     .name = *called,
     .state = x.leaving ? "gone" : "waiting",
     .length = in_->config.lease};
-  if (const auto found = servers_.find(*called); found != servers_.end())
-    result.problem = found->second.problem;
+  if (const auto* found = find_or_null(servers_, *called))
+    result.problem = found->problem;
   for (const auto& [address, each] : hosts_)
     if (each.server == *called && each.retires == x.leaving && !each.end_at) {
       if (!x.leaving && !each.is_registered) {
@@ -241,10 +242,9 @@ error adopter_state::start_host(
 void adopter_state::find_entry(const host& x) {
   const auto note
     = [this, address = x.actor.address()](const std::vector<registry::view_entry>& all) {
-        if (const auto found = hosts_.find(address); found != hosts_.end())
-          found->second.is_registered = std::ranges::any_of(all, [&](const auto& y) {
-            return y.key == found->second.key
-                   && y.owner == registry::owner_id{in_->hosts.node};
+        if (auto* found = find_or_null(hosts_, address))
+          found->is_registered = std::ranges::any_of(all, [&](const auto& y) {
+            return y.key == found->key && y.owner == registry::owner_id{in_->hosts.node};
           });
       };
   self_
@@ -269,8 +269,8 @@ void adopter_state::retire(host& x) {
 void adopter_state::finish(host& x) {
   x.finish_at.reset();
   const auto finished = [this, address = x.actor.address()] {
-    if (const auto found = hosts_.find(address); found != hosts_.end())
-      found->second.end_at = now() + refuses_for;
+    if (auto* found = find_or_null(hosts_, address))
+      found->end_at = now() + refuses_for;
   };
   const auto within = duration{in_->config.finish_calls};
   self_->request(x.actor, within + adopter_step_max, atom::finish_v, within)

@@ -125,11 +125,10 @@ void adoption::server_checked(const grpc_result& x, const std::string& reply) {
 void adoption::begin_reflection() {
   const auto connection = with_.channel->connection_count();
   if (std::exchange(reflected_at_, connection) != connection)
-    reflection_pause_ = with_.config.check_interval;
+    reflection_pause_ = backoff{with_.config.check_interval, reflection_pause_max};
   else if (with_.now() < next_reflection_)
     return end_round(serving_, problem_);
-  next_reflection_ = with_.now() + reflection_pause_;
-  reflection_pause_ = std::min(2 * reflection_pause_, reflection_pause_max);
+  next_reflection_ = with_.now() + reflection_pause_.next();
   dialogue_.emplace(what_.spec.services);
   uses_alpha_ = false;
   reflect();

@@ -7,6 +7,7 @@
 /// The network and time come through interfaces. Not thread-safe.
 #pragma once
 
+#include "actors/base/backoff.hpp"
 #include "router/grpc/client/channel.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/grpc/providers/wanted_servers.hpp"
@@ -70,7 +71,7 @@ private:
   time_point next_round_ = time_point::min();
   std::optional<reflection_dialogue> dialogue_;
   std::optional<std::size_t> reflected_at_; // The channel's count of connections.
-  duration reflection_pause_{};
+  backoff reflection_pause_{{}, {}};        // Set for each new connection.
   time_point next_reflection_{};
   bool lacks_services_ = false;
   bool uses_alpha_ = false;

@@ -1,6 +1,8 @@
 #include "router/grpc/providers/discovery_wire.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/glob.hpp"
+#include "actors/base/text.hpp"
 #include "router/grpc/entities/service_options_wire.hpp"
 #include "router/grpc/entities/turn_sender.hpp"
 #include "router/grpc/protocol/standard.pb.h"
@@ -52,8 +54,8 @@ error add_proto_file(
   if (!seen.insert(name).second)
     return {};
   auto file = protobuf::FileDescriptorProto{};
-  if (const auto found = all.find(name); found != all.end())
-    file = found->second;
+  if (const auto* found = find_or_null(all, name))
+    file = *found;
   else if (const auto* own = own_proto_file(name))
     own->CopyTo(&file);
   else
@@ -124,16 +126,14 @@ error parse_descriptors(const std::string& content, protobuf::FileDescriptorSet&
 } // namespace
 
 bool names_method(const std::string& pattern, const protobuf::MethodDescriptor& x) {
-  return glob_matches(
-    pattern, pattern.find('.') == std::string::npos ? x.name() : x.full_name());
+  return glob_matches(pattern, !has_substring(pattern, ".") ? x.name() : x.full_name());
 }
 
 error check_idempotent(const server_spec& x, const service_descriptions& all) {
   for (const auto& pattern : x.idempotent)
-    if (
-      pattern.find('*') == std::string::npos
-      && std::ranges::none_of(
-        all, [&](const auto& y) { return has_method_like(*y, pattern); }))
+    if (!has_substring(pattern, "*") && std::ranges::none_of(all, [&](const auto& y) {
+          return has_method_like(*y, pattern);
+        }))
       return wrong_descriptors(
         fmt::format("no method has the name {}, which is listed as idempotent", pattern));
   return {};

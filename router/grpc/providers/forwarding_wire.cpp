@@ -262,8 +262,8 @@ std::vector<method_definition> forwarded_methods(
 
 std::string fields_of(const invocation& x) {
   auto result = x.metadata;
-  const auto has_trace = result.starts_with("traceparent:")
-                         || result.find("\ntraceparent:") != std::string::npos;
+  const auto has_trace
+    = result.starts_with("traceparent:") || has_substring(result, "\ntraceparent:");
   if (!has_trace && !x.trace.value().nil())
     append_field(
       "traceparent",

@@ -1,5 +1,7 @@
 #include "router/grpc/providers/loose_files_wire.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <cctype>
 #include <set>
 #include <utility>
@@ -59,8 +61,8 @@ std::string home_of(const std::string& type, std::string scope, const type_homes
         = protobuf::DescriptorPool::generated_pool()->FindFileContainingSymbol(
           name.substr(1)))
         return own->name();
-    if (const auto found = homes.find(name); found != homes.end())
-      return found->second;
+    if (const auto* found = find_or_null(homes, name))
+      return *found;
     if (scope.empty())
       return {};
   }

@@ -92,26 +92,24 @@ view_servers(const list_versions& x, const known_providers& known) {
   if (!all)
     return all.error();
   auto rows = std::vector<std::string>{};
-  auto text = parts::text_table{
-    {{"ADDRESS"}, {"STATE"}, {"WEIGHT", true}, {"DESCRIBED BY"}, {"TAGS"}},
-    {},
-    "no server is added"};
+  auto text = parts::empty_table("no server is added");
   for (const auto& each : *all) {
     const auto* source = each.descriptors.empty() ? "reflection" : "descriptors";
     const auto is_up = std::ranges::any_of(
       known.providers(), [&each](const auto& y) { return y.name() == each.address; });
     const auto* state = is_up ? "up" : "down";
-    auto tags = each.tags;
-    std::ranges::transform(tags, tags.begin(), parts::json_text);
-    rows.push_back(fmt::format(
-      R"({{"address":"{}","state":"{}","weight":{},"described_by":"{}","tags":[{}]}})",
-      each.address, state, each.weight, source, fmt::join(tags, ",")));
-    text.rows.push_back(
-      {{each.address},
-       {state, is_up ? parts::tone::good : parts::tone::bad},
-       {std::to_string(each.weight)},
-       {source},
-       {print_value(each.tags)}});
+    rows.push_back(parts::json_object(
+      {{"address", each.address},
+       {"state", state},
+       {"weight", each.weight},
+       {"described_by", source},
+       {"tags", parts::raw_json{parts::json_array(each.tags)}}}));
+    text.add(
+      {{"ADDRESS", each.address},
+       {"STATE", state, is_up ? parts::tone::good : parts::tone::bad},
+       {"WEIGHT", each.weight},
+       {"DESCRIBED BY", source},
+       {"TAGS", print_value(each.tags)}});
   }
   return parts::shown{fmt::format("[{}]", fmt::join(rows, ",")), std::move(text)};
 }

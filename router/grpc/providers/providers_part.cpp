@@ -67,17 +67,13 @@ std::vector<actors::child_spec> provider_children(parts::environment& in) {
 void lease_for(
   const parts::rpc_context& in, const v1::LeaseCommand& x,
   const parts::answer<v1::LeaseCommand>& to) {
-  const auto adopter = in.node->locator->get<adopter_actor>();
-  if (!adopter)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-  in.self
-    ->request(
-      adopter, in.deadline,
-      lease_request{
-        from_wire(x.server()),
-        x.leaving(),
-        {{}, in.who, parts::rights_of(in.who, in.node->locator)}})
-    .then([to](const lease_state& state) { to(to_wire(state)); }, to.failed());
+  in.request<adopter_actor>(
+    to,
+    lease_request{
+      from_wire(x.server()),
+      x.leaving(),
+      {{}, in.who, parts::rights_of(in.who, in.node->locator)}},
+    [to](const lease_state& state) { to(to_wire(state)); });
 }
 
 void check_servers(

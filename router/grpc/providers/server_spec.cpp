@@ -5,7 +5,6 @@
 #include "registry/provider_controls.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <string_view>
 
 #include <fmt/format.h>
@@ -19,8 +18,7 @@ constexpr auto spec_word_bytes_max = std::size_t{200};
 
 bool is_spec_word(std::string_view text, std::string_view marks) {
   return text.size() <= spec_word_bytes_max && std::ranges::all_of(text, [marks](char x) {
-           return std::isalnum(static_cast<unsigned char>(x)) != 0
-                  || marks.find(x) != std::string_view::npos;
+           return is_alnum(x) || marks.find(x) != std::string_view::npos;
          });
 }
 

@@ -1,6 +1,7 @@
 #include "router/grpc/providers/wanted_servers.hpp"
 
 #include "actors/base/address.hpp"
+#include "actors/base/containers.hpp"
 #include "router/balance/rendezvous.hpp"
 #include "router/grpc/client/channel_io.hpp"
 
@@ -75,10 +76,10 @@ expected<std::string> wanted_servers::lease(const lease_request& x, time_point n
     = check_server_host(actors::parse_address(x.server.address)->host, config_.networks))
     return why;
   auto name = name_of(x.server);
-  const auto found = own_.find(name);
+  const auto* found = find_or_null(own_, name);
   if (
-    found != own_.end()
-    && (found->second.until == time_point::max() || found->second.holder != x.who.name))
+    found != nullptr
+    && (found->until == time_point::max() || found->holder != x.who.name))
     return fail(
       ec::already_exists,
       fmt::format("{} is in the node's file, or another key holds its lease", name));
@@ -86,9 +87,9 @@ expected<std::string> wanted_servers::lease(const lease_request& x, time_point n
     has_changed_ = own_.erase(name) > 0 || has_changed_;
     return name;
   }
-  if (found == own_.end() && own_.size() >= own_max_)
+  if (found == nullptr && own_.size() >= own_max_)
     return fail(ec::busy, "this node has provider.leases_max servers; use another one");
-  has_changed_ = has_changed_ || found == own_.end() || found->second.what != what;
+  has_changed_ = has_changed_ || found == nullptr || found->what != what;
   own_[name] = {std::move(what), x.who.name, now + config_.lease};
   return name;
 }

@@ -68,8 +68,8 @@ public:
     const parts::environment& in, hub& cores, certificate_source certificates)
       : loop_{in.loops->of_node()}, clock_{*in.context.clock}, cores_{cores},
         certificates_{std::move(certificates)}, poller_{loop_.sockets()} {
-    poller_.charge_to(actors::open_account(
-      in.locator->get<actors::port_budget*>(), actors::port_kind::zookeeper));
+    poller_.charge_to(
+      actors::open_account(in.get<actors::port_budget*>(), actors::port_kind::zookeeper));
   }
 
   [[nodiscard]] actors::port_account* account() const { return poller_.account(); }
@@ -261,7 +261,7 @@ open_sockets(const parts::environment& in, hub& cores) {
   if (auto why = result->listener.listen(config.listen, "zookeeper.listen"))
     return why;
   result->listener.limit(result->sockets.account());
-  result->listener.start(in.locator->get<parts::awaited_rules>());
+  result->listener.start(in.get<parts::awaited_rules>());
   return {std::move(result)};
 }
 

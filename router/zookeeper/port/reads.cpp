@@ -1,5 +1,7 @@
 #include "router/zookeeper/port/reads.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -52,8 +54,8 @@ read_result tree_reader::change_watches(std::int64_t connection, const operation
 }
 
 shared_bytes tree_reader::list(const std::string& path, const znode& x) {
-  if (const auto found = lists_.find(path); found != lists_.end())
-    return found->second;
+  if (const auto* found = find_or_null(lists_, path))
+    return *found;
   auto out = jute_writer{};
   out.count(x.children.size());
   for (const auto name : x.children)

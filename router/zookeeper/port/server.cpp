@@ -1,5 +1,6 @@
 #include "router/zookeeper/port/server.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/zookeeper/port/access.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 #include "router/zookeeper/tree/writes.hpp"
@@ -123,8 +124,7 @@ server_figures server::figures() const {
 }
 
 server::connection* server::find(std::int64_t id) {
-  const auto found = connections_.find(id);
-  return found == connections_.end() ? nullptr : &found->second;
+  return find_or_null(connections_, id);
 }
 
 bool server::is_stranger(const connection& c) const {
@@ -333,12 +333,12 @@ void server::reply(const connection& c, std::int32_t xid, const read_result& x) 
 
 void server::changed(const change& x) {
   if (x.kind == change_kind::close_session) {
-    const auto found = by_session_.find(x.session);
-    if (found == by_session_.end())
+    const auto* found = find_or_null(by_session_, x.session);
+    if (found == nullptr)
       return;
     // One that has asked for the end still gets its reply.
-    if (!connections_.at(found->second).is_ending)
-      close(found->second);
+    if (!connections_.at(*found).is_ending)
+      close(*found);
   } else if (x.kind == change_kind::set_data) {
     fire(event_kind::data_changed, x.path);
   } else if (x.kind != change_kind::open_session) {

@@ -32,21 +32,16 @@ template <class Query>
 void answer_from_tree(
   const parts::rpc_context& in, const parts::answer<Query>& to,
   const std::function<expected<typename Query::Reply>(const znode_tree&)>& look) {
-  const auto actor = in.node->locator->get<hub_actor>();
-  if (!actor)
-    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto reply
     = std::make_shared<expected<typename Query::Reply>>(typename Query::Reply{});
   const auto fill = [look, reply](const znode_tree& tree) {
     *reply = look(tree);
     return found_znodes{};
   };
-  in.self->request(actor, in.deadline, look_at_tree{fill, in.deadline / 2})
-    .then(
-      [to, reply](const found_znodes&) {
-        return *reply ? to(std::move(**reply)) : to.fail(reply->error());
-      },
-      to.failed());
+  in.request<hub_actor>(
+    to, look_at_tree{fill, in.deadline / 2}, [to, reply](const found_znodes&) {
+      return *reply ? to(std::move(**reply)) : to.fail(reply->error());
+    });
 }
 
 void describe(const std::string& path, const znode& x, v1::Znode& out) {
@@ -69,7 +64,7 @@ void answer_znodes(
   const auto rights = parts::rights_of(in.who, in.node->locator);
   answer_from_tree(
     in, to, [x, rights](const znode_tree& tree) -> expected<v1::ZnodesQuery::Reply> {
-      if (x.path().find('*') == std::string::npos && tree.find(x.path()) == nullptr)
+      if (!has_substring(x.path(), "*") && tree.find(x.path()) == nullptr)
         return fail(ec::not_found, "there is no znode " + x.path());
       auto reply = v1::ZnodesQuery::Reply{};
       auto bytes = std::size_t{0};
@@ -124,23 +119,15 @@ expected<v1::ZnodesQuery> ask_znodes(const parts::invocation& x) {
 }
 
 parts::shown view_znodes(const v1::ZnodesQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"KIND"},
-     {"SESSION"},
-     {"VERSION", true},
-     {"CHILDREN", true},
-     {"BYTES", true},
-     {"PATH"}},
-    {},
-    "no znodes"};
+  auto text = parts::empty_table("no znodes");
   for (const auto& each : x.znodes()) {
-    text.rows.push_back(
-      {{each.kind()},
-       {each.session()},
-       {std::to_string(each.version())},
-       {std::to_string(each.children())},
-       {std::to_string(each.bytes())},
-       {each.path()}});
+    text.add(
+      {{"KIND", each.kind()},
+       {"SESSION", each.session()},
+       {"VERSION", each.version()},
+       {"CHILDREN", each.children()},
+       {"BYTES", each.bytes()},
+       {"PATH", each.path()}});
     if (each.data().empty())
       continue;
     if (x.znodes_size() > 1)
@@ -154,16 +141,13 @@ parts::shown view_znodes(const v1::ZnodesQuery::Reply& x, const parts::invocatio
 }
 
 parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"SESSION"}, {"CLIENT"}, {"TIMEOUT", true}, {"EPHEMERALS", true}},
-    {},
-    "no sessions"};
+  auto text = parts::empty_table("no sessions");
   for (const auto& each : x.sessions())
-    text.rows.push_back(
-      {{each.id()},
-       {each.client()},
-       {parts::readable_seconds(each.timeout_ms() / 1e3)},
-       {std::to_string(each.ephemerals())}});
+    text.add(
+      {{"SESSION", each.id()},
+       {"CLIENT", each.client()},
+       {">TIMEOUT", parts::readable_seconds(each.timeout_ms() / 1e3)},
+       {"EPHEMERALS", each.ephemerals()}});
   if (x.has_more())
     text.notes.push_back({"(and more)", parts::tone::faint});
   return {parts::to_json(x), std::move(text)};

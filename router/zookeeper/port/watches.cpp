@@ -1,5 +1,6 @@
 #include "router/zookeeper/port/watches.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 #include "router/zookeeper/tree/znodes.hpp"
 
@@ -23,11 +24,11 @@ bool watch_table::add(std::int64_t connection, const std::string& path, watch_ki
 }
 
 watch_mask watch_table::find(std::int64_t connection, std::string_view path) const {
-  const auto all = by_path_.find(path);
-  if (all == by_path_.end())
+  const auto* all = find_or_null(by_path_, path);
+  if (all == nullptr)
     return 0;
-  const auto found = all->second.find(connection);
-  return found == all->second.end() ? 0 : found->second;
+  const auto* found = find_or_null(*all, connection);
+  return found == nullptr ? 0 : *found;
 }
 
 void watch_table::remove(
@@ -57,8 +58,8 @@ void watch_table::forget(std::int64_t connection) {
 std::vector<std::int64_t> watch_table::fire(event_kind kind, std::string_view path) {
   auto result = std::vector<std::int64_t>{};
   const auto collect = [&](std::string_view at, watch_mask kinds) {
-    if (const auto all = by_path_.find(at); all != by_path_.end())
-      for (const auto& [connection, mask] : all->second)
+    if (const auto* all = find_or_null(by_path_, at))
+      for (const auto& [connection, mask] : *all)
         if ((mask & kinds) != 0)
           result.push_back(connection);
   };

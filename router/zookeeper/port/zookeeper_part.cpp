@@ -36,7 +36,7 @@ void prepare_hub(parts::environment& in) {
 }
 
 void demand_keys(const parts::environment& in, server_environment& out) {
-  const auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in.get<std::shared_ptr<cluster::client_gate>>();
   if (!gate)
     return;
   const auto& config = in.config_of<zookeeper_config>();
@@ -50,19 +50,18 @@ void demand_keys(const parts::environment& in, server_environment& out) {
     return actors::client_identity{
       proof->role, proof->name, parts::rights_of(*proof, locator)};
   };
-  out.keys_version
-    = [gate, rights = in.locator->get<std::shared_ptr<actors::rights_store>>()] {
-        return gate->version() + rights->version();
-      };
+  out.keys_version = [gate, rights = in.get<std::shared_ptr<actors::rights_store>>()] {
+    return gate->version() + rights->version();
+  };
 }
 
 expected<std::unique_ptr<parts::port>> open_zookeeper_port(parts::environment& in) {
   const auto& config = in.config_of<zookeeper_config>();
   if (!config.is_on())
     return std::unique_ptr<parts::port>{};
-  auto* cores = in.locator->get<hub*>();
+  auto* cores = in.get<hub*>();
   auto* reports = in.make<port_reports>(
-    in.context, parts::alerts_of(*in.locator), in.locator->get<parts::own_name>().text);
+    in.context, parts::alerts_of(*in.locator), in.get<parts::own_name>().text);
   in.locator->put(reports);
   auto environment = server_environment{
     .new_password = [&in] { return draw_password(in); },
@@ -74,22 +73,20 @@ expected<std::unique_ptr<parts::port>> open_zookeeper_port(parts::environment& i
 }
 
 std::vector<actors::child_spec> hub_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto start = [&in] {
     const auto actor = spawn_hub(
-      engine, {.context = &in.context,
-               .cores = in.locator->get<hub*>(),
-               .reports = in.locator->get<port_reports*>(),
-               .new_password = [&in] { return draw_password(in); },
-               .node_name = in.locator->get<parts::own_name>().text,
-               .links = in.locator->get<cluster::links_actor>(),
-               .router = in.locator->get<router::data_router_actor>(),
-               .data = in.locator->get<router::data_client_actor>()});
-    in.names->put(hub_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    in.locator->put(actor);
+      *in.engine, {.context = &in.context,
+                   .cores = in.get<hub*>(),
+                   .reports = in.get<port_reports*>(),
+                   .new_password = [&in] { return draw_password(in); },
+                   .node_name = in.get<parts::own_name>().text,
+                   .links = in.get<cluster::links_actor>(),
+                   .router = in.get<router::data_router_actor>(),
+                   .data = in.get<router::data_client_actor>()});
     in.locator->put(tree_client{actor});
-    return actors::child_handle{actor};
+    return actor;
   };
-  return {{hub_name, start}};
+  return {in.child(hub_name, start, hub_name)};
 }
 
 } // namespace

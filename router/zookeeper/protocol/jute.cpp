@@ -1,6 +1,6 @@
 #include "router/zookeeper/protocol/jute.hpp"
 
-#include <array>
+#include "actors/base/bytes.hpp"
 
 namespace troupe::zookeeper {
 
@@ -31,10 +31,7 @@ std::string_view jute_reader::take(std::size_t size) {
 }
 
 std::uint64_t jute_reader::number(std::size_t size) {
-  auto result = std::uint64_t{0};
-  for (const auto x : take(size))
-    result = result << 8 | static_cast<unsigned char>(x);
-  return result;
+  return load_big_endian(take(size));
 }
 
 jute_writer& jute_writer::raw(std::string_view x) {
@@ -43,10 +40,8 @@ jute_writer& jute_writer::raw(std::string_view x) {
 }
 
 jute_writer& jute_writer::number(std::uint64_t x, std::size_t size) {
-  auto digits = std::array<char, 8>{};
-  for (auto i = size; i-- > 0; x >>= 8)
-    digits.at(i) = static_cast<char>(x);
-  return raw({digits.data(), size});
+  append_big_endian(bytes_, x, size);
+  return *this;
 }
 
 } // namespace troupe::zookeeper

@@ -1,6 +1,7 @@
 #include "router/zookeeper/tree/leader.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "router/zookeeper/tree/writes.hpp"
 #include "storage/model/row_fetch.hpp"
 
@@ -291,19 +292,19 @@ order_answer leader::greet(const node_id& node, const peer& from, const order& x
   const auto before
     = std::exchange(term_->sessions[id], {{}, node, from.link.id(), x.connection});
   touch(id);
-  const auto former = term_->peers.find(before.node);
-  if (former != term_->peers.end() && former->second.link.id() == before.channel_id)
-    former->second.held.text(
+  auto* former = find_or_null(term_->peers, before.node);
+  if (former != nullptr && former->link.id() == before.channel_id)
+    former->held.text(
       jute_writer{}.code(news_kind::eviction).int64(before.connection).take());
   return {status::ok, jute_writer{}.int64(id).take()};
 }
 
 order_answer leader::serve(const peer& from, const order& x) {
   // A late request of a former connection must not follow those of the present one.
-  const auto found = term_->sessions.find(x.session);
+  const auto* found = find_or_null(term_->sessions, x.session);
   if (
-    found == term_->sessions.end() || found->second.channel_id != from.link.id()
-    || found->second.connection != x.connection)
+    found == nullptr || found->channel_id != from.link.id()
+    || found->connection != x.connection)
     return {status::session_expired};
   const auto asked = parse_request(x.bytes);
   if (!asked || asked->missing)
@@ -324,9 +325,9 @@ order_answer leader::serve(const peer& from, const order& x) {
 
 void leader::touch(std::int64_t session) {
   const auto& all = term_->tree.sessions();
-  if (const auto found = all.find(session); found != all.end())
+  if (const auto* found = find_or_null(all, session))
     term_->sessions[session].expires_at
-      = term_->uptime + std::chrono::milliseconds{found->second.timeout_ms};
+      = term_->uptime + std::chrono::milliseconds{found->timeout_ms};
 }
 
 void leader::sweep() {

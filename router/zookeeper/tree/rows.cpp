@@ -1,5 +1,6 @@
 #include "router/zookeeper/tree/rows.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 
 namespace troupe::zookeeper {
@@ -52,10 +53,10 @@ std::vector<std::string> keys_of(const change& x) {
 std::optional<storage::row> row_of(const znode_tree& tree, std::string_view key) {
   const auto name = key.substr(mark_bytes);
   if (key.starts_with(session_mark)) {
-    const auto found = tree.sessions().find(jute_reader{name}.int64());
-    if (found == tree.sessions().end())
+    const auto* found = find_or_null(tree.sessions(), jute_reader{name}.int64());
+    if (found == nullptr)
       return std::nullopt;
-    return storage::row{transient_type, 0, 0, session_row(found->second)};
+    return storage::row{transient_type, 0, 0, session_row(*found)};
   }
   const auto* x = tree.find(name);
   if (x == nullptr)

@@ -1,9 +1,10 @@
 #include "router/zookeeper/tree/znodes.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace troupe::zookeeper {
 
@@ -12,12 +13,9 @@ namespace {
 /// The number at the end of a sequential name, or 0.
 std::int32_t sequence_in(std::string_view path) {
   constexpr auto digit_count = std::size_t{10};
-  auto result = std::int32_t{0};
-  const auto* end = path.data() + path.size();
-  return path.size() > digit_count
-             && std::from_chars(end - digit_count, end, result).ptr == end
-           ? result
-           : 0;
+  if (path.size() <= digit_count)
+    return 0;
+  return parse_number<std::int32_t>(path.substr(path.size() - digit_count)).value_or(0);
 }
 
 } // namespace
@@ -71,10 +69,10 @@ bool znode_tree::apply(const change& x, std::int64_t wall_ms) {
     case change_kind::remove:
       return remove(x.path);
     case change_kind::set_data: {
-      const auto found = znodes_.find(x.path);
-      if (found == znodes_.end())
+      auto* found = find_or_null(znodes_, x.path);
+      if (found == nullptr)
         return false;
-      auto& node = found->second;
+      auto& node = *found;
       bytes_ = bytes_ - size_of(node.data) + size_of(x.data);
       node.data.reset(); // An assignment would keep the capacity.
       node.data = x.data;
@@ -94,8 +92,7 @@ bool znode_tree::apply(const change& x, std::int64_t wall_ms) {
 }
 
 const znode* znode_tree::find(std::string_view path) const {
-  const auto found = znodes_.find(path);
-  return found == znodes_.end() ? nullptr : &found->second;
+  return find_or_null(znodes_, path);
 }
 
 void znode_tree::match(

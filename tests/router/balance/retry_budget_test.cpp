@@ -40,7 +40,7 @@ TEST_CASE("retry_budget: a fifth of the requests may be repeated, and some are s
 }
 
 TEST_CASE("retry_budget: a share outside of its range is refused") {
-  const auto wrong = retry_budget_config{.ratio = -1}.validate();
+  const auto wrong = validate_config(retry_budget_config{.ratio = -1});
   CHECK(wrong == ec::invalid_config);
   CHECK(render(wrong).find("retries.ratio") != std::string::npos);
 }
