@@ -25,14 +25,14 @@ troupe_library(NAME router_calls
     router.proto
     routing_config.cpp
     service.cpp
-    service_access_actor.cpp
+    host_access.cpp
     service_client.cpp
     service_host_actor.cpp
     service_host_config.cpp
     service_http.cpp
     service_http_io.cpp
     service_router_actor.cpp
-    service_streams_actor.cpp
+    host_streams_actor.cpp
     service_wire.cpp
     stream_admin.proto
     stream_relay_actor.cpp

@@ -11,7 +11,7 @@ troupe_library(NAME router_jobs LEVEL 1
     schedule.cpp
     shard_jobs.cpp
     time_zone.cpp
-    timers_actor.cpp
+    shard_timers.cpp
   COLD
     job.proto
     job_commands.cpp
