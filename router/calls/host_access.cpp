@@ -1,22 +1,20 @@
-// The part of a service host that decides whether a call may be executed.
+#include "router/calls/host_access.hpp"
+
 #include "router/calls/authorizer_wire.hpp"
 #include "router/calls/caller_name.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/entity_key.hpp"
-#include "router/calls/service_host_actor.hpp"
 #include "router/rules/authorizer.hpp"
 #include "router/rules/built_in_methods.hpp"
 #include "router/rules/call_filter.hpp"
 #include "router/rules/glob.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <caf/make_message.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router {
@@ -63,37 +61,16 @@ error listing_error(const invocation& x, const choice_table* policy) {
 
 } // namespace
 
-bool service_host_state::knows_rules() const {
-  return !environment_->awaits_rules || (policy_ && !policy_->lacks_rules());
+bool host_access::knows_rules() const {
+  return !with_.awaits_rules || (policy_ && !policy_->lacks_rules());
 }
 
-// A new node has the rules within milliseconds. Until then it is not registered, so that callers
-// wait or go elsewhere. If the rules are late it registers, so that callers hear the reason.
-void service_host_state::await_rules() {
-  constexpr auto late_after = std::chrono::seconds{2};
-  offer();
-  if (!knows_rules())
-    after(late_after, [this] {
-      rules_are_late_ = true;
-      offer();
-    });
-}
-
-void service_host_state::offer() {
-  const auto knows = knows_rules();
-  const auto is_leaving = entry_.draining || finishing_;
-  if (held_ || is_leaving || offered_with_rules_ == knows || !(knows || rules_are_late_))
-    return;
-  offered_with_rules_ = knows;
-  register_provider(instance_);
-}
-
-std::optional<error> service_host_state::access_error(const invocation& x) {
+std::optional<error> host_access::check(const invocation& x) {
   // An entity takes timers only from itself, and they belong to its changes.
-  if (service_.entity_field != 0 && x.method == timer_method)
+  if (with_.service.entity_field != 0 && x.method == timer_method)
     return error{};
   if (
-    x.from.empty() && std::ranges::count(service_.internal_methods, x.method) > 0
+    x.from.empty() && std::ranges::count(with_.service.internal_methods, x.method) > 0
     && !x.attachments.contains("job-run"))
     return fail(
       ec::unauthorized,
@@ -101,15 +78,15 @@ std::optional<error> service_host_state::access_error(const invocation& x) {
         "{}.{} is internal: only messages, timers, jobs and C++ services can call it",
         name_, x.method));
   if (!knows_rules() && x.method != describe_method)
-    return fail(ec::busy, without_rules(environment_->calls->here.node));
-  if (service_.entity_field != 0)
+    return fail(ec::busy, without_rules(with_.node));
+  if (with_.service.entity_field != 0)
     if (auto why = listing_error(x, policy_.get()))
       return why;
   // Everybody may read descriptions: JSON calls are translated with them.
   if (!policy_ || x.method == describe_method)
     return error{};
   auto spare = std::vector<routing_rule>{};
-  const auto& rules = access_rules_of(service_, *policy_, spare);
+  const auto& rules = access_rules_of(with_.service, *policy_, spare);
   if (auto why = check_access(rules, x.method, caller_of(x))) {
     auto decided = ask_authorizers(x, std::move(why));
     if (!decided || *decided)
@@ -118,10 +95,10 @@ std::optional<error> service_host_state::access_error(const invocation& x) {
   return filter_error(x);
 }
 
-std::optional<error> service_host_state::ask_authorizers(const invocation& x, error why) {
+std::optional<error> host_access::ask_authorizers(const invocation& x, error why) {
   const auto caller = caller_of(x).empty() ? anonymous_caller : caller_of(x);
   auto spare = std::vector<routing_rule>{};
-  const auto& rules = access_rules_of(service_, *policy_, spare);
+  const auto& rules = access_rules_of(with_.service, *policy_, spare);
   for (const auto& authorizer : authorizers_of(rules, x.method)) {
     if (authorizer == name_) {
       if (x.method == authorize_method) // Otherwise others could not ask it.
@@ -129,7 +106,7 @@ std::optional<error> service_host_state::ask_authorizers(const invocation& x, er
       continue;
     }
     const auto what = authorizations::question{authorizer, std::string{caller}, x.method};
-    const auto known = authorizations_->find(what, now());
+    const auto known = authorizations_.find(what, with_.runtime.now());
     if (!known && x.remaining <= duration{0})
       return fail(ec::deadline_exceeded, "the deadline has passed");
     if (!known)
@@ -149,29 +126,21 @@ std::optional<error> service_host_state::ask_authorizers(const invocation& x, er
 }
 
 /// Keeps `x` until the authorizer has answered. Returns false if there is no room.
-bool service_host_state::wait_for(
-  const authorizations::question& what, const invocation& x) {
-  auto come_back = [this, from = self_->current_sender(), call = x, since = now()] {
-    auto again = call;
-    again.remaining -= now() - since;
-    again.arrived = {};
-    self_->enqueue(
-      from, caf::make_message_id(), caf::make_message(std::move(again)),
-      self_->context());
-  };
-  const auto step = authorizations_->hold(
-    what, sizeof(x) + x.content.size() + x.metadata.size(), std::move(come_back));
+bool host_access::wait_for(const authorizations::question& what, const invocation& x) {
+  const auto step = authorizations_.hold(
+    what, sizeof(x) + x.content.size() + x.metadata.size(), with_.defer(x));
   if (step == authorizations::step::ask)
-    calls_->call(
-      what.authorizer, authorize_request(what, name_, environment_->authorizers.deadline),
+    with_.runtime.call(
+      what.authorizer, authorize_request(what, name_, with_.authorizers.deadline),
       [this, what](const expected<call_answer>& answer) {
-        for (const auto& resume : authorizations_->answered(what, admits(answer), now()))
+        for (const auto& resume :
+             authorizations_.answered(what, admits(answer), with_.runtime.now()))
           resume();
       });
   return step != authorizations::step::refuse;
 }
 
-error service_host_state::filter_error(const invocation& x) const {
+error host_access::filter_error(const invocation& x) const {
   for (const auto& wanted : policy_->settings_of(x.method).filters) {
     const auto filter = find_filter(wanted);
     if (!filter)

@@ -1,25 +1,24 @@
-// The part of a service host that sends streams.
+#include "router/calls/host_streams_actor.hpp"
+
 #include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
-#include "router/calls/service_host_actor.hpp"
 #include "router/calls/stream_window.hpp"
 
 #include <utility>
 #include <vector>
 
-#include <caf/actor_cast.hpp>
 #include <caf/make_message.hpp>
 #include <fmt/format.h>
 
 namespace troupe::router {
 
-error service_host_state::form_error(
-  const invocation& x, const method_definition& method) const {
+error stream_form_error(
+  const std::string& service, const invocation& x, const method_definition& method) {
   if (x.uploads != method.uploads)
     return fail(
       ec::invalid_argument,
       fmt::format(
-        "{}.{} takes {}", name_, x.method,
+        "{}.{} takes {}", service, x.method,
         x.uploads
           ? "a single request at this provider"
           : "a stream of requests; only gRPC clients can send one, through nodes newer than 0.3"));
@@ -29,45 +28,47 @@ error service_host_state::form_error(
              fmt::format(
                "{}.{} returns a stream, which this caller cannot read; use a client that "
                "is generated from the same .proto file",
-               name_, x.method))
+               service, x.method))
                        : error{};
   if (!method.open)
     return fail(
       ec::invalid_argument,
       fmt::format(
         "{}.{} returns no stream; use a client that is generated from the same .proto file",
-        name_, x.method));
+        service, x.method));
   if (x.keyed || x.form != content_form::protobuf)
     return fail(
       ec::invalid_argument, "a stream is opened in Protobuf, and without a key");
   return {};
 }
 
-void service_host_state::open_stream(std::uint64_t number, const invocation& x) {
-  if (const auto* earlier = find_or_null(streams_, x.id))
-    stop_stream(*earlier, "the stream is opened again");
-  const auto to = running_.find(number)->first;
-  auto source = running_.find(number)->method->open(x);
-  if (!source) {
-    answered(number, std::move(source.error()));
-    return;
-  }
+running_call* host_streams::find(const call_id& id) {
+  const auto* number = find_or_null(streams_, id);
+  return number != nullptr ? host_.running.find(*number) : nullptr;
+}
+
+void host_streams::open(std::uint64_t number, const invocation& x) {
+  stop(x.id, "the stream is opened again");
+  const auto to = host_.running.find(number)->first;
+  auto source = host_.running.find(number)->method->open(x);
+  if (!source)
+    return host_.answered(number, std::move(source.error()), {});
   // Streams claim their room, so that many fast ones do not overflow the queue of a link.
   const auto send
     = [this, to, id = x.id](std::uint64_t count, std::string& content) -> expected<bool> {
     if (!to.who)
       return false;
-    const auto self = caf::actor_cast<caf::strong_actor_ptr>(self_);
+    const auto self = caf::strong_actor_ptr{host_.self};
     const auto bytes = content.size() + stream_envelope_bytes;
     const auto room = actors::claim_room(to.who, bytes, self);
     if (room == actors::claim::never)
       return fail(
         ec::too_large, "a message of the stream is larger than link.frame_bytes_max");
     if (room == actors::claim::refused) {
-      streams_without_room_.insert(id);
+      without_room_.insert(id);
       return false;
     }
-    sender_->flush();
+    host_.sender.flush();
     actors::send_claimed(
       to.who, self,
       caf::make_message(invocation_result{
@@ -80,28 +81,27 @@ void service_host_state::open_stream(std::uint64_t number, const invocation& x) 
     return true;
   };
   const auto ended = [this, number, notes = (*source)->notes()](const error& why) {
-    answered(
+    host_.answered(
       number, why ? expected<std::string>{why} : std::string{},
       notes ? *notes : answer_notes{});
   };
   const auto sender = std::make_shared<stream_sender>(
     std::move(*source), stream_sender::outlet{send, ended});
-  auto& call = *running_.find(number);
+  auto& call = *host_.running.find(number);
   call.stream = sender;
-  call.opened_after = now() - call.since;
+  call.opened_after = host_.runtime.now() - call.since;
   streams_.emplace(x.id, number);
-  if (!std::exchange(streams_beat_, true))
-    after(stream_beat, [this] { beat_streams(); });
-  reply(to, {.id = x.id, .outcome = outcome::stream_open});
+  if (!std::exchange(has_timer_, true))
+    host_.runtime.after(stream_beat, [this] { beat(); });
+  host_.reply(to, {.id = x.id, .outcome = outcome::stream_open});
   sender->go_on();
 }
 
-void service_host_state::on(const stream_credit& x) {
-  const auto* found = find_or_null(streams_, x.id);
-  const auto* call = found != nullptr ? running_.find(*found) : nullptr;
+void host_streams::on(const stream_credit& x, const caf::strong_actor_ptr& from) {
+  const auto* call = find(x.id);
   if (call == nullptr || call->first.attempt != x.attempt) {
-    reply( // The reader ignores this if the end of the stream has reached it.
-      asker{self_->current_sender(), x.attempt},
+    host_.reply( // The reader ignores this if the end of the stream has reached it.
+      reply_target{from, x.attempt},
       {.id = x.id,
        .outcome = outcome::abandoned,
        .code = ec::link_lost,
@@ -110,70 +110,61 @@ void service_host_state::on(const stream_credit& x) {
   }
   const auto sender = call->stream;
   if (x.is_beat)
-    report_progress(x.id, {});
+    host_.runtime.report_progress(x.id, {});
   sender->credit(x.consumed);
 }
 
-void service_host_state::on(const upload_part& x) {
-  const auto* found = find_or_null(streams_, x.id);
-  const auto* call = found != nullptr ? running_.find(*found) : nullptr;
+void host_streams::on(const upload_part& x) {
+  const auto* call = find(x.id);
   if (
     call != nullptr && call->first.attempt == x.attempt
     && !call->stream->source().take(x))
-    stop_stream(*found, "requests of the stream were lost");
+    stop(x.id, "requests of the stream were lost");
 }
 
-void service_host_state::report_progress(const call_id& x, const std::string& metadata) {
-  const auto* found = find_or_null(streams_, x);
-  const auto* call = running_.find(found != nullptr ? *found : number_of(x));
-  if (call == nullptr)
-    return;
-  auto result
-    = invocation_result{.id = x, .outcome = outcome::stream_open, .metadata = metadata};
-  if (call->stream) {
-    result.sent = call->stream->sent();
-    result.uploaded = call->stream->source().uploaded();
-  }
-  reply(call->first, std::move(result));
+void host_streams::room_came() {
+  for (const auto& id : std::exchange(without_room_, {}))
+    if (const auto* call = find(id))
+      call->stream->go_on();
 }
 
-void service_host_state::room_came() {
-  for (const auto& id : std::exchange(streams_without_room_, {}))
-    if (const auto* found = find_or_null(streams_, id))
-      running_.find(*found)->stream->go_on();
-}
-
-void service_host_state::beat_streams() {
+void host_streams::beat() {
   auto silent = std::vector<std::uint64_t>{};
   for (const auto& [id, number] : streams_)
-    if (!running_.find(number)->stream->beat())
+    if (!host_.running.find(number)->stream->beat())
       silent.push_back(number);
   for (const auto number : silent)
-    stop_stream(number, "the reader of the stream was silent");
-  streams_beat_ = !streams_.empty();
-  if (streams_beat_)
-    after(stream_beat, [this] { beat_streams(); });
+    stop_call(number, "the reader of the stream was silent");
+  has_timer_ = !streams_.empty();
+  if (has_timer_)
+    host_.runtime.after(stream_beat, [this] { beat(); });
 }
 
-void service_host_state::stop_streams() {
+bool host_streams::stop(const call_id& id, const std::string& why) {
+  const auto* number = find_or_null(streams_, id);
+  if (number == nullptr)
+    return false;
+  stop_call(*number, why);
+  return true;
+}
+
+void host_streams::stop_all(const std::string& why) {
   while (!streams_.empty())
-    stop_stream(
-      streams_.begin()->second,
-      service_.server ? "the server is withdrawn" : "the provider's node leaves");
+    stop_call(streams_.begin()->second, why);
 }
 
 // That is how a stream without an end of its own ends, so it counts as a success.
-void service_host_state::stop_stream(std::uint64_t number, const std::string& why) {
-  auto* running = running_.find(number);
+void host_streams::stop_call(std::uint64_t number, const std::string& why) {
+  auto* running = host_.running.find(number);
   if (running == nullptr)
     return;
   auto call = std::move(*running);
-  running_.erase(number);
+  host_.running.erase(number);
   streams_.erase(call.id);
-  streams_without_room_.erase(call.id);
+  without_room_.erase(call.id);
   call.counted.end({}, call.opened_after);
   if (!why.empty())
-    reply(call.first, {call.id, 0, outcome::abandoned, {}, ec::link_lost, why});
+    host_.reply(call.first, {call.id, 0, outcome::abandoned, {}, ec::link_lost, why});
   call.stream->stop();
   if (call.method->cancel) // Ends what the method waits for.
     call.method->cancel(call.id);

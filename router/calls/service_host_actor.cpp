@@ -18,6 +18,7 @@
 
 #include <caf/actor_cast.hpp>
 #include <caf/mailbox_element.hpp>
+#include <caf/make_message.hpp>
 #include <caf/send.hpp>
 
 namespace troupe::router {
@@ -107,7 +108,13 @@ void service_host_state::start(
              ? environment->keyed_calls_of(service_)
              : std::make_shared<keyed_calls>(environment->config);
   lines_.emplace(environment->config.slow_after);
-  authorizations_.emplace(environment->authorizers);
+  access_.emplace(host_access::tools{
+    *this, service_, environment->calls->here.node, environment->authorizers,
+    environment->awaits_rules, std::bind_front(&service_host_state::defer, this)});
+  streams_->emplace(host_streams::tools{
+    self_->ctrl(), *this, sender, running_,
+    [this](const reply_target& to, invocation_result&& x) { reply(to, std::move(x)); },
+    std::bind_front(&service_host_state::answered, this)});
   calls_.emplace(
     environment->calls, name_, random, caf::actor_cast<service_client_parts>(self_),
     sender_);
@@ -202,6 +209,43 @@ void service_host_state::write(data_write_request x, rows_answered done) {
     });
 }
 
+void service_host_state::report_progress(const call_id& x, const std::string& metadata) {
+  const auto* stream = streams_->find(x);
+  const auto* call = stream != nullptr ? stream : running_.find(number_of(x));
+  if (call == nullptr)
+    return;
+  auto result
+    = invocation_result{.id = x, .outcome = outcome::stream_open, .metadata = metadata};
+  if (call->stream) {
+    result.sent = call->stream->sent();
+    result.uploaded = call->stream->source().uploaded();
+  }
+  reply(call->first, std::move(result));
+}
+
+// -- registration
+
+// A new node has the rules within milliseconds. Until then it is not registered, so that callers
+// wait or go elsewhere. If the rules are late it registers, so that callers hear the reason.
+void service_host_state::await_rules() {
+  constexpr auto late_after = std::chrono::seconds{2};
+  offer();
+  if (!access_->knows_rules())
+    after(late_after, [this] {
+      rules_are_late_ = true;
+      offer();
+    });
+}
+
+void service_host_state::offer() {
+  const auto knows = access_->knows_rules();
+  const auto is_leaving = entry_.draining || finishing_;
+  if (held_ || is_leaving || offered_with_rules_ == knows || !(knows || rules_are_late_))
+    return;
+  offered_with_rules_ = knows;
+  register_provider(instance_);
+}
+
 void service_host_state::register_provider(std::uint32_t instance) {
   auto methods = std::vector<std::string>{};
   for (const auto& method : service_.methods)
@@ -238,7 +282,8 @@ void service_host_state::register_provider(std::uint32_t instance) {
       entry_.upload_methods.push_back(method.name);
   }
   auto shown = entry_;
-  shown.draining = !knows_rules(); // Callers prefer the providers that execute calls.
+  shown.draining
+    = !access_->knows_rules(); // Callers prefer the providers that execute calls.
   self_
     ->request(
       environment_->registry, registry_deadline,
@@ -272,15 +317,15 @@ void service_host_state::serve(invocation& x, time_point at) {
     auto result = refusal(
       x, outcome::failed, ec::not_found, name_ + " has no method '" + x.method + "'");
     log_end(x.trace, x.method, {}, result, at);
-    reply(asker_of(x), std::move(result));
+    reply(reply_target_of(x), std::move(result));
     return;
   }
   auto taken = taken_call{*method, entrance_->load().take(index_of(*method), x, at), at};
-  auto why = access_error(x);
+  auto why = access_->check(x);
   if (!why)
     return; // It comes back.
   if (!*why && (method->open || x.stream != stream_kind::none))
-    why = form_error(x, *method);
+    why = stream_form_error(name_, x, *method);
   if (*why) {
     entrance_->statistics_of(index_of(*method))->refused(code_of(*why));
     const auto may_run_elsewhere = *why == ec::busy || *why == ec::deadline_exceeded;
@@ -292,6 +337,17 @@ void service_host_state::serve(invocation& x, time_point at) {
   }
 }
 
+authorizations::continuation service_host_state::defer(const invocation& x) {
+  return [this, from = self_->current_sender(), call = x, since = now()] {
+    auto again = call;
+    again.remaining -= now() - since;
+    again.arrived = {};
+    self_->enqueue(
+      from, caf::make_message_id(), caf::make_message(std::move(again)),
+      self_->context());
+  };
+}
+
 void service_host_state::on_keyed(const invocation& x, taken_call& taken) {
   auto known = keyed_->find(x);
   switch (known.verdict) {
@@ -300,14 +356,14 @@ void service_host_state::on_keyed(const invocation& x, taken_call& taken) {
       break;
     case keyed_calls::verdict::running:
       if (auto* first = running_.find(number_of(x.id)))
-        first->others.push_back(asker_of(x));
+        first->others.push_back(reply_target_of(x));
       else // The host before this one has it.
         refuse(
           x, outcome::not_executed,
           fail(ec::busy, "a call with this key is still in progress"));
       break;
     case keyed_calls::verdict::finished:
-      reply(asker_of(x), std::move(*known.result));
+      reply(reply_target_of(x), std::move(*known.result));
       break;
   }
 }
@@ -318,7 +374,9 @@ error service_host_state::obstacle(const invocation& x, const taken_call& taken)
     return fail(ec::stopping, "the provider's node is leaving");
   if (x.remaining + (taken.at - x.arrived.at.value_or(taken.at)) <= duration{0})
     return fail(ec::deadline_exceeded, "the deadline had passed on arrival");
-  const auto nodes_max = policy_ ? policy_->settings_of(x.method).consumer_nodes_max : 0;
+  const auto* policy = access_->policy();
+  const auto nodes_max
+    = policy != nullptr ? policy->settings_of(x.method).consumer_nodes_max : 0;
   if (
     nodes_max > 0
     && !consumers_[index_of(taken.method)].admit(x.node, nodes_max, taken.at))
@@ -340,7 +398,7 @@ error service_host_state::overload(const invocation& x, taken_call& taken) {
       "the provider is overloaded: the call has waited too long to end in time");
   if (x.keyed && keyed_->full())
     return fail(ec::busy, "the provider is full; try another one");
-  if (taken.method.open && streams_.size() >= environment_->config.streams_max)
+  if (taken.method.open && streams_->size() >= environment_->config.streams_max)
     return fail(
       ec::busy,
       "the provider sends too many streams; see the setting service.streams_max");
@@ -348,7 +406,7 @@ error service_host_state::overload(const invocation& x, taken_call& taken) {
 }
 
 void service_host_state::refuse(const invocation& x, outcome how, const error& why) {
-  reply(asker_of(x), entrance_->refusal_of(x, how, why));
+  reply(reply_target_of(x), entrance_->refusal_of(x, how, why));
 }
 
 void service_host_state::run(const invocation& x, taken_call& taken) {
@@ -370,7 +428,7 @@ void service_host_state::run(const invocation& x, taken_call& taken) {
   const auto [number, call] = running_.add();
   call = {
     .id = x.id,
-    .first = asker_of(x),
+    .first = reply_target_of(x),
     .others = {},
     .since = x.arrived.at.value_or(taken.at),
     .trace = x.trace,
@@ -417,7 +475,7 @@ void service_host_state::execute(
     if (respond)
       method.handle(x, *respond);
     else
-      open_stream(number, x);
+      streams_->open(number, x);
   } catch (const std::exception& why) {
     context().log.error(
       "a handler threw", "trace", x.trace, "service", name_, "method", x.method, "what",
@@ -453,8 +511,8 @@ std::uint64_t service_host_state::number_of(const call_id& x) const {
 }
 
 void service_host_state::on(const cancellation& x) {
-  if (const auto* stream = find_or_null(streams_, x.id))
-    return stop_stream(*stream, {});
+  if (streams_->stop(x.id, {}))
+    return;
   const auto* call = running_.find(number_of(x.id));
   if (call != nullptr && call->method->cancel)
     call->method->cancel(x.id);
@@ -462,10 +520,10 @@ void service_host_state::on(const cancellation& x) {
 
 void service_host_state::on(const routes_changed& x) {
   if (x.now->choices->service() == name_) {
-    policy_ = x.now->choices;
+    access_->set_policy(x.now->choices);
     for (const auto& method : service_.methods)
       entrance_->load().limit_is(
-        index_of(method), policy_->settings_of(method.name).provider_calls_max);
+        index_of(method), x.now->choices->settings_of(method.name).provider_calls_max);
     offer();
   }
   calls_->on(x);
@@ -491,7 +549,7 @@ void service_host_state::answered(
   auto result = invocation_result{.id = call.id, .metadata = std::move(notes.metadata)};
   if (call.stream) {
     result.sent = call.stream->sent();
-    streams_.erase(call.id);
+    streams_->forget(call.id);
   }
   if (answer) {
     result.content = std::move(*answer);
@@ -536,7 +594,7 @@ void service_host_state::log_end(
       took, "suppressed", line->suppressed);
 }
 
-void service_host_state::reply(const asker& to, invocation_result&& x) {
+void service_host_state::reply(const reply_target& to, invocation_result&& x) {
   x.attempt = to.attempt;
   if (!to.who)
     return;
@@ -565,10 +623,15 @@ caf::result<caf::ok_atom> service_host_state::drain() {
 
 caf::result<caf::ok_atom> service_host_state::finish(duration within) {
   finishing_ = true;
-  if (!streams_.empty())
+  if (!streams_->empty())
     after(std::min(within / 2, stream_grace), [this] { stop_streams(); });
   context().clock->after(self_, within, atom::give_up_v);
   return finish_awaited_.emplace_back(self_->make_response_promise<caf::ok_atom>());
+}
+
+void service_host_state::stop_streams() {
+  streams_->stop_all(
+    service_.server ? "the server is withdrawn" : "the provider's node leaves");
 }
 
 void service_host_state::end_if_finished() {

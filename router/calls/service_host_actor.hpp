@@ -12,22 +12,19 @@
 #include "router/calls/batcher_actor.hpp"
 #include "router/calls/call_lines.hpp"
 #include "router/calls/consumer_nodes.hpp"
+#include "router/calls/host_access.hpp"
 #include "router/calls/host_data_actor.hpp"
 #include "router/calls/host_entrance_actor.hpp"
+#include "router/calls/host_streams_actor.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/messages.hpp"
 #include "router/calls/service.hpp"
 #include "router/calls/service_client.hpp"
-#include "router/calls/stream_sender.hpp"
 #include "router/data/data_client_actor.hpp"
-#include "router/rules/authorizations.hpp"
 #include "router/rules/call_statistics.hpp"
 
-#include <chrono>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -142,9 +139,9 @@ public:
   void on(invocation& x) { serve(x, now()); }
   void on(call_batch& x);
   void on(const cancellation& x);
-  void on(const stream_credit& x);
-  void on(const upload_part& x);
-  void room_came();
+  void on(const stream_credit& x) { streams_->on(x, self_->current_sender()); }
+  void on(const upload_part& x) { streams_->on(x); }
+  void room_came() { streams_->room_came(); }
   void on(call_finished& x);
   void on(const routes_changed& x);
   caf::result<std::string> on(const ask_service& x);
@@ -157,27 +154,6 @@ public:
   [[nodiscard]] host_data& data() { return *data_; }
 
 private:
-  struct asker {
-    caf::strong_actor_ptr who;
-    std::uint32_t attempt = 1;
-    bool takes_batches = false;
-  };
-
-  struct running_call {
-    call_id id;
-    asker first;
-    std::vector<asker> others; // They have repeated a keyed call.
-    time_point since;
-    trace_id trace;
-    const method_definition* method = nullptr;
-    bool keyed = false;
-    bool is_from_service = false;
-    counted_call counted{};
-    admission::place place{};
-    std::shared_ptr<stream_sender> stream{};
-    duration opened_after{}; // Of a stream.
-  };
-
   /// A call whose turn has come.
   struct taken_call {
     const method_definition& method;
@@ -189,21 +165,15 @@ private:
     return *environment_->calls->context;
   }
   void register_provider(std::uint32_t instance);
-  [[nodiscard]] bool knows_rules() const;
   void await_rules();
   /// Registers the provider, if it is time for that.
   void offer();
-  [[nodiscard]] asker asker_of(const invocation& x) const {
+  [[nodiscard]] reply_target reply_target_of(const invocation& x) const {
     return {self_->current_sender(), x.attempt, x.takes_batches};
   }
   void serve(invocation& x, time_point at);
   void on_keyed(const invocation& x, taken_call& taken);
-  /// Returns an error if `x` must not be executed. None: an authorizer decides about it, and
-  /// `x` arrives again when it has done so.
-  [[nodiscard]] std::optional<error> access_error(const invocation& x);
-  [[nodiscard]] std::optional<error> ask_authorizers(const invocation& x, error why);
-  [[nodiscard]] bool wait_for(const authorizations::question& what, const invocation& x);
-  [[nodiscard]] error filter_error(const invocation& x) const;
+  [[nodiscard]] authorizations::continuation defer(const invocation& x);
   [[nodiscard]] error obstacle(const invocation& x, const taken_call& taken);
   [[nodiscard]] error overload(const invocation& x, taken_call& taken);
   void refuse(const invocation& x, outcome how, const error& why);
@@ -217,17 +187,11 @@ private:
   void log_end(
     trace_id trace, const std::string& method, duration took,
     const invocation_result& result, time_point at);
-  void reply(const asker& to, invocation_result&& x);
+  void reply(const reply_target& to, invocation_result&& x);
   void reply(const running_call& to, invocation_result&& x);
   void confirm_finish();
   void end_if_finished();
-  [[nodiscard]] error
-  form_error(const invocation& x, const method_definition& method) const;
-  void open_stream(std::uint64_t number, const invocation& x);
-  void beat_streams();
   void stop_streams();
-  /// @param why Empty: the reader is not told.
-  void stop_stream(std::uint64_t number, const std::string& why);
 
   pointer self_;
   host_entrance* entrance_ = nullptr;
@@ -245,11 +209,8 @@ private:
   std::shared_ptr<keyed_calls> keyed_;
   std::optional<call_lines> lines_;
   std::vector<consumer_nodes> consumers_; // Of each method.
-  choice_table_ptr policy_; // Rules and settings of this service. Null until known.
-  std::optional<authorizations> authorizations_;
-  std::map<call_id, std::uint64_t> streams_; // Their numbers in `running_`.
-  std::set<call_id> streams_without_room_;
-  bool streams_beat_ = false; // Its timer is set.
+  std::optional<host_access> access_;
+  std::optional<host_streams> streams_;
   numbered_table<running_call, 16> running_;
   bool finishing_ = false;
   // Its node may leave while its server does.

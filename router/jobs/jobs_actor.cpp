@@ -136,7 +136,7 @@ void jobs_state::on(const storage::outbox_owned& x) {
     shards_.at(x.shard).jobs.keep_only([&](const std::string& job_name) {
       return is_in(*x.slots_now, storage::key_slot(job_name));
     });
-    shards_.at(x.shard).timers.keep_only(
+    shards_.at(x.shard).timers->queue().keep_only(
       [&](slot in) { return is_in(*x.slots_now, in); });
     return;
   }
@@ -154,6 +154,8 @@ void jobs_state::on(const storage::outbox_owned& x) {
     owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& order) {
                                                   return schedule_of(order, zones_);
                                                 }}});
+  shards_.at(x.shard).timers = std::make_shared<shard_timers>(shard_timers::tools{
+    rows_, metrics_->timer_lateness, [this] { return now(); }, [this] { plan_tick(); }});
   shards_.at(x.shard).jobs.hold(is_held_);
   read_page(x.shard, {});
 }
@@ -208,6 +210,14 @@ void jobs_state::on(storage::outbox_grew& x) {
     [&](shard_jobs& jobs, moment at) { return jobs.changed(jobs_of(x.added), at); });
 }
 
+void jobs_state::find_timers(
+  shard_id shard, const std::vector<storage::outbox_row>& rows) {
+  auto& queue = shards_.at(shard).timers->queue();
+  for (const auto& x : rows)
+    if (x.key.starts_with(router::timer_mark))
+      queue.found(x.in, x.key);
+}
+
 jobs_state::reporter jobs_state::report_to(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
     auto* found = find_or_null(shards_, shard);
@@ -227,7 +237,7 @@ void jobs_state::tick(std::uint64_t number) {
       read_page(shard, *std::exchange(x.unread, std::nullopt));
     }
     perform(shard, x.jobs.tick(now()));
-    perform(shard, x.timers.tick(now().now, now().wall));
+    x.timers->tick(now());
   }
   answer_lists();
   plan_tick();
@@ -243,7 +253,7 @@ void jobs_state::plan_tick() {
     plan(x.read_again_at);
     if (const auto wait = x.jobs.wait(now()))
       plan(now().now + std::min(*wait, sleep_max));
-    if (const auto wait = x.timers.wait(now().now, now().wall))
+    if (const auto wait = x.timers->queue().wait(now().now, now().wall))
       plan(now().now + std::min(*wait, sleep_max));
   }
 }

@@ -12,11 +12,11 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/entities/dispatcher_actor.hpp"
-#include "router/entities/timer_queue.hpp"
 #include "router/http/webhook_io.hpp"
 #include "router/jobs/job_rows.hpp"
 #include "router/jobs/jobs_config.hpp"
 #include "router/jobs/shard_jobs.hpp"
+#include "router/jobs/shard_timers.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -139,7 +139,7 @@ private:
     /// Where to go on reading the jobs, after an attempt that has failed.
     std::optional<storage::outbox_place> unread{};
     time_point read_again_at = time_point::max();
-    router::timer_queue timers{};
+    std::shared_ptr<shard_timers> timers{};
     bool is_read = false;
   };
   struct waiting_list {
@@ -174,15 +174,7 @@ private:
   [[nodiscard]] std::set<shard_id> missing_shards() const;
   void answer_lists();
 
-  // In timers_actor.cpp.
-  using timer_event
-    = std::function<router::timer_queue::output(router::timer_queue&, moment)>;
-  using timer_reporter = std::function<void(const timer_event&)>;
-  [[nodiscard]] timer_reporter report_to_timers(shard_id shard);
   void find_timers(shard_id shard, const std::vector<storage::outbox_row>& rows);
-  void perform(shard_id shard, router::timer_queue::output out);
-  void read_timers(shard_id shard, const router::timer_queue::scan& x);
-  void fire_timers(shard_id shard, router::timer_queue::write x);
 
   void plan_tick();
   [[nodiscard]] moment now() const;

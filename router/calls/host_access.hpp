@@ -1,0 +1,47 @@
+/// The access control of a provider: decides whether its host may execute a call.
+///
+/// It checks, in this order: internal and built-in methods, the access rules with the authorizer
+/// services that they name, and the filters of the app. Not thread-safe.
+#pragma once
+
+#include "router/calls/service.hpp"
+#include "router/rules/authorizations.hpp"
+
+namespace troupe::router {
+
+class host_access {
+public:
+  /// The references outlive the object.
+  struct tools {
+    service_runtime& runtime; ///< Calls the authorizers.
+    const service_definition& service;
+    const std::string& node;
+    const authorizer_config& authorizers;
+    bool awaits_rules = false; ///< No call is admitted until the rules are known.
+    /// Returns a function that delivers the present call to the host again.
+    std::function<authorizations::continuation(const invocation&)> defer;
+  };
+
+  explicit host_access(tools with) : with_{std::move(with)} {}
+
+  /// The policy has the rules and settings of the service. It is null until they arrive.
+  [[nodiscard]] const choice_table* policy() const { return policy_.get(); }
+  void set_policy(choice_table_ptr x) { policy_ = std::move(x); }
+  [[nodiscard]] bool knows_rules() const;
+
+  /// Returns why `x` is refused, or an empty error if it is admitted. Returns nothing if `x` is
+  /// deferred until an authorizer has answered.
+  [[nodiscard]] std::optional<error> check(const invocation& x);
+
+private:
+  [[nodiscard]] std::optional<error> ask_authorizers(const invocation& x, error why);
+  [[nodiscard]] bool wait_for(const authorizations::question& what, const invocation& x);
+  [[nodiscard]] error filter_error(const invocation& x) const;
+
+  tools with_;
+  std::string name_ = to_string(with_.service.name);
+  choice_table_ptr policy_;
+  authorizations authorizations_{with_.authorizers};
+};
+
+} // namespace troupe::router

@@ -1,0 +1,87 @@
+/// The open streams of a service host: the calls whose method sends a sequence of messages.
+///
+/// It connects each `stream_sender` with the link to its reader, passes on credit and uploads, and
+/// ends the streams of readers that have fallen silent. Use it only in the actor of the host.
+#pragma once
+
+#include "actors/base/numbered_table.hpp"
+#include "router/calls/admission.hpp"
+#include "router/calls/batcher_actor.hpp"
+#include "router/calls/stream_sender.hpp"
+
+#include <map>
+#include <set>
+
+namespace troupe::router {
+
+/// Where the results of one attempt of a call go.
+struct reply_target {
+  caf::strong_actor_ptr who;
+  std::uint32_t attempt = 1;
+  bool takes_batches = false;
+};
+
+/// A call that a host executes.
+struct running_call {
+  call_id id;
+  reply_target first;
+  std::vector<reply_target> others; // They have repeated a keyed call.
+  time_point since;
+  trace_id trace;
+  const method_definition* method = nullptr;
+  bool keyed = false;
+  bool is_from_service = false;
+  counted_call counted{};
+  admission::place place{};
+  std::shared_ptr<stream_sender> stream{};
+  duration opened_after{}; // How long `stream` took to open.
+};
+
+/// Fails if the caller and the method disagree on whether requests or replies are a stream.
+[[nodiscard]] error stream_form_error(
+  const std::string& service, const invocation& x, const method_definition& method);
+
+class host_streams {
+public:
+  /// What the streams use of their host.
+  struct tools {
+    caf::actor_control_block* self = nullptr;
+    service_runtime& runtime;
+    batcher& sender;
+    numbered_table<running_call, 16>& running;
+    std::function<void(const reply_target&, invocation_result&&)> reply;
+    /// Ends the call with this number in `running`. Must `forget` its stream.
+    std::function<void(std::uint64_t, expected<std::string>, answer_notes)> answered;
+  };
+
+  explicit host_streams(tools host) : host_{std::move(host)} {}
+
+  /// Runs the method of the call `number`, which may throw.
+  void open(std::uint64_t number, const invocation& x);
+  void on(const stream_credit& x, const caf::strong_actor_ptr& from);
+  void on(const upload_part& x);
+  /// Resumes the streams whose link was full.
+  void room_came();
+
+  /// Ends a stream before its method does. An empty `why` is not sent to the reader.
+  /// Returns false if `id` is no open stream.
+  bool stop(const call_id& id, const std::string& why);
+  void stop_all(const std::string& why);
+  void forget(const call_id& id) { streams_.erase(id); }
+
+  /// Returns null if `id` is no open stream.
+  [[nodiscard]] running_call* find(const call_id& id);
+  [[nodiscard]] std::size_t size() const { return streams_.size(); }
+  [[nodiscard]] bool empty() const { return streams_.empty(); }
+
+private:
+  void beat();
+  void stop_call(std::uint64_t number, const std::string& why);
+
+  tools host_;
+  std::map<call_id, std::uint64_t> streams_; // The numbers of their calls.
+  std::set<call_id> without_room_;
+  bool has_timer_ = false;
+};
+
+} // namespace troupe::router

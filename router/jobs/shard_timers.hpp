@@ -1,0 +1,43 @@
+/// Moves the due timers of entities into the outbox, in one shard of which this node is the master.
+/// It performs the scans and writes that `router::timer_queue` asks for.
+///
+/// Create it with `std::make_shared`. Replies that arrive after its end are ignored.
+#pragma once
+
+#include "actors/base/metrics.hpp"
+#include "router/entities/timer_queue.hpp"
+#include "router/jobs/job_rows.hpp"
+#include "router/jobs/running_job.hpp"
+
+#include <memory>
+
+namespace troupe::jobs {
+
+class shard_timers : public std::enable_shared_from_this<shard_timers> {
+public:
+  /// The references outlive the object.
+  struct tools {
+    const row_tools& rows;
+    histogram& lateness;
+    std::function<moment()> now;
+    std::function<void()> changed; ///< `queue().wait` may return another time.
+  };
+
+  explicit shard_timers(tools with) : with_{std::move(with)} {}
+
+  [[nodiscard]] router::timer_queue& queue() { return queue_; }
+  void tick(moment at) { perform(queue_.tick(at.now, at.wall)); }
+
+private:
+  using event = std::function<router::timer_queue::output(router::timer_queue&, moment)>;
+
+  [[nodiscard]] std::function<void(const event&)> reporter();
+  void perform(router::timer_queue::output out);
+  void read(const router::timer_queue::scan& x);
+  void fire(router::timer_queue::write x);
+
+  tools with_;
+  router::timer_queue queue_;
+};
+
+} // namespace troupe::jobs
