@@ -2,6 +2,7 @@
 
 #include "router/calls/call_documents.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/authored_text.hpp"
 #include "router/rules/choose.hpp"
@@ -93,19 +94,11 @@ void call_policy_state::read_catalog() {
         catalog_unread();
     });
   for (const auto document : policy_documents)
-    router::ask_data(
-      self_, in_.catalog,
-      router::read_catalog(
-        storage::catalog_get{std::string{document}}, policy_read_deadline),
-      [all, document](const expected<data_reply>& x) {
-        if (const auto reply = catalog_reply_of(x)) {
-          auto& entry = all->state[std::string{document}];
-          entry.from = policy_texts::source::catalog;
-          if (!reply->entries.empty()) {
-            entry.version = reply->entries[0].version;
-            entry.text = reply->entries[0].value;
-          }
-        }
+    catalog_access{self_, in_.catalog, policy_read_deadline}.get(
+      std::string{document}, [all, document](const expected<storage::catalog_entry>& x) {
+        if (x)
+          all->state[std::string{document}]
+            = {x->version, x->value, policy_texts::source::catalog};
         all->one_less();
       });
 }

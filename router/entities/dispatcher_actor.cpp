@@ -5,6 +5,7 @@
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/call_key.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
@@ -226,13 +227,11 @@ void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
   if (out.read)
     read(shard, *out.read);
   if (out.subscriptions)
-    read_subscriptions(
-      {}, std::make_shared<catalog_entries>(),
-      [report = reporter(shard)](const expected<subscriptions>& all) {
-        report([&](outbox_queue& queue, time_point at) {
-          return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
-        });
+    read_subscriptions([report = reporter(shard)](const expected<subscriptions>& all) {
+      report([&](outbox_queue& queue, time_point at) {
+        return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
       });
+    });
   count_messages();
   plan_tick();
 }
@@ -366,26 +365,16 @@ void dispatcher_state::read(shard_id shard, const outbox_reading::page& what) {
       });
 }
 
-void dispatcher_state::read_subscriptions(
-  const std::string& from, const std::shared_ptr<catalog_entries>& known,
-  const subscriptions_receiver& done) {
-  ask_data(
-    self_, environment_->data,
-    read_catalog(
-      storage::catalog_list{std::string{subscription_prefix}, from, 0},
-      environment_->config.deadline),
-    [this, known, done](const expected<data_reply>& reply) {
-      const auto found = catalog_reply_of(reply);
-      if (!found) {
-        done(found.error());
-        return;
-      }
-      for (const auto& x : found->entries)
-        known->emplace(x.key, x.value);
-      if (found->more)
-        read_subscriptions(found->entries.back().key + "!", known, done);
-      else
-        done(subscriptions_in(*known));
+void dispatcher_state::read_subscriptions(const subscriptions_receiver& done) {
+  catalog_access{self_, environment_->data, environment_->config.deadline}.list(
+    std::string{subscription_prefix},
+    [done](const expected<catalog_access::entries>& found) {
+      if (!found)
+        return done(found.error());
+      auto entries = std::map<std::string, std::string>{};
+      for (const auto& x : *found)
+        entries.emplace(x.key, x.value);
+      done(subscriptions_in(entries));
     });
 }
 
@@ -404,14 +393,12 @@ outbox_list dispatcher_state::on(const list_outbox& x) const {
 
 caf::result<subscription_list> dispatcher_state::on(const list_subscriptions&) {
   auto promise = self_->make_response_promise<subscription_list>();
-  read_subscriptions(
-    {}, std::make_shared<catalog_entries>(),
-    [promise](expected<subscriptions> x) mutable {
-      if (x)
-        promise.deliver(subscription_list{std::move(*x)});
-      else
-        promise.deliver(std::move(x.error()));
-    });
+  read_subscriptions([promise](expected<subscriptions> x) mutable {
+    if (x)
+      promise.deliver(subscription_list{std::move(*x)});
+    else
+      promise.deliver(std::move(x.error()));
+  });
   return promise;
 }
 

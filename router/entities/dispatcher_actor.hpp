@@ -131,7 +131,6 @@ private:
     gauge& waiting;
     gauge& oldest;
   };
-  using catalog_entries = std::map<std::string, std::string>;
   using subscriptions_receiver = std::function<void(expected<subscriptions>)>;
   using event = std::function<outbox_queue::output(outbox_queue&, time_point now)>;
 
@@ -149,10 +148,7 @@ private:
   remove(shard_id shard, const outbox_queue::place& x, storage::conditional_write how);
   void split(shard_id shard, outbox_queue::split x);
   void read(shard_id shard, const outbox_reading::page& what);
-  /// Reads them from the catalog, beginning with the key `from`.
-  void read_subscriptions(
-    const std::string& from, const std::shared_ptr<catalog_entries>& known,
-    const subscriptions_receiver& done);
+  void read_subscriptions(const subscriptions_receiver& done);
   [[nodiscard]] external_calls_actor caller_for(const std::string& service);
   void count_messages();
   void check_ages();

@@ -7,6 +7,7 @@
 #include "actors/parts/rights_of.hpp"
 #include "registry/entries.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/listing/app_listings.hpp"
@@ -158,10 +159,9 @@ private:
       return to_(std::move(reply_));
     auto key
       = is_table() ? table_types_key(what_.name()) : entity_types_key(what_.name());
-    ask_data(
-      asked_.self, data_, read_catalog(storage::catalog_get{std::move(key)}, types_time_),
-      [me = shared_from_this()](const expected<data_reply>& x) {
-        const auto types = catalog_reply_of(x);
+    catalog_access{asked_.self, data_, types_time_}.get(
+      std::move(key),
+      [me = shared_from_this()](const expected<storage::catalog_entry>& types) {
         for (auto& item : *me->reply_.mutable_items()) {
           if (auto json = me->json_of(item, types))
             item.set_json(std::move(*json));
@@ -173,14 +173,14 @@ private:
   }
 
   [[nodiscard]] expected<std::string>
-  json_of(const v1::StoredValue& x, const expected<storage::catalog_reply>& types) const {
+  json_of(const v1::StoredValue& x, const expected<storage::catalog_entry>& types) const {
     if (!types)
       return fail(
         code_of(types.error()), "its type cannot be read: " + sentence_of(types.error()));
-    if (types->entries.empty())
+    if (types->key.empty())
       return fail(
         ec::not_found, "its type is unknown; a program records it when its node starts");
-    const auto& record = types->entries.front().value;
+    const auto& record = types->value;
     auto result = is_rows() ? row_to_json(record, x.key(), x.raw())
                             : state_to_json(record, x.raw());
     if (result && !parts::is_json(*result))

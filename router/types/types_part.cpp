@@ -2,6 +2,7 @@
 #include "actors/parts/view.hpp"
 #include "router/calls/command_views.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/policy_file_actor.hpp"
 #include "router/types/admin.pb.h"
@@ -54,18 +55,6 @@ void publish_checks(parts::environment& in) {
 
 // -- questions
 
-template <class Request>
-void ask_for_types(
-  const parts::rpc_context& in, Request x,
-  const parts::receiver<storage::catalog_reply>& done) {
-  const auto data = in.get<data_client_actor>();
-  if (!data)
-    return done(parts::not_joined());
-  ask_data(in.self, data, std::move(x), [done](const expected<data_reply>& y) {
-    done(catalog_reply_of(y));
-  });
-}
-
 void add_type_rows(const storage::catalog_entry& x, v1::TypesQuery::Reply& to) {
   const auto record = read_type_record(x.value);
   if (!record)
@@ -85,30 +74,16 @@ void add_type_rows(const storage::catalog_entry& x, v1::TypesQuery::Reply& to) {
   }
 }
 
-void list_types_from(
-  const parts::rpc_context& in, std::string from, v1::TypesQuery::Reply so_far,
-  const parts::answer<v1::TypesQuery>& to) {
-  ask_for_types(
-    in,
-    read_catalog(
-      storage::catalog_list{std::string{types_prefix}, std::move(from), 0}, in.deadline),
-    [in, to,
-     reply = std::move(so_far)](const expected<storage::catalog_reply>& x) mutable {
-      if (!x)
-        return to.fail(x.error());
-      for (const auto& entry : x->entries)
-        add_type_rows(entry, reply);
-      if (x->more && !x->entries.empty())
-        list_types_from(in, x->entries.back().key + "!", std::move(reply), to);
-      else
-        to(std::move(reply));
-    });
-}
-
 void list_types(
   const parts::rpc_context& in, const v1::TypesQuery&,
   const parts::answer<v1::TypesQuery>& to) {
-  list_types_from(in, {}, {}, to);
+  catalog_access{in, in.deadline}.list(
+    std::string{types_prefix}, or_fail(to, [to](const catalog_access::entries& all) {
+      auto reply = v1::TypesQuery::Reply{};
+      for (const auto& entry : all)
+        add_type_rows(entry, reply);
+      to(std::move(reply));
+    }));
 }
 
 void list_unchecked(
@@ -124,12 +99,12 @@ void forget_types(
   const parts::rpc_context& in, const v1::ForgetTypes& x,
   const parts::answer<v1::ForgetTypes>& to) {
   const auto key = std::string{types_prefix} + x.name();
-  ask_for_types(
-    in, write_catalog(types_prefix, storage::catalog_delete{key, {}}, in.deadline),
-    [to, name = x.name()](const expected<storage::catalog_reply>& y) {
-      if (!y)
-        to.fail(y.error());
-      else if (y->status == storage::catalog_status::not_found)
+  catalog_access{in, in.deadline}.write(
+    types_prefix, storage::catalog_delete{key, {}},
+    [to, name = x.name()](const catalog_written& y) {
+      if (y.why)
+        to.fail(y.why);
+      else if (y.status == storage::catalog_status::not_found)
         to.fail(fail(
           ec::not_found,
           fmt::format("'{}' has no stored types; 'types' lists all", name)));

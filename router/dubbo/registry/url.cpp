@@ -4,7 +4,6 @@
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/dubbo/import/printable.hpp"
-#include "router/http/characters.hpp"
 
 #include <fmt/format.h>
 

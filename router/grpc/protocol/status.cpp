@@ -2,7 +2,6 @@
 
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
-#include "router/http/characters.hpp"
 
 #include <algorithm>
 #include <array>
