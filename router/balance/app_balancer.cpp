@@ -1,7 +1,7 @@
 #include "router/balance/app_balancer.hpp"
 
 #include "actors/base/assert.hpp"
-#include "router/balance/random.hpp"
+#include "router/balance/algorithms.hpp"
 
 #include <array>
 #include <memory>

@@ -2,15 +2,9 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
+#include "router/balance/algorithms.hpp"
 #include "router/balance/app_balancer.hpp"
-#include "router/balance/consistent_hash.hpp"
-#include "router/balance/least_active.hpp"
-#include "router/balance/p2c.hpp"
-#include "router/balance/random.hpp"
-#include "router/balance/round_robin.hpp"
-#include "router/balance/shortest_response.hpp"
 #include "router/balance/target_group.hpp"
-#include "router/balance/weighted_least_conn.hpp"
 
 #include <algorithm>
 #include <array>

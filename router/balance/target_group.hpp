@@ -10,9 +10,9 @@
 /// Thread-safe. There is no timer: answers drive the checks.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "actors/base/time.hpp"
-#include "router/balance/balance_config.hpp"
-#include "router/balance/health_config.hpp"
+#include "router/balance/config.hpp"
 #include "router/balance/target_load.hpp"
 
 #include <atomic>
@@ -21,6 +21,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 namespace troupe::router {
@@ -74,6 +75,41 @@ private:
   std::mutex mutex_;                    // Guards the members, and the ejection of each.
   std::vector<std::weak_ptr<target_load>> members_;
   std::map<std::uint64_t, duration> typical_by_kind_; // Guarded, too.
+};
+
+// Keeps what was measured about targets when their list changes.
+
+/// `Key` identifies a target until it restarts. Afterwards it has another key.
+template <class Key>
+class load_pool {
+public:
+  /// @pre `group` is not null, and no other pool's.
+  explicit load_pool(std::shared_ptr<target_group> group) : group_{std::move(group)} {}
+
+  struct member {
+    Key key;
+    ramp warm_up{};
+  };
+
+  /// Returns the load of each member, in their order. Loads of former members are dropped.
+  [[nodiscard]] std::vector<std::shared_ptr<target_load>>
+  members_are(const std::vector<member>& members) {
+    auto result = std::vector<std::shared_ptr<target_load>>{};
+    auto next = std::map<Key, std::shared_ptr<target_load>>{};
+    for (const auto& x : members) {
+      const auto* known = find_or_null(loads_, x.key);
+      result.push_back(
+        known != nullptr ? *known : std::make_shared<target_load>(group_, x.warm_up));
+      next.emplace(x.key, result.back());
+    }
+    loads_ = std::move(next);
+    group_->members_are({result.begin(), result.end()});
+    return result;
+  }
+
+private:
+  std::shared_ptr<target_group> group_;
+  std::map<Key, std::shared_ptr<target_load>> loads_;
 };
 
 } // namespace troupe::router

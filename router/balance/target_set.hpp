@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/base/random.hpp"
-#include "router/balance/balance_config.hpp"
+#include "router/balance/config.hpp"
 #include "router/balance/target_load.hpp"
 
 #include <cstddef>

@@ -1,19 +1,14 @@
 troupe_library(NAME router_calls
   SOURCES
     admission.cpp
-    authorizer_wire.cpp
+    host_access_wire.cpp
     batch_bytes.cpp
     batcher_actor.cpp
-    call_config.cpp
+    config.cpp
     call_errors.cpp
     call_lines.cpp
     call_table.cpp
-    call_table_entities.cpp
-    call_table_failure.cpp
-    call_table_joint.cpp
-    call_table_stream.cpp
     call_wire.cpp
-    consumer_nodes.cpp
     entity_key.cpp
     external_calls_actor.cpp
     host_data_actor.cpp
@@ -23,12 +18,9 @@ troupe_library(NAME router_calls
     outside_attachments.cpp
     request_fields_wire.cpp
     router.proto
-    routing_config.cpp
     service.cpp
-    host_access.cpp
     service_client.cpp
     service_host_actor.cpp
-    service_host_config.cpp
     service_http.cpp
     service_http_io.cpp
     service_router_actor.cpp
@@ -45,10 +37,7 @@ troupe_library(NAME router_calls
     calls_part.cpp
     collected_stream_wire.cpp
     description_wire.cpp
-    explain_part.cpp
     policy_texts.cpp
     raised_weight.cpp
-    rules_document_commands.cpp
     service_commands.cpp
-    streams_part.cpp
   DEPS troupe::router_http troupe::router_documents troupe::router_rules)

@@ -13,16 +13,41 @@
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
-#include "router/calls/usual_time.hpp"
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace troupe::router {
+
+/// How long something usually takes: the median of the last three times. So a single slow run,
+/// such as one whose thread was preempted, changes nothing. 0 until two times are known.
+class usual_time {
+public:
+  void add(duration x) {
+    latest_ = {latest_[1], latest_[2], x};
+    count_ = std::min(count_ + 1, 2);
+  }
+
+  [[nodiscard]] bool is_known() const { return count_ == 2; }
+
+  [[nodiscard]] duration value() const {
+    const auto [low, high] = std::minmax(latest_[0], latest_[1]);
+    return std::clamp(latest_[2], low, high);
+  }
+
+private:
+  std::array<duration, 3> latest_{};
+  int count_ = 0;
+};
 
 class admission {
 public:
@@ -99,6 +124,22 @@ private:
   std::atomic<bool> in_method_{false};
   std::atomic<time_point> next_turn_{time_point{}}; // When the thread should be free.
   time_point began_;
+};
+
+/// The nodes that use a method of a provider, for a limit on their number.
+///
+/// A node counts for a minute after its last call.
+///
+/// Pure. Not thread-safe. Cost: O(log nodes), or O(nodes) for a node that is refused.
+class consumer_nodes {
+public:
+  static constexpr auto remembered = duration{std::chrono::minutes{1}};
+
+  /// Notes a call of `node`. Returns false if `max` other nodes use the method already.
+  [[nodiscard]] bool admit(std::string_view node, std::uint32_t max, time_point now);
+
+private:
+  std::map<std::string, time_point, std::less<>> last_calls_; // By node.
 };
 
 } // namespace troupe::router

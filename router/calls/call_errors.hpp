@@ -1,9 +1,15 @@
 /// What the error of a call says about its provider, and about the call.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
 #include "router/balance/target_load.hpp"
 #include "router/calls/call.hpp"
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <utility>
 
 namespace troupe::router {
 
@@ -22,5 +28,28 @@ inline constexpr auto executed_mark = std::string_view{"\r\n"};
 
 /// What `why` says about the provider. `answered`: the error is the answer of the service.
 [[nodiscard]] request_result result_of(const error& why);
+
+/// The method was not executed, or nobody knows whether it was.
+inline constexpr auto temporary_codes = std::array{
+  ec::busy,      ec::unreachable,    ec::deadline_exceeded, ec::link_lost,   ec::stopping,
+  ec::cancelled, ec::provider_limit, ec::consumer_limit,    ec::caller_limit};
+
+[[nodiscard]] constexpr bool is_temporary(ec x) {
+  return has_element(temporary_codes, x);
+}
+
+/// Codes of troupe keep their number on the wire; all others are the app's.
+[[nodiscard]] inline error error_named(std::string_view code, std::string why) {
+  for (auto i = 1; i <= static_cast<int>(last_ec); ++i)
+    if (const auto known = static_cast<ec>(i);
+        known != ec::app_failed && to_string(known) == code)
+      return fail(known, std::move(why));
+  return fail(ec::app_failed, std::move(why), std::string{code});
+}
+
+[[nodiscard]] inline std::string code_name_of(const error& x) {
+  const auto known = code_of(x);
+  return known == ec::app_failed ? subject_of(x) : std::string{to_string(known)};
+}
 
 } // namespace troupe::router

@@ -2,19 +2,30 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
-#include "router/balance/rendezvous.hpp"
+#include "actors/base/text.hpp"
+#include "router/balance/algorithms.hpp"
 #include "router/calls/call_errors.hpp"
-#include "router/calls/call_key.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/entity_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/calls/request_fields_wire.hpp"
 #include "router/calls/stream_window.hpp"
-#include "router/rules/built_in_methods.hpp"
+#include "router/rules/rule.hpp"
 
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router {
+
+namespace {
+
+// Others repeat a call with a key, and a stream has no reply. A call that is idempotent for its
+// caller counts, because the entity keeps its reply unless the method says so, too.
+bool only_its_caller_repeats(const call_request& x) { return !x.id && !x.each; }
+
+} // namespace
 
 call_table::call_table(
   call_config config, caller_id self, std::string service, call_side who,
@@ -456,6 +467,319 @@ void call_table::end(
     .hidden = std::move(hidden)};
   out.endings.push_back(std::move(ended));
   calls_.erase(number);
+}
+
+// What a `call_table` does about a call that has failed, by its cluster mode.
+
+// What the mode says, without regard to whether the call may be executed twice.
+next_step call_table::step_after(const pending& x, const error& why) const {
+  const auto& settings = settings_of(x.request.method);
+  const auto mode = mode_of(x);
+  if (mode == cluster_mode::failover)
+    return x.attempt <= settings.retry_count ? next_step::retry : next_step::fail;
+  if (mode == cluster_mode::failsafe)
+    return result_of(why) != request_result::answered ? next_step::reply_empty
+                                                      : next_step::fail;
+  const auto decide
+    = mode == cluster_mode::of_app ? find_app_mode(settings.app_mode) : nullptr;
+  if (!decide)
+    return next_step::fail;
+  const auto result = (*decide)({why, x.attempt, x.may_have_run, x.request.idempotent});
+  return result == next_step::retry && x.attempt >= app_attempts_max ? next_step::fail
+                                                                     : result;
+}
+
+bool call_table::is_to_store(const pending& x, const error& why) const {
+  return mode_of(x) == cluster_mode::failback && !x.failure
+         && result_of(why) != request_result::answered;
+}
+
+// The call gets as much time again, since its failure may have taken all that it had.
+void call_table::store(std::uint64_t number, error why, time_point now, output& out) {
+  auto& x = *calls_.find(number);
+  if (const auto at = x.request_at.target())
+    x.tried.push_back(at);
+  x.request_at.end(result_of(why), now);
+  x.failure = std::move(why);
+  x.waiting = false;
+  x.deadline = now + settings_of(x.request.method).deadline;
+  next_deadline_ = std::min(next_deadline_, x.deadline);
+  out.stores.push_back(invocation_of(number, x, now));
+}
+
+// Gives `result` the form that the caller gets. Returns the error of which it says nothing.
+error call_table::hide_failure(pending& x, expected<std::string>& result) const {
+  auto hidden = error{};
+  if (result) {
+    hidden = std::move(x.failure); // The call is stored.
+  } else if (x.failure) {
+    result = fail(
+      code_of(x.failure), sentence_of(x.failure) + "; it could not be stored, either: "
+                            + sentence_of(result.error()));
+  } else if ( // Who repeats a call with a key must learn whether it has succeeded.
+    !x.request.id && step_after(x, result.error()) == next_step::reply_empty) {
+    hidden = std::move(result.error());
+  }
+  if (hidden)
+    result = x.request.form == content_form::json ? "{}" : "";
+  return hidden;
+}
+
+// Calls of a `call_table` that go to several providers.
+
+void call_table::send_to_several(
+  std::uint64_t number, cluster_mode mode, choice first, time_point now, output& out) {
+  const auto call = calls_.find(number)->request;
+  if (mode == cluster_mode::mergeable && call.form == content_form::json) {
+    end(number, fail(ec::invalid_argument, "replies in JSON cannot be merged"), now, out);
+    return;
+  }
+  auto chosen = choose_several(*calls_.find(number), mode, std::move(first), now);
+  auto parts = std::vector<std::uint64_t>{};
+  for (auto& each : chosen) {
+    const auto [part, x] = calls_.add();
+    x.request = call;
+    x.started = now;
+    x.deadline = calls_.find(number)->deadline;
+    x.waiting = false;
+    x.part_of = number;
+    parts.push_back(part);
+    send_to(part, std::move(each), now, out);
+  }
+  auto& whole = *calls_.find(number);
+  whole.attempt = static_cast<std::uint32_t>(parts.size());
+  whole.parts = std::make_unique<joint_call>(mode, std::move(parts));
+}
+
+void call_table::end_part(
+  std::uint64_t number, expected<std::string> result, time_point now, output& out) {
+  auto& part = *calls_.find(number);
+  const auto whole = part.part_of;
+  if (!result) {
+    const auto& why = result.error();
+    const auto at
+      = part.request_at.target() ? part.request_at.target() : part.tried.back();
+    for (const auto& x : routes_->providers())
+      if (x.load == at) {
+        result = fail(code_of(why), x.name + ": " + sentence_of(why), subject_of(why));
+        break;
+      }
+  }
+  part.request_at.end(
+    result ? request_result::answered : result_of(result.error()), now,
+    hash_of(part.request.method));
+  calls_.erase(number);
+  if (auto of_all = calls_.find(whole)->parts->ended(number, std::move(result)))
+    end(whole, std::move(*of_all), now, out);
+}
+
+// What a `call_table` tells entities, so that they can trim their replies.
+//
+// A provider of 0c2b9207 does not see the replies to calls with `answered_below`, and would
+// execute such a call again. So a call carries the number only if no such provider is known, and
+// then never goes to one. See docs/internals/decisions/0021-replies-of-entities.md.
+
+void call_table::prepare_entity_call(std::uint64_t number, pending& x) {
+  for (; answered_below_ < number; ++answered_below_)
+    if (const auto* call = calls_.find(answered_below_);
+        call != nullptr && only_its_caller_repeats(call->request))
+      break;
+  if (!x.may_have_run) {
+    x.trims_replies = routes_->trims_replies() && only_its_caller_repeats(x.request)
+                      && settings_of(x.request.method).mode != cluster_mode::failback;
+  } else if (x.trims_replies) {
+    // The balancer avoids the providers that were tried. The last one stays the last.
+    for (const auto& each : routes_->providers())
+      if (!each.trims_replies && !has_element(x.tried, each.load))
+        x.tried.insert(x.tried.begin(), each.load);
+  }
+}
+
+error call_table::entity_obstacle(const pending& x, std::size_t provider) const {
+  const auto& chosen = routes_->providers()[provider];
+  if (!x.trims_replies || chosen.trims_replies)
+    return {};
+  return fail(
+    ec::link_lost,
+    fmt::format(
+      "the call may have been executed, and {} runs an earlier version, which would not "
+      "recognise it",
+      chosen.name));
+}
+
+// The calls of a `call_table` whose provider sends a stream, or reports its progress.
+
+stream_kind stream_kind_of(const call_request& x) {
+  return !x.each                                        ? stream_kind::none
+         : x.deadline || x.time_left != duration::max() ? stream_kind::limited
+                                                        : stream_kind::unlimited;
+}
+
+void call_table::stream_answered(
+  std::uint64_t number, invocation_result x, time_point now, output& out) {
+  auto& call = *calls_.find(number);
+  if (x.attempt != call.attempt || call.waiting)
+    return; // The provider of an earlier attempt ends its stream when it gets no credit.
+  auto why = take_error(x);
+  call.metadata = std::move(x.metadata);
+  if (x.outcome == outcome::not_executed || x.outcome == outcome::abandoned) {
+    if (call.stream)
+      break_stream(number, why, now, out, x.outcome == outcome::abandoned);
+    else
+      retry_or_end(number, x.outcome == outcome::abandoned, why, now, out);
+    return;
+  }
+  const auto is_message = x.outcome == outcome::stream_message;
+  const auto goes_on = is_message || x.outcome == outcome::stream_open;
+  if (goes_on && !call.stream)
+    open_stream(call, now);
+  const auto received = call.stream ? call.stream->received : 0;
+  if (x.sent != received + (is_message ? 1 : 0)) {
+    end(number, fail(ec::link_lost, "messages of the stream were lost"), now, out);
+  } else if (goes_on) {
+    call.stream->silent_beats = 0;
+    call.stream->received = x.sent;
+    if (is_message)
+      out.messages.push_back({call.request.each, std::move(x.content)});
+    else
+      report_progress(call, {x.attempt, x.uploaded, std::move(call.metadata)}, out);
+  } else if (!call.stream && x.outcome == outcome::answered) {
+    end(
+      number,
+      fail(
+        ec::invalid_argument,
+        fmt::format(
+          "{}.{} returns no stream at this provider", service_, call.request.method)),
+      now, out);
+  } else {
+    if (call.stream)
+      call.stream->has_ended = true;
+    end(
+      number, x.outcome == outcome::answered ? expected<std::string>{""} : std::move(why),
+      now, out);
+  }
+}
+
+// The caller cannot take back the fields of a head, and forgets the bytes that are uploaded.
+void call_table::report_progress(pending& x, call_progress what, output& out) {
+  if (!x.request.passed || !x.request.passed->progressed)
+    return;
+  const auto has_fields = has_substring(what.metadata, ":");
+  x.is_committed = x.is_committed || has_fields || what.uploaded > 0;
+  out.progress.push_back({x.request.passed, std::move(what)});
+}
+
+// The balancer avoids the providers that were tried. The last one stays the last.
+void call_table::prepare_upload(pending& x) const {
+  for (const auto& each : routes_->providers())
+    if (!each.takes_metadata && !has_element(x.tried, each.load))
+      x.tried.insert(x.tried.begin(), each.load);
+}
+
+error call_table::upload_obstacle(const pending& x, std::size_t provider) const {
+  const auto& chosen = routes_->providers()[provider];
+  if (!x.request.passed || !x.request.passed->uploads || chosen.takes_metadata)
+    return {};
+  return fail(
+    ec::unreachable,
+    fmt::format(
+      "{} takes no stream of requests; if it is a gRPC server, upgrade its node {}",
+      chosen.name, chosen.who.node));
+}
+
+const target_load*
+call_table::provider_of_stream(std::uint64_t number, std::uint32_t attempt) {
+  const auto* call = calls_.find(number);
+  return call != nullptr && call->stream && call->attempt == attempt
+           ? call->stream->at.get()
+           : nullptr;
+}
+
+// Balancers see the time until a stream is open, because its length says nothing of the provider.
+void call_table::open_stream(pending& x, time_point now) {
+  x.stream = std::make_unique<open_stream_state>(
+    open_stream_state{.at = x.request_at.target(), .opened_after = now - x.started});
+  x.request_at.end(request_result::answered, now, hash_of(x.request.method));
+  ++open_streams_;
+  if (stream_kind_of(x.request) == stream_kind::unlimited)
+    x.deadline = time_point::max();
+  next_beat_ = std::min(next_beat_, now + stream_beat);
+  next_deadline_ = std::min(next_deadline_, next_beat_);
+}
+
+void call_table::credit(std::uint64_t number, std::uint64_t consumed, output& out) {
+  auto* call = calls_.find(number);
+  if (call == nullptr || !call->stream)
+    return;
+  auto& stream = *call->stream;
+  stream.consumed = std::clamp(consumed, stream.consumed, stream.received);
+  out.credits.push_back({stream.at, {id_of(number), call->attempt, stream.consumed}});
+}
+
+void call_table::beat_streams(time_point now, output& out) {
+  for (const auto number : calls_.numbers()) {
+    auto* call = calls_.find(number);
+    if (call == nullptr || !call->stream)
+      continue;
+    auto& stream = *call->stream;
+    if (++stream.silent_beats > provider_silent_beats_max)
+      break_stream(number, fail(ec::link_lost, "the provider is silent"), now, out);
+    else
+      out.credits.push_back(
+        {stream.at, {id_of(number), call->attempt, stream.consumed, true}});
+  }
+  next_beat_ = open_streams_ > 0 ? now + stream_beat : time_point::max();
+}
+
+// Another provider would send the first messages again, so only a stream without any is repeated.
+void call_table::break_stream(
+  std::uint64_t number, const error& why, time_point now, output& out,
+  bool may_have_run) {
+  auto& call = *calls_.find(number);
+  if (const auto count = call.stream->received; count > 0) {
+    end(
+      number,
+      with_metadata(
+        fail(
+          ec::link_lost, fmt::format(
+                           "the stream broke after message {}: {}; open it again", count,
+                           sentence_of(why))),
+        metadata_of(why)),
+      now, out);
+    return;
+  }
+  const auto stream = std::exchange(call.stream, nullptr);
+  --open_streams_;
+  out.withdrawals.push_back({stream->at, {id_of(number)}});
+  call.request_at = active_request{stream->at, now, false};
+  if (stream_kind_of(call.request) == stream_kind::unlimited) {
+    call.started = now;
+    set_deadline(call);
+  }
+  retry_or_end(
+    number, may_have_run,
+    may_have_run && why != ec::link_lost ? fail(ec::link_lost, sentence_of(why)) : why,
+    now, out);
+}
+
+// Every stream without an end of its own is cancelled or cut at last. That is no failure.
+void call_table::close_stream(
+  std::uint64_t number, const expected<std::string>& result, time_point now,
+  output& out) {
+  auto& call = *calls_.find(number);
+  const auto stream = std::exchange(call.stream, nullptr);
+  if (!stream) {
+    if (!result && result.error() == ec::deadline_exceeded && call.request_at.target())
+      out.withdrawals.push_back({call.request_at.target(), {id_of(number)}});
+    return;
+  }
+  --open_streams_;
+  call.tried.push_back(stream->at);
+  call.started = now - stream->opened_after;
+  if (stream->has_ended)
+    return;
+  out.withdrawals.push_back({stream->at, {id_of(number)}});
+  call.counted.end({}, stream->opened_after);
 }
 
 } // namespace troupe::router

@@ -21,9 +21,9 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
-#include "router/calls/call_config.hpp"
+#include "router/calls/config.hpp"
 #include "router/calls/joint_call.hpp"
-#include "router/rules/app_mode.hpp"
+#include "router/rules/app_functions.hpp"
 #include "router/rules/choose.hpp"
 
 #include <cstddef>

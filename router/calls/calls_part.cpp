@@ -2,22 +2,29 @@
 #include "actors/base/text_gate.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/home.hpp"
+#include "actors/parts/on_demand.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
+#include "cluster/membership/ask_member_actor.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/admin.pb.h"
 #include "router/calls/call_wire.hpp"
 #include "router/calls/command_views.hpp"
+#include "router/calls/config.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/calls/parts.hpp"
-#include "router/calls/routing_config.hpp"
+#include "router/calls/stream_admin.pb.h"
+#include "router/calls/stream_relay_actor.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -330,6 +337,114 @@ std::vector<parts::rpc> call_rpcs() {
     parts::for_viewers(parts::using_services(parts::answering(describe)))};
 }
 
+using explained = parts::answer<v1::ExplainQuery>;
+
+void explain_here(
+  const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
+  in.request<external_calls_actor>(
+    to,
+    explain_call{
+      x.service(),
+      x.method(),
+      x.caller(),
+      x.json(),
+      {x.attachments().begin(), x.attachments().end()}},
+    [to](std::string& text) {
+      auto reply = v1::ExplainQuery::Reply{};
+      reply.set_text(std::move(text));
+      to(std::move(reply));
+    });
+}
+
+void explain(
+  const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
+  if (x.from().empty())
+    return explain_here(in, x, to);
+  auto question = x;
+  question.clear_from();
+  cluster::ask_member(in, x.from(), question, to);
+}
+
+constexpr auto caller_flag = std::string_view{"--caller"};
+constexpr auto from_flag = std::string_view{"--from"};
+constexpr auto explain_attach_flag = std::string_view{"--attach"};
+
+expected<v1::ExplainQuery> ask_explain(const parts::invocation& typed) {
+  auto result = v1::ExplainQuery{};
+  result.set_service(typed.arguments[0]);
+  result.set_method(typed.arguments[1]);
+  if (typed.arguments.size() > 2)
+    result.set_json(typed.arguments[2]);
+  result.set_caller(typed.value_of(caller_flag));
+  result.set_from(typed.value_of(from_flag));
+  if (typed.has_flag(explain_attach_flag)) {
+    // Nothing is called, so the reserved names are allowed: rules can read them.
+    const auto attached = parse_attachments(typed.value_of(explain_attach_flag));
+    if (!attached)
+      return attached.error();
+    result.mutable_attachments()->insert(attached->begin(), attached->end());
+  }
+  return result;
+}
+
+parts::shown view_explain(const v1::ExplainQuery::Reply& x, const parts::invocation&) {
+  return {parts::to_json(x), table_of_lines(x.text())};
+}
+
+// So that it can be added to a time point.
+constexpr auto stream_deadline_max = duration{std::chrono::years{10}};
+
+/// Returns why no stream can be used with this ticket.
+error read_stream_ticket(
+  const parts::rpc_context& in, const std::string& bytes, uuid& result) {
+  if (!cluster::uuid_from_wire(bytes, result) || result.nil())
+    return fail(ec::malformed, "the ticket of a stream has 16 random bytes");
+  parts::demand(*in.node->locator, "streams");
+  if (!in.get<stream_relay_actor>() || !in.get<external_calls_actor>())
+    return parts::not_joined();
+  return {};
+}
+
+void open_stream_for(
+  const parts::rpc_context& in, const v1::OpenStreamCommand& x,
+  const parts::answer<v1::OpenStreamCommand>& to) {
+  auto what = protobuf_call_of(x);
+  what.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
+  if (what.deadline)
+    what.deadline = std::min(*what.deadline, stream_deadline_max);
+  auto wrong = read_stream_ticket(in, x.ticket(), what.ticket);
+  if (!wrong)
+    wrong = check_outside_attachments(what.attachments);
+  if (!wrong && what.deadline)
+    wrong = check_outside_deadline(*what.deadline);
+  if (wrong)
+    return to.fail(wrong);
+  in.request<stream_relay_actor>(
+    to, open_relayed{in.get<external_calls_actor>(), std::move(what)},
+    [to](caf::ok_atom) { to({}); });
+}
+
+void read_stream_for(
+  const parts::rpc_context& in, const v1::ReadStreamCommand& x,
+  const parts::answer<v1::ReadStreamCommand>& to) {
+  auto wanted = read_relayed{{}, x.consumed(), x.only_credit()};
+  if (const auto wrong = read_stream_ticket(in, x.ticket(), wanted.ticket))
+    return to.fail(wrong);
+  in.request<stream_relay_actor>(to, wanted, [to](relayed_messages& got) {
+    auto reply = v1::ReadStreamCommand::Reply{};
+    for (auto& message : got.messages)
+      reply.add_messages(std::move(message));
+    reply.set_ended(got.ended);
+    to(std::move(reply));
+  });
+}
+
+std::vector<actors::child_spec> stream_children(parts::environment& in) {
+  parts::start_on_demand(*in.locator, "streams");
+  return {in.child(
+    "stream-relay", [&in] { return spawn_stream_relay(*in.engine, &in.context); })};
+}
+
 } // namespace
 
 parts::part calls_part() {
@@ -363,6 +478,41 @@ parts::part calls_part() {
         .parameters = {{"SERVICE", "service", true}},
         .about = "list the methods of a service, and the fields of their messages",
         .run = parts::showing(ask_describe, view_describe)}},
+  };
+}
+
+parts::part explain_part() {
+  return {
+    .name = "explain",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .rpcs = {parts::for_viewers(parts::answering(explain))},
+    .commands
+    = {{.name = "explain",
+        .parameters
+        = {{"SERVICE", "service", true}, {"METHOD", "", true}, {"JSON"}},
+        .flags = {{caller_flag, "SERVICE"}, {from_flag, "NODE"}, {explain_attach_flag, "NAME=VALUE"}},
+        .about = "show how a node chooses a provider for a call",
+        .details
+        = "Lists the providers, what each rule does, who is left out because it fails, the "
+          "settings of the method, and the choice.\n"
+          "JSON has the request's fields, which rules may use. --caller names the service "
+          "that calls; without it, the call comes from outside of the cluster. --from names "
+          "the node that calls; without it, this is the connected one. --attach tenant=acme,lane=gray "
+          "gives the call attachments.",
+        .run = parts::showing(ask_explain, view_explain)}},
+  };
+}
+
+parts::part streams_part() {
+  return {
+    .name = "streams",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .restarts_with = {"router"},
+    .children = stream_children,
+    .rpcs
+    = {parts::using_services(parts::answering(open_stream_for)), parts::using_services(parts::answering(read_stream_for))},
   };
 }
 

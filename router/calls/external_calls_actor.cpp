@@ -1,9 +1,9 @@
 #include "router/calls/external_calls_actor.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/balance/rendezvous.hpp"
-#include "router/calls/caller_name.hpp"
+#include "router/balance/algorithms.hpp"
 #include "router/calls/collected_stream_wire.hpp"
+#include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
 #include <chrono>

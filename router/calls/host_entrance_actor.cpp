@@ -1,8 +1,8 @@
 #include "router/calls/host_entrance_actor.hpp"
 
-#include "router/calls/caller_name.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/messages.hpp"
+#include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
 #include <iterator>

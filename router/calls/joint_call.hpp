@@ -5,9 +5,8 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "router/rules/cluster_mode.hpp"
+#include "router/rules/call_settings.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -1,7 +1,6 @@
 #include "router/calls/outside_attachments.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/calls/caller_name.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,7 @@
 /// The parts of a node that this folder has.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
@@ -13,5 +14,14 @@ namespace troupe::router {
 
 /// Explains how providers are chosen.
 [[nodiscard]] parts::part explain_part();
+
+/// Gives the service router what people have decided about calls.
+[[nodiscard]] parts::part call_policy_part();
+
+/// Changes how the calls of a service or method are made.
+[[nodiscard]] parts::command service_command();
+
+/// Controls single providers.
+[[nodiscard]] parts::command provider_command();
 
 } // namespace troupe::router

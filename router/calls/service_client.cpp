@@ -4,10 +4,10 @@
 #include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
 #include "router/calls/batcher_actor.hpp"
-#include "router/calls/call_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/data/entity_master.hpp"
-#include "router/rules/authorizer.hpp"
+#include "router/rules/rule.hpp"
 #include "storage/model/record.hpp"
 
 #include <algorithm>

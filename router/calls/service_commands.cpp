@@ -1,11 +1,10 @@
-#include "router/calls/service_commands.hpp"
-
 #include "actors/base/config_value.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/call_documents.hpp"
+#include "router/calls/parts.hpp"
 #include "router/rules/rule_names.hpp"
 
 #include <algorithm>

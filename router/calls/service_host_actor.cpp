@@ -2,15 +2,17 @@
 
 #include "actors/base/containers.hpp"
 #include "registry/registry_wire.hpp"
-#include "router/calls/held_request.hpp"
+#include "router/calls/call_errors.hpp"
 #include "router/calls/java_name_wire.hpp"
-#include "router/calls/temporary_codes.hpp"
+#include "router/calls/service.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/messages.hpp"
 #include "router/data/table_key_mark.hpp"
 #include "storage/catalog/placement.hpp"
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <exception>
 #include <typeinfo>
 #include <utility>
@@ -24,6 +26,24 @@
 namespace troupe::router {
 
 namespace {
+
+// Lets a request to a shard wait while its service is held (`service_runtime::hold`).
+
+/// Passes `x` to `ask` after a pause, or fails it when its time is over.
+template <class Request>
+void try_later(
+  service_runtime& runtime, void (service_runtime::*ask)(Request, rows_answered),
+  Request x, rows_answered done) {
+  constexpr auto pause = duration{std::chrono::milliseconds{50}};
+  x.time_left -= pause;
+  runtime.after(pause, [&runtime, ask, x = std::move(x), done = std::move(done)] {
+    if (x.time_left > duration::zero())
+      (runtime.*ask)(x, done);
+    else
+      done(fail(
+        ec::unreachable, "the service waits for the catalog, to check its stored types"));
+  });
+}
 
 using namespace std::chrono_literals;
 

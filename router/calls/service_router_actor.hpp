@@ -7,16 +7,17 @@
 /// this node listens.
 #pragma once
 
+#include "actors/base/ids.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/directory.hpp"
 #include "cluster/link/messages.hpp"
 #include "registry/entries.hpp"
 #include "registry/registry_actor.hpp"
-#include "router/balance/health_config.hpp"
-#include "router/balance/load_pool.hpp"
+#include "router/balance/config.hpp"
+#include "router/balance/target_group.hpp"
 #include "router/calls/messages.hpp"
-#include "router/calls/provider_key.hpp"
 
+#include <compare>
 #include <map>
 #include <memory>
 #include <set>
@@ -27,6 +28,16 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router {
+
+/// Identifies an instance of a service.
+/// A named actor on one incarnation of a node.
+struct provider_key {
+  node_id node;
+  troupe::incarnation incarnation;
+  std::string actor;
+
+  friend auto operator<=>(const provider_key&, const provider_key&) = default;
+};
 
 using service_router_actor = caf::typed_actor<
   // From the registry; answered with the push's number.

@@ -2,11 +2,9 @@ troupe_library(NAME router_entities
   SOURCES
     activation.cpp
     dispatcher_actor.cpp
-    delivery_errors.cpp
     delivery_turns.cpp
-    entity_config.cpp
-    entity_events.cpp
-    entity_host_turns.cpp
+    config.cpp
+    active_entity.cpp
     entity_host_wire.cpp
     entity_reply_wire.cpp
     entity_rows.cpp
@@ -14,10 +12,8 @@ troupe_library(NAME router_entities
     entity_watches.cpp
     failed_messages.cpp
     message_marks.cpp
-    message_place.cpp
-    new_message.cpp
+    outbox_keys.cpp
     outbox.proto
-    outbox_config.cpp
     outbox_lanes.cpp
     outbox_queue.cpp
     outbox_reading.cpp
@@ -29,13 +25,10 @@ troupe_library(NAME router_entities
     timer.proto
     timer_plan_wire.cpp
     timer_queue.cpp
-    timer_wire.cpp
   COLD
     admin.proto
     entities_part.cpp
     failed_messages_actor.cpp
-    message_details_wire.cpp
     outbox_part.cpp
-    receipts_actor.cpp
     subscribe.cpp
   DEPS troupe::router_calls tsl::robin_map)

@@ -24,9 +24,9 @@
 
 #include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
-#include "router/calls/usual_time.hpp"
+#include "router/calls/admission.hpp"
+#include "router/entities/config.hpp"
 #include "router/entities/entity_call.hpp"
-#include "router/entities/entity_config.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/entities/outbox_config.hpp"
+#include "router/entities/config.hpp"
 
 #include <compare>
 #include <cstddef>

@@ -3,7 +3,7 @@
 #include "actors/base/containers.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
-#include "router/calls/call_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"

@@ -13,13 +13,13 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/rows_answered.hpp"
-#include "router/entities/outbox_config.hpp"
+#include "router/entities/config.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outbox_queue.hpp"
-#include "router/entities/service_alerts.hpp"
 #include "storage/shards/messages.hpp"
 
 #include <cstdint>
@@ -28,6 +28,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -35,6 +36,36 @@
 #include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router {
+
+// The troubles of one kind that an actor reports, one for each service.
+
+/// They end with the object. Not thread-safe.
+class service_alerts {
+public:
+  service_alerts(std::shared_ptr<parts::alerts> to, std::string condition)
+      : to_{std::move(to)}, condition_{std::move(condition)} {}
+  service_alerts(const service_alerts&) = delete;
+  service_alerts& operator=(const service_alerts&) = delete;
+  ~service_alerts() {
+    for (const auto& [service, text] : texts_)
+      to_->end(condition_, service);
+  }
+
+  /// Raises these, and ends all others.
+  void show(const std::map<std::string, std::string>& texts) {
+    for (const auto& [service, text] : texts_)
+      if (!texts.contains(service))
+        to_->end(condition_, service);
+    for (const auto& [service, text] : texts)
+      to_->raise({condition_, service, text});
+    texts_ = texts;
+  }
+
+private:
+  std::shared_ptr<parts::alerts> to_;
+  std::string condition_;
+  std::map<std::string, std::string> texts_;
+};
 
 /// Asks for the messages that wait on this node.
 struct list_outbox {

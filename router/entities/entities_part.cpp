@@ -1,25 +1,122 @@
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/calls/command_views.hpp"
 #include "router/calls/service_host_actor.hpp"
+#include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/entities/admin.pb.h"
+#include "router/entities/config.hpp"
 #include "router/entities/dispatcher_actor.hpp"
-#include "router/entities/entity_config.hpp"
-#include "router/entities/entity_listing.hpp"
+#include "router/entities/entity_host.hpp"
 #include "router/entities/failed_messages_actor.hpp"
 #include "router/entities/node_rows_actor.hpp"
 #include "router/entities/parts.hpp"
-#include "router/entities/receipts_actor.hpp"
+#include "router/entities/receipt_sweep.hpp"
 #include "router/entities/subscription.hpp"
 
+#include <chrono>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include <caf/actor_cast.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router {
 
 namespace {
+
+// Runs the `receipt_sweep` for the shards of which this node is the master.
+
+using receipts_actor = caf::typed_actor<caf::reacts_to<caf::tick_atom>>;
+
+/// The pointers outlive the actor.
+struct receipts_environment {
+  const actors::actor_context* context = nullptr;
+  const snapshot_cell* locator = nullptr;
+  data_client_actor data;
+  duration retention{};
+};
+
+class receipts_state {
+public:
+  static constexpr const char* name = "receipts";
+  using pointer = receipts_actor::stateful_pointer<receipts_state>;
+
+  explicit receipts_state(pointer self) : self_{self} {}
+  void start(receipts_environment in);
+  void tick();
+
+private:
+  void read(data_read_request x, const rows_answered& done);
+
+  pointer self_;
+  receipts_environment in_;
+  std::optional<receipt_sweep> sweep_;
+  duration whole_for_{}; // Running time since a shard has last been without a master.
+  wall_point ticked_at_;
+  time_point sweep_at_ = time_point::min();
+};
+
+constexpr auto receipts_tick = duration{std::chrono::seconds{2}};
+constexpr auto sweeps_in_retention = 4;
+
+void receipts_state::start(receipts_environment in) {
+  in_ = std::move(in);
+  auto& deleted = in_.context->metrics->make_counter(
+    "troupe_router_outbox_receipts_deleted_total",
+    "Replies of entities that were deleted, because no sender repeats their calls.");
+  sweep_.emplace(receipt_sweep::tools{
+    [this](data_read_request x, const rows_answered& done) { read(std::move(x), done); },
+    [this](data_write_request x, const rows_answered& done) {
+      ask_data(self_, in_.data, std::move(x), done);
+    },
+    [this] { return whole_for_ > in_.retention; },
+    [&deleted](std::size_t count) { deleted.add(count); }});
+  ticked_at_ = in_.context->clock->wall_time();
+  in_.context->clock->after(self_, receipts_tick, caf::tick_atom_v);
+}
+
+// A shard that is down must not slow the sweep of the others.
+void receipts_state::read(data_read_request x, const rows_answered& done) {
+  const auto map = in_.locator->read()->map;
+  if (const auto shard = map->shard_of(x.in); !shard || !map->master_of(*shard))
+    x.time_left = std::chrono::milliseconds{1};
+  ask_data(self_, in_.data, std::move(x), done);
+}
+
+void receipts_state::tick() {
+  auto& clock = *in_.context->clock;
+  clock.after(self_, receipts_tick, caf::tick_atom_v);
+  const auto now = clock.now();
+  const auto view = in_.locator->read();
+  const auto wall = clock.wall_time(); // A jump makes lists due as a pause does.
+  const auto was_paused = wall - std::exchange(ticked_at_, wall) > 2 * receipts_tick;
+  auto is_whole = !was_paused && !view->map->ranges().empty();
+  auto own = std::vector<storage::slot_range>{};
+  for (const auto& [slots, shard] : view->map->ranges()) {
+    const auto master = view->map->master_of(shard);
+    is_whole = is_whole && master;
+    if (master == view->self)
+      own.push_back(slots);
+  }
+  whole_for_ = is_whole ? whole_for_ + receipts_tick : duration::zero();
+  if (own.empty() || now < sweep_at_)
+    return;
+  sweep_at_ = now + in_.retention / sweeps_in_retention;
+  sweep_->begin(std::move(own), storage::to_wall_ms(wall));
+}
+
+receipts_actor::behavior_type
+make_receipts(receipts_state::pointer self, receipts_environment in) {
+  actors::install_defaults(self, in.context);
+  self->state.start(std::move(in));
+  return {[self](caf::tick_atom) { self->state.tick(); }};
+}
 
 using parts::tone;
 

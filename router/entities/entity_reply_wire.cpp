@@ -1,8 +1,8 @@
 #include "router/entities/entity_reply_wire.hpp"
 
+#include "router/calls/call_errors.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/service_wire.hpp"
-#include "router/entities/code_names.hpp"
 
 #include <algorithm>
 #include <cstddef>

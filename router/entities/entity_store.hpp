@@ -5,7 +5,6 @@
 
 #include "actors/engine/behavior.hpp"
 #include "router/entities/active_entity.hpp"
-#include "router/entities/entity_events.hpp"
 #include "router/entities/entity_watches.hpp"
 #include "router/entities/timer_plan_wire.hpp"
 

@@ -1,13 +1,12 @@
 #include "router/entities/entity_watches.hpp"
 
+#include "router/calls/call_errors.hpp"
 #include "router/calls/entity_key.hpp"
-#include "router/calls/temporary_codes.hpp"
 
 #include <chrono>
 #include <functional>
 #include <optional>
 #include <utility>
-#include <vector>
 
 namespace troupe::router {
 

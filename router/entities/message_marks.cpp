@@ -4,7 +4,6 @@
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
-#include "router/calls/call_key.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "storage/model/byte_fields.hpp"
 

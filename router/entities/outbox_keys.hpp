@@ -9,8 +9,12 @@
 #pragma once
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/ids.hpp"
 
+#include <compare>
 #include <cstddef>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace troupe::router {
@@ -32,5 +36,20 @@ inline constexpr auto timer_mark = 't';
   const auto end = slash + 1 + size_bytes + size;
   return end <= key.size() ? key.substr(0, end) : std::string_view{};
 }
+
+/// The row of a message.
+struct message_place {
+  slot in;
+  std::string key;
+
+  friend auto operator<=>(const message_place&, const message_place&) = default;
+};
+
+/// A short name, because the bytes of a key cannot be typed: 4 hex digits of the slot, and 8 of
+/// a checksum of the key.
+[[nodiscard]] std::string message_id(slot in, std::string_view key);
+
+/// Returns none if `id` is no result of `message_id`.
+[[nodiscard]] std::optional<slot> slot_of_message(std::string_view id);
 
 } // namespace troupe::router

@@ -2,7 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "router/calls/entity_key.hpp"
-#include "router/entities/delivery_errors.hpp"
+#include "router/entities/failed_messages.hpp"
 
 #include <algorithm>
 #include <chrono>

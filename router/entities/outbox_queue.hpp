@@ -2,7 +2,7 @@
 ///
 /// A message is delivered until its receiver has acknowledged it, and deleted afterwards. Each
 /// delivery is the same call, so that an entity executes it once. A message that is refused or
-/// keeps failing is set aside (`delivery_errors.hpp`), and so is a failed call that has expired.
+/// keeps failing is set aside (`failed_messages.hpp`), and so is a failed call that has expired.
 ///
 /// The messages of a lane (`outbox_lanes`) are sent in *bursts*. Each message but the first
 /// names its predecessor, and the entity executes it only after that one. The next burst begins

@@ -89,4 +89,13 @@ order_of(const outgoing_message& x, std::uint64_t row_version) {
 /// For people: "shop.Mail.Send", "shop.Sold" or "shop.Sold -> shop.Audit".
 [[nodiscard]] std::string receiver_of(const outgoing_message& x);
 
+/// Attachments of this prefix tell an entity which calls it waits for.
+inline constexpr auto entity_mark = std::string_view{"entity "};
+
+/// Adds the attachments of the call that is being answered, unless `to` has their names.
+void inherit_attachments(outgoing_message& to, const attachments& from);
+
+/// Fails if the two are too large to be stored together.
+[[nodiscard]] error add_failure_call(outgoing_message& to, outgoing_message call);
+
 } // namespace troupe::router

@@ -12,7 +12,7 @@
 #include "actors/base/time.hpp"
 #include "router/calls/call.hpp"
 #include "router/data/rows_answered.hpp"
-#include "router/entities/message_place.hpp"
+#include "router/entities/outbox_keys.hpp"
 #include "storage/model/evaluator.hpp"
 
 #include <cstdint>

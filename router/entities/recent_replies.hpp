@@ -14,7 +14,7 @@
 #pragma once
 
 #include "router/calls/call.hpp"
-#include "router/entities/entity_config.hpp"
+#include "router/entities/config.hpp"
 
 #include <cstddef>
 #include <cstdint>

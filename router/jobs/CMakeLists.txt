@@ -3,20 +3,17 @@ troupe_library(NAME router_jobs LEVEL 1
     cron.cpp
     job.cpp
     job_changes.cpp
-    job_rows.cpp
     job_wire.cpp
     jobs_actor.cpp
     posix_time_zones.cpp
     running_job.cpp
     schedule.cpp
     shard_jobs.cpp
-    time_zone.cpp
     shard_timers.cpp
   COLD
     job.proto
     job_commands.cpp
     job_text.cpp
-    job_words.cpp
     jobs.proto
     jobs_config.cpp
     jobs_part.cpp

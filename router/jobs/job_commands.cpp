@@ -1,5 +1,3 @@
-#include "router/jobs/job_commands.hpp"
-
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/part.hpp"
@@ -8,8 +6,8 @@
 #include "router/entities/node_rows_actor.hpp"
 #include "router/jobs/job.hpp"
 #include "router/jobs/job_text.hpp"
-#include "router/jobs/job_words.hpp"
 #include "router/jobs/jobs.pb.h"
+#include "router/jobs/parts.hpp"
 
 #include <algorithm>
 #include <string>

@@ -3,11 +3,11 @@
 #include "actors/base/containers.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/data/ask_data.hpp"
-#include "router/entities/delivery_errors.hpp"
 #include "router/entities/entity_rows.hpp"
+#include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/grpc/entities/service_options_wire.hpp"
+#include "router/grpc/entities/schema_wire.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>

@@ -13,7 +13,7 @@
 #include "router/data/data_router_actor.hpp"
 #include "router/entities/dispatcher_actor.hpp"
 #include "router/http/webhook_io.hpp"
-#include "router/jobs/job_rows.hpp"
+#include "router/jobs/job_changes.hpp"
 #include "router/jobs/jobs_config.hpp"
 #include "router/jobs/shard_jobs.hpp"
 #include "router/jobs/shard_timers.hpp"

@@ -1,11 +1,17 @@
 /// The part of a node that this folder has.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/part.hpp"
 
 namespace troupe::jobs {
 
 /// Runs jobs at their times. Publishes `jobs_actor`.
 [[nodiscard]] parts::part jobs_part();
+
+[[nodiscard]] parts::command jobs_command();
+
+/// The names of jobs, for completion.
+[[nodiscard]] parts::name_source job_names();
 
 } // namespace troupe::jobs

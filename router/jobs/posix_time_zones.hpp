@@ -1,14 +1,42 @@
-/// The time zones that this machine knows.
+/// Time zones for cron schedules, read from the zoneinfo files of this machine. A zone says how far
+/// local time is ahead of UTC, and when that changes. Abseil does the work.
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "router/jobs/time_zone.hpp"
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
 
 namespace troupe::jobs {
+
+class time_zone {
+public:
+  /// A time in which the local time is ahead of UTC by `offset`. The next one has the same
+  /// offset if only the zone's abbreviation changes.
+  struct span {
+    std::chrono::sys_seconds begin;
+    std::chrono::sys_seconds end; ///< The first second after it.
+    std::chrono::seconds offset;
+  };
+
+  struct rules; // Keeps Abseil out of this header.
+
+  /// UTC.
+  time_zone();
+
+  explicit time_zone(const rules& x);
+
+  [[nodiscard]] span at(std::chrono::sys_seconds x) const;
+
+  /// Returns the first moment at which clocks show `x`. If they skip it, returns the end
+  /// of the gap.
+  [[nodiscard]] std::chrono::sys_seconds to_utc(std::chrono::local_seconds x) const;
+
+private:
+  std::shared_ptr<const rules> rules_;
+};
 
 using time_zone_ptr = std::shared_ptr<const time_zone>;
 

@@ -6,7 +6,7 @@
 
 #include "actors/base/metrics.hpp"
 #include "router/entities/timer_queue.hpp"
-#include "router/jobs/job_rows.hpp"
+#include "router/jobs/job_changes.hpp"
 #include "router/jobs/running_job.hpp"
 
 #include <memory>

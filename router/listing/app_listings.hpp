@@ -1,6 +1,7 @@
 /// The listings of what apps store (`router/entities/entity_rows.hpp`).
 #pragma once
 
+#include "router/calls/service.hpp"
 #include "router/data/row_listing.hpp"
 #include "router/entities/entity_call.hpp"
 
@@ -32,5 +33,18 @@ struct app_listing {
 rows_listing(const entity_name& of, std::string_view family, std::string_view prefix);
 
 [[nodiscard]] app_listing table_listing(std::string_view table, std::string_view prefix);
+
+// The method that lists the keys of a service of entities.
+//
+// It is a call like any other. So all typed clients can make it, and rights and rules apply.
+// The host of the service refuses outsiders whom no rule admits to it.
+
+/// Its request is a `v1::EntityKeysRequest`. No method in a .proto file can have this name.
+inline constexpr auto keys_method = std::string_view{"troupe.keys"};
+
+/// `service` has no group and no version.
+/// @pre `runtime` outlives the method.
+[[nodiscard]] method_definition
+define_keys_method(std::string service, service_runtime& runtime);
 
 } // namespace troupe::router

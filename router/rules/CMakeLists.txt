@@ -1,18 +1,14 @@
 troupe_library(NAME router_rules
   SOURCES
-    app_mode.cpp
-    app_rule.cpp
+    app_functions.cpp
     authorizations.cpp
-    call_filter.cpp
     call_settings.cpp
     call_statistics.cpp
     caller_routes.cpp
     choice_table.cpp
     choose.cpp
-    cluster_mode.cpp
     condition.cpp
     explanation.cpp
-    glob.cpp
     lane_maker.cpp
     lua_script.cpp
     prefix_index.cpp
@@ -24,5 +20,4 @@ troupe_library(NAME router_rules
     rule_file.cpp
     rule_names.cpp
     stored_rules.cpp
-    unknown_names.cpp
   DEPS troupe::registry troupe::router_balance troupe::router_http Lua::lua)

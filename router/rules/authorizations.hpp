@@ -1,4 +1,4 @@
-/// What authorizers have said about the callers of one service (authorizer.hpp).
+/// What authorizers have said about the callers of one service (rule.hpp).
 ///
 /// Answers are kept for a short time, and calls wait while an authorizer is asked. There is one
 /// question at a time about the same caller and method, however many calls wait for it.

@@ -2,8 +2,8 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
-#include "router/balance/consistent_hash.hpp"
-#include "router/rules/app_rule.hpp"
+#include "router/balance/algorithms.hpp"
+#include "router/rules/app_functions.hpp"
 #include "router/rules/lane_maker.hpp"
 
 #include <algorithm>

@@ -4,8 +4,8 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
-#include "router/rules/glob.hpp"
 #include "router/rules/rule_names.hpp"
+#include "router/rules/term_logic.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 #include "router/rules/lua_script.hpp"
 
 #include "router/balance/target_set.hpp"
-#include "router/rules/glob.hpp"
+#include "router/rules/term_logic.hpp"
 
 #include <cstdlib>
 #include <string>

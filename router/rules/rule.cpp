@@ -3,9 +3,6 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
-#include "router/rules/authorizer.hpp"
-#include "router/rules/built_in_methods.hpp"
-#include "router/rules/glob.hpp"
 #include "router/rules/term_logic.hpp"
 
 #include <algorithm>

@@ -36,7 +36,7 @@ struct script_rule {
   text_place at{}; ///< Of the source in its file.
 };
 
-/// Decides by a function of the app; see `app_rule.hpp`.
+/// Decides by a function of the app; see `app_functions.hpp`.
 struct app_rule {
   std::string type;
   std::string argument{}; ///< For the function.
@@ -46,7 +46,7 @@ struct app_rule {
 /// method to which no such rule applies can be called by all.
 struct access_rule {
   /// Services, names in keys and tokens, and `anonymous`, which is everybody else. `*` stands for
-  /// any text. See `authorizer.hpp` for elements like `ask:iam.Access`.
+  /// any text. See `rule.hpp` for elements like `ask:iam.Access`.
   std::vector<std::string> callers{};
   std::vector<std::string> methods{}; ///< Empty: all.
 };
@@ -95,5 +95,33 @@ rules_for(const std::string& service, std::vector<routing_rule> all);
 [[nodiscard]] bool keeps(
   const routing_rule& x, const call_side& provider, const call_side& caller,
   const attached_texts* attached = nullptr);
+
+// Services that decide who may call others.
+//
+// The list `callers` of an access rule can have elements like `ask:iam.Access`. They stand for
+// all whom the service `iam.Access` admits.
+
+inline constexpr auto authorizer_mark = std::string_view{"ask:"};
+
+/// The method that a provider calls.
+inline constexpr auto authorize_method = std::string_view{"Authorize"};
+
+/// The services that may admit callers of `method` whom `check_access` refuses.
+/// @pre All rules are access rules.
+[[nodiscard]] std::vector<std::string>
+authorizers_of(const std::vector<routing_rule>& rules, std::string_view method);
+
+/// The methods that troupe adds to services, such as `troupe.keys`.
+///
+/// Who writes a rule for all methods thinks of those in the .proto file. So the access rules that
+/// name a built-in method, without a pattern, replace all others for it.
+[[nodiscard]] inline bool is_built_in(std::string_view method) {
+  return method.starts_with("troupe.");
+}
+
+/// Whether `method` is built in, and one of `rules` names it.
+/// @pre All rules are access rules.
+[[nodiscard]] bool
+has_own_rule(const std::vector<routing_rule>& rules, std::string_view method);
 
 } // namespace troupe::router

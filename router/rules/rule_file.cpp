@@ -1,8 +1,8 @@
 #include "router/rules/rule_file.hpp"
 
 #include "actors/toml/reader.hpp"
-#include "router/rules/authorizer.hpp"
 #include "router/rules/lua_script.hpp"
+#include "router/rules/rule.hpp"
 #include "router/rules/rule_check.hpp"
 #include "router/rules/rule_names.hpp"
 

@@ -4,9 +4,12 @@
 /// Each function returns a sentence with the cause and the remedy, or nothing.
 #pragma once
 
+#include "router/rules/rule.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace troupe::router {
 
@@ -29,5 +32,21 @@ using name_mistake = std::optional<std::string>;
 /// A single name without a pattern, such as that of a node or a tag.
 /// @param what "a node"
 [[nodiscard]] name_mistake word_mistake(std::string_view text, std::string_view what);
+
+/// Finds names in rules that no running provider has. They may be misspelled, or belong to a
+/// program that is not deployed yet, so they are no mistakes.
+struct known_provider_names {
+  std::string service; ///< group/interface:version
+  std::string node;
+  std::vector<std::string> methods;
+  std::vector<std::string> fields; ///< The routable ones.
+  std::vector<std::string> tags{}; ///< NAME=VALUE
+  std::vector<std::string>
+    other_names{}; ///< Of a server, and of further nodes that use it.
+};
+
+/// One sentence for each unknown name of an enabled rule, after its place: "4:1: warning: ...".
+[[nodiscard]] std::vector<std::string> unknown_names(
+  const std::vector<routing_rule>& rules, const std::vector<known_provider_names>& known);
 
 } // namespace troupe::router

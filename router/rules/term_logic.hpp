@@ -3,6 +3,7 @@
 /// All answers are safe: `true` is certain, `false` may mean that it is not known.
 #pragma once
 
+#include "actors/base/glob.hpp"
 #include "router/rules/condition.hpp"
 
 #include <optional>
@@ -11,6 +12,10 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// Whether some text matches both patterns.
+/// Cost: O(a.size() * b.size()).
+[[nodiscard]] bool globs_overlap(std::string_view a, std::string_view b);
 
 /// Whether `a` matches each text that `b` matches.
 [[nodiscard]] bool glob_covers(std::string_view a, std::string_view b);

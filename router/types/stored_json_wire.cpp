@@ -1,6 +1,6 @@
 #include "actors/base/containers.hpp"
 #include "router/types/record_wire.hpp"
-#include "router/types/stored_json.hpp"
+#include "router/types/type_record.hpp"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,6 @@
 
 #include "actors/base/containers.hpp"
 #include "router/data/catalog_request.hpp"
-#include "router/types/type_keys.hpp"
 #include "router/types/type_record.hpp"
 
 #include <algorithm>
@@ -55,6 +54,16 @@ error refusal_of(const std::string& key, const type_verdict& x) {
 }
 
 } // namespace
+
+const std::vector<config_key>& types_config::keys() {
+  constexpr auto key = config_section<types_config>{"types"};
+  static const auto result = std::vector{key(
+    "allow_change", &types_config::allow_change,
+    "Entity types, such as shop.Wallet, and tables, such as table:visitor, whose stored data "
+    "this program may misread. The node starts, and the cluster records the types of this "
+    "program instead of the former ones. Set it for one upgrade only.")};
+  return result;
+}
 
 /// Checks in rounds. A round reads all records before it writes one, so that a service that
 /// is refused changes none.

@@ -9,10 +9,12 @@
 /// a record. A difference is then a trouble: ending the node would end all nodes at once.
 #pragma once
 
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/parts/alerts.hpp"
 #include "router/calls/service.hpp"
-#include "router/types/types_config.hpp"
 
 #include <functional>
 #include <map>
@@ -25,6 +27,13 @@
 
 namespace troupe::router {
 
+/// Settings of the check of stored types. `keys()` describes them.
+struct types_config {
+  std::vector<std::string> allow_change;
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
+
 /// The node publishes this on its locator.
 struct refuse_program {
   /// Lets the node leave its cluster, and end with this error. Safe from any thread.
@@ -32,7 +41,7 @@ struct refuse_program {
 };
 
 struct declared_types {
-  std::string key;    ///< See `type_keys.hpp`.
+  std::string key;    ///< See `type_record.hpp`.
   std::string record; ///< From `declare_types`.
 };
 

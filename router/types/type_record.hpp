@@ -9,9 +9,12 @@
 /// has had this type before. So a former program can return.
 #pragma once
 
+#include "actors/base/error.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace google::protobuf { // NOLINT(modernize-concat-nested-namespaces)
@@ -19,6 +22,20 @@ class Descriptor;
 } // namespace google::protobuf
 
 namespace troupe::router {
+
+// Where the catalog has the types of stored data.
+//
+//     types/shop.Item
+//     types/table:visitor
+
+inline constexpr auto types_prefix = std::string_view{"types/"};
+inline constexpr auto table_types_prefix = std::string_view{"types/table:"};
+
+/// @param service Without group and version.
+[[nodiscard]] std::string entity_types_key(std::string_view service);
+
+/// Writes bytes that a key of the catalog cannot have as %XX.
+[[nodiscard]] std::string table_types_key(std::string_view table);
 
 struct declared_root {
   std::optional<std::string> rows; ///< None: the state, or the rows of a table.
@@ -46,5 +63,19 @@ struct type_verdict {
 /// @pre `declared` is a result of `declare_types`.
 [[nodiscard]] type_verdict
 compare_types(const std::string& stored, const std::string& declared);
+
+// Shows stored bytes as JSON, in the form of the replies of `call`. It needs only the record
+// of their types, so the node need not run the program that has written them.
+//
+// Both functions fail with ec::not_found if the record lacks the type, and with ec::malformed.
+
+/// For the state of an entity, or a row of a table.
+/// @param record The value of the catalog's entry (`type_record.hpp`).
+[[nodiscard]] expected<std::string>
+state_to_json(const std::string& record, const std::string& bytes);
+
+/// @param row The name of a `troupe::rows`, '/', and the key of the row.
+[[nodiscard]] expected<std::string>
+row_to_json(const std::string& record, std::string_view row, const std::string& bytes);
 
 } // namespace troupe::router

@@ -9,7 +9,7 @@
 #include "router/types/parts.hpp"
 #include "router/types/record_wire.hpp"
 #include "router/types/type_check.hpp"
-#include "router/types/type_keys.hpp"
+#include "router/types/type_record.hpp"
 
 #include <cstddef>
 #include <memory>

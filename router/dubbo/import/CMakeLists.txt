@@ -1,4 +1,4 @@
 troupe_library(NAME router_dubbo_import
-  COLD conditions.cpp configs.cpp draft.cpp parameters.cpp printable.cpp tags.cpp terms.cpp
+  COLD conditions.cpp configs.cpp draft.cpp sanitize.cpp tags.cpp
     translate.cpp yaml_tree.cpp
   DEPS troupe::router_rules Yaml::yaml)

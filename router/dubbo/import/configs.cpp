@@ -2,7 +2,7 @@
 #include "actors/base/config_value.hpp"
 #include "actors/base/text.hpp"
 #include "registry/provider_controls.hpp"
-#include "router/dubbo/import/translators.hpp"
+#include "router/dubbo/import/draft.hpp"
 #include "router/rules/call_settings.hpp"
 #include "router/rules/rule_names.hpp"
 

@@ -5,7 +5,6 @@
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
-#include "router/rules/glob.hpp"
 #include "router/rules/rule_check.hpp"
 #include "router/rules/rule_file.hpp"
 #include "router/rules/rule_names.hpp"

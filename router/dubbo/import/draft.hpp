@@ -1,7 +1,7 @@
 /// A translation in progress: what the translators of the three kinds of documents share.
 #pragma once
 
-#include "router/dubbo/import/printable.hpp"
+#include "router/dubbo/import/sanitize.hpp"
 #include "router/dubbo/import/translate.hpp"
 #include "router/dubbo/import/yaml_tree.hpp"
 #include "router/rules/rule.hpp"
@@ -95,5 +95,16 @@ private:
 
 /// A string in TOML, in Lua and in conditions. @pre `text` has no control characters.
 [[nodiscard]] std::string in_quotes(std::string_view text);
+
+// One translator for each kind of Dubbo's documents. Each gets the list that names the kind.
+
+/// Source: Dubbo's ConditionStateRouter and MultiDestConditionRouter.
+void translate_conditions(const yaml_value& list, const document_head& head, draft& out);
+
+/// Source: Dubbo's TagStateRouter and TagRouterRule.
+void translate_tags(const yaml_value& list, const document_head& head, draft& out);
+
+/// Source: Dubbo's ConfigParser.
+void translate_configs(const yaml_value& list, const document_head& head, draft& out);
 
 } // namespace troupe::dubbo

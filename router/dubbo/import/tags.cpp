@@ -1,8 +1,8 @@
 // A tag rule becomes two scripts: the providers that a call may use, and those that it prefers.
 // Conditions cannot say "in this group, or in none".
 #include "actors/base/text.hpp"
-#include "router/dubbo/import/parameters.hpp"
-#include "router/dubbo/import/translators.hpp"
+#include "router/dubbo/import/draft.hpp"
+#include "router/dubbo/import/sanitize.hpp"
 #include "router/rules/rule_names.hpp"
 
 #include <fmt/format.h>

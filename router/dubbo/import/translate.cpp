@@ -1,6 +1,6 @@
 #include "router/dubbo/import/translate.hpp"
 
-#include "router/dubbo/import/translators.hpp"
+#include "router/dubbo/import/draft.hpp"
 
 #include <fmt/format.h>
 

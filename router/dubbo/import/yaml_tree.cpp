@@ -2,7 +2,7 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/dubbo/import/printable.hpp"
+#include "router/dubbo/import/sanitize.hpp"
 
 #include <algorithm>
 #include <map>

@@ -4,7 +4,7 @@
 #include "actors/base/glob.hpp"
 #include "actors/base/text.hpp"
 #include "router/calls/java_name_wire.hpp"
-#include "router/dubbo/import/parameters.hpp"
+#include "router/dubbo/import/sanitize.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,17 +1,78 @@
 #include "router/dubbo/registry/registrations.hpp"
 
+#include "actors/base/address.hpp"
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
+#include "actors/base/text_gate.hpp"
 #include "registry/provider_controls.hpp"
-#include "router/dubbo/import/printable.hpp"
-#include "router/dubbo/registry/instance_json.hpp"
+#include "router/dubbo/import/sanitize.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 namespace troupe::dubbo {
 
 namespace {
+
+// Reads the data of /services/APPLICATION/INSTANCE, which Curator's service discovery writes.
+
+constexpr auto instance_bytes_max = std::size_t{64} * 1'024;
+constexpr auto endpoints_max = std::size_t{8};
+constexpr auto word_bytes_max = std::size_t{255};
+
+const nlohmann::json& member_of(const nlohmann::json& x, const char* name) {
+  static const auto none = nlohmann::json();
+  return x.contains(name) ? x[name] : none;
+}
+
+std::string string_of(const nlohmann::json& x, const char* name) {
+  const auto& found = member_of(x, name);
+  return found.is_string() ? found.get<std::string>() : std::string{};
+}
+
+/// A URL for each endpoint, without a path. Empty if `json` is no instance.
+/// The protocol is "unknown" if the instance does not name it.
+std::vector<url> endpoints_of_instance(std::string_view json) {
+  if (json.size() > instance_bytes_max)
+    return {};
+  const auto instance = nlohmann::json::parse(gated_json(json), nullptr, false);
+  const auto host = printable(string_of(instance, "address").substr(0, word_bytes_max));
+  auto result = std::vector<url>{};
+  const auto add = [&](const nlohmann::json& x) {
+    const auto& port = member_of(x, "port");
+    if (
+      host.empty() || !port.is_number_unsigned() || port.get<std::uint64_t>() > UINT16_MAX
+      || result.size() == endpoints_max)
+      return;
+    const auto protocol = printable(string_of(x, "protocol").substr(0, word_bytes_max));
+    result.push_back(
+      {protocol.empty() ? "unknown" : protocol,
+       to_string(actors::address{host, port.get<std::uint16_t>()})});
+  };
+  const auto& metadata = member_of(member_of(instance, "payload"), "metadata");
+  for (const auto& x : nlohmann::json::parse(
+         gated_json(string_of(metadata, "dubbo.endpoints")), nullptr, false))
+    add(x);
+  if (result.empty())
+    add(instance);
+  return result;
+}
+
+constexpr auto parameters_max = std::size_t{2'000};
+
+/// Removes the text up to the next `sign` from `rest`, with the sign, and returns it.
+std::string_view take_until(char sign, std::string_view& rest) {
+  const auto result = rest.substr(0, rest.find(sign));
+  rest.remove_prefix(std::min(result.size() + 1, rest.size()));
+  return result;
+}
 
 constexpr auto name_bytes_max = std::size_t{512};
 
@@ -97,6 +158,43 @@ private:
 };
 
 } // namespace
+
+std::string url::operator[](std::string_view name) const {
+  return find_or(parameters, name);
+}
+
+std::string url_decoded(std::string_view text) {
+  return printable(percent_decode_leniently(replace_all(text, "+", " ")));
+}
+
+std::optional<url> url_of_znode(std::string_view name) {
+  const auto text = url_decoded(name);
+  auto query = std::string_view{text};
+  auto rest = take_until('?', query);
+  const auto protocol = take_until(':', rest);
+  if (protocol.empty() || !rest.starts_with("//"))
+    return std::nullopt;
+  rest.remove_prefix(2);
+  auto address = take_until('/', rest);
+  address.remove_prefix(address.rfind('@') + 1);
+  auto result = url{std::string{protocol}, std::string{address}, std::string{rest}};
+  while (!query.empty() && result.parameters.size() < parameters_max) {
+    auto value = take_until('&', query);
+    const auto key = take_until('=', value);
+    result.parameters[std::string{key}] = value;
+  }
+  if (address.empty() || !query.empty())
+    return std::nullopt;
+  return result;
+}
+
+std::string znode_of(const url& x) {
+  auto text = fmt::format("{}://{}/{}?", x.protocol, x.address, x.path);
+  for (const auto& [name, value] : x.parameters)
+    text += fmt::format("{}={}&", name, value);
+  text.pop_back();
+  return percent_encode(text, ".-_");
+}
 
 std::uint32_t registration::weight() const {
   const auto text = where["weight"];

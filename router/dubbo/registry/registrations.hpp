@@ -9,17 +9,39 @@
 #pragma once
 
 #include "registry/entries.hpp"
-#include "router/dubbo/registry/url.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::dubbo {
+
+/// The URLs by which Dubbo names the znodes of providers and consumers.
+struct url {
+  std::string protocol;
+  std::string address; ///< HOST or HOST:PORT
+  std::string path{};  ///< Without its first slash.
+  std::map<std::string, std::string, std::less<>> parameters{};
+
+  /// A parameter, or an empty text.
+  [[nodiscard]] std::string operator[](std::string_view name) const;
+
+  friend bool operator==(const url&, const url&) = default;
+};
+
+/// Drops user and password. All texts of the result are printable UTF-8.
+[[nodiscard]] std::optional<url> url_of_znode(std::string_view name);
+
+[[nodiscard]] std::string znode_of(const url& x);
+
+/// Reverses Java's URLEncoder, and replaces what is not printable.
+[[nodiscard]] std::string url_decoded(std::string_view text);
 
 /// The parameter by which nodes recognise the URLs that nodes have announced.
 inline constexpr auto node_parameter = "troupe.node";

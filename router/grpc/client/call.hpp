@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -115,6 +116,31 @@ private:
   std::size_t taken_ = 0;           // Bytes of `input_`.
   std::optional<grpc_result> last_; // Follows the input.
   std::optional<grpc_result> result_;
+};
+
+/// The way to one gRPC server. It connects when a call needs it, and again after a GOAWAY or
+/// when a connection has as many streams as the server allows.
+class channel {
+public:
+  channel() = default;
+  channel(const channel&) = delete;
+  channel& operator=(const channel&) = delete;
+  virtual ~channel() = default;
+
+  virtual void start(std::shared_ptr<call> x) = 0;
+
+  /// Keeps the deadlines, as exactly as it is called.
+  virtual void tick() = 0;
+
+  /// A call has had no answer. Returns whether the server has been silent altogether, and then
+  /// closes the connection unless a ping is answered.
+  virtual bool suspect() = 0;
+
+  /// Of all that it has ever opened.
+  [[nodiscard]] virtual std::size_t connection_count() const = 0;
+
+  /// A connection has failed without a GOAWAY, so the server may have ended.
+  std::function<void(const std::string& why)> broken;
 };
 
 } // namespace troupe::router::grpc

@@ -3,7 +3,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/engine/node_clock.hpp"
-#include "router/grpc/client/channel.hpp"
+#include "router/grpc/client/call.hpp"
 
 #include <cstddef>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "router/grpc/client/nghttp2_client.hpp"
 
 #include "actors/base/assert.hpp"
-#include "router/grpc/protocol/timeout.hpp"
+#include "router/grpc/protocol/metadata.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/octets.hpp"
 

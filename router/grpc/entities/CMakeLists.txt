@@ -3,9 +3,7 @@ troupe_library(NAME router_grpc_entities
     effects_wire.cpp
     entity_code.proto
     remote_entities_wire.cpp
-    remote_turn_wire.cpp
     schema_wire.cpp
-    service_options_wire.cpp
   DEPS troupe::router_listing)
 
 if(PROJECT_IS_TOP_LEVEL)

@@ -3,8 +3,8 @@
 #include "cluster/model/uuid_wire.hpp"
 #include "router/calls/entity_key.hpp"
 #include "router/calls/outside_attachments.hpp"
-#include "router/entities/new_message.hpp"
-#include "router/grpc/entities/service_options_wire.hpp"
+#include "router/entities/outgoing_message.hpp"
+#include "router/grpc/entities/schema_wire.hpp"
 
 #include <chrono>
 #include <cstddef>

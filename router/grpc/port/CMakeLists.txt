@@ -3,9 +3,8 @@ troupe_library(NAME router_grpc_port
     call_exchange.cpp
     entrance_io.cpp
     gateway_actor.cpp
-    method_search.cpp
     request.cpp
     response.cpp
     standard_wire.cpp
-  COLD grpc_config.cpp grpc_part.cpp reflection_actor.cpp reflection_wire.cpp
+  COLD grpc_part.cpp reflection_wire.cpp
   DEPS troupe::router_grpc_protocol troupe::router_listing)

@@ -5,12 +5,14 @@
 /// bytes, without being read. Each request of reflection waits until the reply before it has left.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "router/calls/stream_window.hpp"
-#include "router/grpc/port/gzip_budget.hpp"
-#include "router/grpc/port/order.hpp"
 #include "router/grpc/port/response.hpp"
+#include "router/grpc/port/task.hpp"
 #include "router/grpc/protocol/framing.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -20,6 +22,32 @@
 #include <string_view>
 
 namespace troupe::router::grpc {
+
+/// Limits the time that the node's loop spends on gzip. A few kilobytes can expand to megabytes,
+/// so the limits of input do not.
+class gzip_budget {
+public:
+  [[nodiscard]] bool has_room(time_point now) const { return paid_until_ <= now + burst; }
+
+  void decompressed(std::size_t bytes, time_point now) {
+    paid_until_
+      = std::max(paid_until_, now) + cost_of_byte * static_cast<duration::rep>(bytes);
+  }
+
+  /// Pays for compressing, if that leaves most of the budget to requests.
+  [[nodiscard]] bool may_compress(std::size_t bytes, time_point now) {
+    if (paid_until_ > now + burst / 8)
+      return false;
+    decompressed(8 * bytes, now); // It is about eight times slower.
+    return true;
+  }
+
+private:
+  static constexpr auto cost_of_byte = std::chrono::nanoseconds{10}; // 100 MB a second.
+  static constexpr auto burst = std::chrono::milliseconds{400};
+
+  time_point paid_until_ = time_point::min();
+};
 
 /// What the port has found out about a client.
 struct rpc_caller {

@@ -1,17 +1,22 @@
 #include "router/grpc/port/gateway_actor.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/calls/caller_name.hpp"
+#include "actors/base/nearest.hpp"
+#include "router/calls/description_wire.hpp"
 #include "router/calls/keyed_calls.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/grpc/port/method_search.hpp"
+#include "router/grpc/port/standard_wire.hpp"
 #include "router/grpc/protocol/framing.hpp"
+#include "router/grpc/protocol/status.hpp"
 #include "router/http/response.hpp"
-#include "router/listing/keys_method.hpp"
+#include "router/listing/app_listings.hpp"
+#include "router/rules/choice_table.hpp"
 #include "storage/catalog/placement.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -20,6 +25,48 @@
 namespace troupe::router::grpc {
 
 namespace {
+
+// What the routes of a service say about it, for a client that only knows names.
+
+/// A service is `unknown` until this node has seen a provider of it.
+/// @param routes Null if they have not arrived.
+serving_state serving_state_of(const choice_table* routes) {
+  // Statistics outlive the providers.
+  if (
+    routes == nullptr
+    || (routes->traits().methods.empty() && !routes->statistics_of(describe_method)))
+    return serving_state::unknown;
+  return std::ranges::any_of(
+           routes->providers(), [](const auto& x) { return x.weight > 0; })
+           ? serving_state::serving
+           : serving_state::not_serving;
+}
+
+/// Why a call has found no provider with its method. It is `unavailable` if the method has had
+/// one, or if the node cannot know.
+status missing_method(
+  const choice_table* routes, const std::string& service, const std::string& method) {
+  if (
+    routes == nullptr || routes->lacks_rules()
+    || (routes->traits().methods.empty() && routes->statistics_of(method)))
+    return grpc_status_of(
+      fail(ec::unreachable, fmt::format("no provider of {} is known", service)));
+  if (serving_state_of(routes) == serving_state::unknown)
+    return {grpc_code::unimplemented, fmt::format("there is no service {}", service)};
+  auto names = std::vector<std::string>{};
+  for (const auto& [name, traits] : routes->traits().methods)
+    names.push_back(name);
+  const auto guess = nearest(method, names);
+  auto text = fmt::format("{} has no method '{}'", service, method);
+  const auto& all = routes->providers();
+  if (const auto earlier = std::ranges::find(all, false, &route_provider::takes_metadata);
+      routes->traits().passes_through && earlier != all.end())
+    text += fmt::format(
+      "; if it takes a stream of requests, upgrade the node {}", earlier->who.node);
+  if (!guess.empty())
+    text += fmt::format("; did you mean '{}'?", guess);
+  return {grpc_code::unimplemented, std::move(text)};
+}
 
 using namespace std::chrono_literals;
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "router/calls/messages.hpp"
-#include "router/grpc/port/order.hpp"
+#include "router/grpc/port/task.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>

@@ -8,4 +8,7 @@ namespace troupe::router::grpc {
 /// Has the actors behind `entrance`.
 [[nodiscard]] parts::part grpc_part();
 
+/// Makes gRPC servers providers.
+[[nodiscard]] parts::part providers_part();
+
 } // namespace troupe::router::grpc

@@ -4,9 +4,8 @@
 #include "registry/entries.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/grpc/protocol/metadata.hpp"
-#include "router/grpc/protocol/timeout.hpp"
 #include "router/http/trace_parent.hpp"
-#include "router/listing/keys_method.hpp"
+#include "router/listing/app_listings.hpp"
 
 #include <algorithm>
 #include <array>

@@ -11,6 +11,8 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <cstdint>
 
 namespace troupe::router::grpc {
 
@@ -71,6 +73,13 @@ void append_single_value(
   else
     append_field(name, encode_grpc_text(value), result);
 }
+
+using namespace std::chrono_literals;
+
+constexpr auto timeout_letters = std::string_view{"numSMH"};
+constexpr auto timeout_units = std::array<duration, 6>{1ns, 1us, 1ms, 1s, 1min, 1h};
+constexpr auto timeout_max = duration{24h * 365};
+constexpr auto timeout_count_max = 99'999'999;
 
 } // namespace
 
@@ -167,6 +176,26 @@ ending ending_of(const error& why, std::string_view metadata) {
   if (result.status.code == grpc_code::unavailable && of_error == executed_mark)
     result.status.code = grpc_code::unknown;
   return result;
+}
+
+std::optional<duration> parse_grpc_timeout(std::string_view text) {
+  const auto index
+    = text.empty() ? std::string_view::npos : timeout_letters.find(text.back());
+  if (index == std::string_view::npos)
+    return std::nullopt;
+  const auto count = parse_number<std::int64_t>(text.substr(0, text.size() - 1));
+  if (!count || text.front() == '-')
+    return std::nullopt;
+  const auto unit = timeout_units.at(index);
+  return unit * std::min<std::int64_t>(*count, timeout_max / unit);
+}
+
+std::string timeout_text(duration x) {
+  x = std::clamp<duration>(x, 1ns, timeout_max);
+  // Milliseconds repeat from call to call, so HPACK has them in its table.
+  const auto index = x > 1ms * timeout_count_max ? 3U : 2U;
+  const auto unit = timeout_units.at(index);
+  return std::to_string((x + unit - 1ns) / unit) + timeout_letters[index];
 }
 
 } // namespace troupe::router::grpc

@@ -7,8 +7,10 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
 #include "router/grpc/protocol/status.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -60,5 +62,13 @@ struct ending {
 /// How a call ends for a gRPC client. The status of a server in `metadata` replaces that of `why`.
 /// @param metadata of the answer; that of `why` counts if it is an error.
 [[nodiscard]] ending ending_of(const error& why, std::string_view metadata = {});
+
+// The field `grpc-timeout`: up to eight digits and a unit, such as `250m`.
+
+/// None if `text` is not valid. Longer times than a year count as a year.
+[[nodiscard]] std::optional<duration> parse_grpc_timeout(std::string_view text);
+
+/// Rounds up, so that the server does not give up before its caller.
+[[nodiscard]] std::string timeout_text(duration x);
 
 } // namespace troupe::router::grpc

@@ -6,12 +6,9 @@ troupe_library(NAME router_grpc_providers
     adoption_wire.cpp
     discovery_wire.cpp
     lease_io.cpp
-    loose_files_wire.cpp
-    provider_commands.cpp
     provider_config.cpp
     providers_part.cpp
     server_spec.cpp
-    spec_file.cpp
     spec_wire.cpp
     wanted_servers.cpp
   DEPS troupe::router_grpc_client troupe::router_grpc_entities)

@@ -6,11 +6,11 @@
 /// It runs on the thread of the channels, as its hosts do, and has no timer without servers.
 #pragma once
 
+#include "router/calls/keyed_calls.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/grpc/client/channel_io.hpp"
 #include "router/grpc/entities/remote_entities.hpp"
 #include "router/grpc/providers/adoption_wire.hpp"
-#include "router/grpc/providers/kept_calls.hpp"
 #include "router/grpc/providers/messages.hpp"
 
 #include <cstdint>
@@ -21,6 +21,31 @@
 #include <vector>
 
 namespace troupe::router::grpc {
+
+/// Keeps the keyed calls of each server beyond its hosts. A server gets a new host after each
+/// failure, which is when clients repeat their calls. Not thread-safe.
+class kept_calls {
+public:
+  [[nodiscard]] std::shared_ptr<keyed_calls>
+  of(const std::string& provider, const service_host_config& config) {
+    auto& result = all_[provider];
+    if (!result)
+      result = std::make_shared<keyed_calls>(config);
+    return result;
+  }
+
+  void tick(time_point now) {
+    std::erase_if(all_, [now](const auto& x) {
+      x.second->tick(now);
+      return x.second.use_count() == 1 && x.second->size() == 0;
+    });
+  }
+
+  [[nodiscard]] bool empty() const { return all_.empty(); }
+
+private:
+  std::map<std::string, std::shared_ptr<keyed_calls>> all_;
+};
 
 /// Outlives the adopter and its hosts.
 struct adopter_environment {

@@ -1,7 +1,7 @@
 #include "router/grpc/providers/adoption_wire.hpp"
 
 #include "actors/base/glob.hpp"
-#include "router/grpc/entities/service_options_wire.hpp"
+#include "router/grpc/entities/schema_wire.hpp"
 #include "router/grpc/protocol/standard.pb.h"
 
 #include <algorithm>

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "actors/base/backoff.hpp"
-#include "router/grpc/client/channel.hpp"
+#include "router/grpc/client/call.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/grpc/providers/wanted_servers.hpp"
 

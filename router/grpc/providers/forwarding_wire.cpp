@@ -1,9 +1,9 @@
 #include "router/grpc/providers/forwarding_wire.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/calls/caller_name.hpp"
+#include "router/calls/call_errors.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "router/calls/stream_window.hpp"
-#include "router/calls/temporary_codes.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/http/response.hpp"
 #include "router/http/trace_parent.hpp"

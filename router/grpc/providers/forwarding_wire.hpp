@@ -2,7 +2,7 @@
 /// one, so rules, limits, keys and metrics need no second implementation.
 #pragma once
 
-#include "router/grpc/client/channel.hpp"
+#include "router/grpc/client/call.hpp"
 #include "router/grpc/entities/remote_entities.hpp"
 #include "router/grpc/providers/wanted_servers.hpp"
 

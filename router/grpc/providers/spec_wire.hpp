@@ -1,6 +1,7 @@
 /// Servers as messages, and as the text of a list: one JSON object in each line.
 #pragma once
 
+#include "actors/toml/reader.hpp"
 #include "router/grpc/providers/server_spec.hpp"
 #include "router/grpc/providers/wanted_servers.hpp"
 
@@ -27,5 +28,11 @@ namespace troupe::router::grpc {
 /// Fails with ec::invalid_argument.
 [[nodiscard]] expected<server_spec> parse_server_json(const std::string& text);
 [[nodiscard]] std::string lease_json(const lease_state& x);
+
+/// Turns the tables `[[providers]]` into the value of the setting `provider.servers`.
+[[nodiscard]] std::string servers_setting_of(const toml_entry& root);
+
+/// Replaces `descriptors_file` by its content, and checks all of `x`.
+[[nodiscard]] error load_descriptors(server_spec& x);
 
 } // namespace troupe::router::grpc

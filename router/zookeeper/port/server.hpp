@@ -11,6 +11,7 @@
 #include "actors/access/rights.hpp"
 #include "router/zookeeper/port/reads.hpp"
 #include "router/zookeeper/port/words.hpp"
+#include "router/zookeeper/protocol/requests.hpp"
 #include "router/zookeeper/tree/config.hpp"
 #include "router/zookeeper/tree/follower.hpp"
 
@@ -18,8 +19,14 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 namespace troupe::zookeeper {
+
+/// What the key of a client permits in the tree. In rights, a znode is `zookeeper:PATH`.
+[[nodiscard]] bool may_read(const actors::rights_ptr& rights, std::string_view path);
+
+[[nodiscard]] bool may_execute(const actors::client_identity& who, const operation& x);
 
 /// Takes the output for one client. No function may call the server.
 class client_outlet {

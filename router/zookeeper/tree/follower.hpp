@@ -6,7 +6,6 @@
 
 #include "actors/base/random.hpp"
 #include "router/zookeeper/tree/channel.hpp"
-#include "router/zookeeper/tree/orders.hpp"
 #include "router/zookeeper/tree/rows.hpp"
 
 #include <deque>

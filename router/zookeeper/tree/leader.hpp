@@ -12,7 +12,6 @@
 #include "actors/base/random.hpp"
 #include "router/zookeeper/tree/channel.hpp"
 #include "router/zookeeper/tree/config.hpp"
-#include "router/zookeeper/tree/orders.hpp"
 #include "router/zookeeper/tree/rows.hpp"
 #include "storage/model/evaluator.hpp"
 #include "storage/model/row_scan.hpp"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "router/balance/balancer.hpp"
-#include "router/balance/load_pool.hpp"
+#include "router/balance/target_group.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,5 +1,5 @@
+#include "router/balance/algorithms.hpp"
 #include "router/balance/app_balancer.hpp"
-#include "router/balance/rendezvous.hpp"
 #include "tests/router/balance/balance_fixture.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 /// Providers and a caller for tests of `call_table`.
 #pragma once
 
-#include "router/balance/health_config.hpp"
+#include "router/balance/config.hpp"
 #include "router/balance/target_group.hpp"
 #include "router/calls/call_table.hpp"
 

@@ -1,6 +1,6 @@
 /// The actor, with a service router and a provider that are played by hand.
-#include "router/calls/caller_name.hpp"
 #include "router/calls/external_calls_actor.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "tests/support/test_context.hpp"
 
 #include <chrono>

@@ -1,7 +1,7 @@
 /// Who may call a service: the lists of rules, and services that decide.
 #include "router/calls/authorizer.pb.h"
-#include "router/calls/caller_name.hpp"
 #include "router/calls/description_wire.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "tests/support/test_context.hpp"
 

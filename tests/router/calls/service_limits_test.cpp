@@ -1,7 +1,7 @@
 /// Who may call a provider, and how much: the checks of a service host.
 #include "registry/registry_wire.hpp"
 #include "router/calls/service_host_actor.hpp"
-#include "router/rules/call_filter.hpp"
+#include "router/rules/app_functions.hpp"
 #include "tests/support/test_context.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
-#include "router/entities/message_place.hpp"
 #include "router/entities/outbox.pb.h"
+#include "router/entities/outbox_keys.hpp"
 
 #include <chrono>
 #include <string>

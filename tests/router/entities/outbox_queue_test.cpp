@@ -1,5 +1,5 @@
-#include "router/entities/delivery_errors.hpp"
 #include "router/entities/entity_rows.hpp"
+#include "router/entities/failed_messages.hpp"
 #include "router/entities/outbox_queue.hpp"
 
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "router/calls/call_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/receipt_sweep.hpp"
 #include "storage/model/receipt_keys.hpp"

@@ -1,7 +1,6 @@
 #include "actors/parts/command.hpp"
 #include "router/jobs/job_changes.hpp"
 #include "router/jobs/job_text.hpp"
-#include "router/jobs/job_words.hpp"
 
 #include <chrono>
 #include <string>

@@ -1,4 +1,3 @@
-#include "router/rules/authorizer.hpp"
 #include "router/rules/rule.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 /// Route tables for the tests of choices.
 #pragma once
 
-#include "router/balance/load_pool.hpp"
+#include "router/balance/target_group.hpp"
 #include "router/rules/choose.hpp"
 
 #include <chrono>

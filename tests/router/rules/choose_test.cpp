@@ -1,4 +1,4 @@
-#include "router/rules/app_rule.hpp"
+#include "router/rules/app_functions.hpp"
 #include "router/rules/choose.hpp"
 #include "tests/router/rules/choice_fixture.hpp"
 

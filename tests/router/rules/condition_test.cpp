@@ -1,6 +1,6 @@
 #include "actors/base/random.hpp"
 #include "router/rules/condition.hpp"
-#include "router/rules/glob.hpp"
+#include "router/rules/term_logic.hpp"
 
 #include <string>
 #include <string_view>

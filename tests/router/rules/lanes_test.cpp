@@ -1,5 +1,5 @@
 /// Rules on attachments, networks, ranges and shares.
-#include "router/balance/rendezvous.hpp"
+#include "router/balance/algorithms.hpp"
 #include "router/rules/rule_check.hpp"
 #include "tests/router/rules/choice_fixture.hpp"
 

@@ -1,5 +1,5 @@
 #include "router/rules/rule_file.hpp"
-#include "router/rules/unknown_names.hpp"
+#include "router/rules/rule_names.hpp"
 
 #include <string>
 #include <utility>

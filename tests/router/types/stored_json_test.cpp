@@ -1,4 +1,4 @@
-#include "router/types/stored_json.hpp"
+#include "router/types/type_record.hpp"
 #include "tests/router/types/proto_text.hpp"
 
 #include <string>

@@ -1,5 +1,4 @@
 #include "router/types/record.pb.h"
-#include "router/types/type_keys.hpp"
 #include "router/types/type_record.hpp"
 #include "tests/router/types/proto_text.hpp"
 

@@ -2,8 +2,8 @@
 #include "actors/parts/alerts.hpp"
 #include "apps/lab/world/ask.hpp"
 #include "apps/lab/world/node_cluster.hpp"
+#include "router/calls/call_errors.hpp"
 #include "router/calls/external_calls_actor.hpp"
-#include "router/calls/temporary_codes.hpp"
 #include "router/grpc/entities/remote_entities.hpp"
 #include "tests/router/grpc/entities/notes_proto.hpp"
 

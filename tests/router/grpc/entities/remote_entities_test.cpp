@@ -1,4 +1,4 @@
-#include "router/entities/code_names.hpp"
+#include "router/calls/call_errors.hpp"
 #include "router/entities/entity_rows.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/outbox_keys.hpp"

@@ -1,7 +1,6 @@
 #include "router/calls/call_errors.hpp"
 #include "router/grpc/protocol/framing.hpp"
 #include "router/grpc/protocol/metadata.hpp"
-#include "router/grpc/protocol/timeout.hpp"
 #include "router/http/gzip.hpp"
 
 #include <chrono>

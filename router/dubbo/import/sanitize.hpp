@@ -1,0 +1,17 @@
+/// Cleans what comes from Dubbo's files and znodes, before troupe shows it or passes it on.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace troupe::dubbo {
+
+/// Makes text from files and znodes safe for terminals, comments and Protobuf strings.
+/// Replaces control characters and bytes that are not UTF-8 with `?`.
+[[nodiscard]] std::string printable(std::string_view text);
+
+/// Which parameters of a provider's URL become its tags, and so can be named in rules.
+/// False for secrets and Dubbo's bookkeeping: tags are sent to all nodes and shown to people.
+[[nodiscard]] bool becomes_tag(std::string_view parameter);
+
+} // namespace troupe::dubbo

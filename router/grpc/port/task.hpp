@@ -1,0 +1,57 @@
+/// The messages between the gRPC port, which reads a request on the HTTP connection, and the gateway
+/// actor, which calls the service. A ticket identifies one call in all of them.
+#pragma once
+
+#include "actors/access/rights.hpp"
+#include "router/grpc/port/request.hpp"
+#include "router/grpc/protocol/metadata.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+namespace troupe::router::grpc {
+
+/// A unary reply has a message and an ending. All other events have one member.
+struct rpc_event {
+  std::optional<std::string> message{};
+  std::optional<grpc::ending> ending{};
+  std::optional<std::string> head{}; ///< The lines of a server's initial metadata.
+  /// The method takes a stream of requests, and this many of its bytes are passed on.
+  std::optional<std::uint64_t> uploaded{};
+  /// Ends an order that `lacks_request`: the method takes a single one. Order again with it.
+  bool needs_request = false;
+};
+
+[[nodiscard]] inline rpc_event rpc_failure(status why) {
+  return {.ending = grpc::ending{std::move(why)}};
+}
+
+struct rpc_order {
+  std::uint64_t ticket = 0;
+  rpc_request what{}; ///< For health, it names the service in question.
+  std::string content{};
+  actors::client_identity who{};
+  time_point since{}; ///< When the head arrived. The deadline counts from then.
+  std::function<void(rpc_event)> tell{}; ///< Any thread may call it.
+  bool lacks_request = false; ///< The body may be a stream; only the method tells.
+};
+
+struct rpc_cancel {
+  std::uint64_t ticket = 0;
+};
+
+/// The next bytes of the body, after the first event with `uploaded`.
+struct rpc_upload {
+  std::uint64_t ticket = 0;
+  std::string bytes{};
+  bool is_last = false;
+};
+
+struct rpc_credit {
+  std::uint64_t ticket = 0;
+  std::uint64_t consumed = 0; ///< Messages since the beginning.
+};
+
+} // namespace troupe::router::grpc

@@ -1,0 +1,90 @@
+/// Extension points of calls: functions that an app registers by name, for use in settings and rules.
+#pragma once
+
+#include "actors/base/error.hpp"
+#include "router/rules/call_info.hpp"
+#include "router/rules/choice_table.hpp"
+#include "router/rules/rule.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::router {
+
+/// Cluster modes of apps: functions that say what to do when an attempt of a call has failed.
+/// The setting `cluster` names them like troupe's own.
+struct failed_attempt {
+  const error& why;
+  std::uint32_t attempts = 0; ///< With this one.
+  bool may_have_run = false;  ///< The provider may have executed the call.
+  bool idempotent = false;
+};
+
+enum class next_step : std::uint8_t {
+  fail,  ///< With the error of this attempt.
+  retry, ///< With another provider, unless the call could then be executed twice.
+  reply_empty,
+};
+
+/// Called from several threads at once, and perhaps twice for the same attempt. Must not block.
+using app_mode = std::function<next_step(const failed_attempt&)>;
+
+/// Attempts of one call, whatever the mode says.
+inline constexpr auto app_attempts_max = std::uint32_t{100};
+
+/// Replaces a mode with the same name. Thread-safe.
+/// @pre troupe has no mode with this name.
+void add_cluster_mode(const std::string& name, app_mode decide);
+
+/// Null if there is none.
+[[nodiscard]] std::shared_ptr<const app_mode> find_app_mode(std::string_view name);
+
+// Types of rules that apps have added: functions that decide about one provider.
+
+/// What such a rule sees.
+struct app_rule_call {
+  const call_info& call;
+  const call_side& caller;
+  const call_side& provider;
+  const std::string& argument; ///< As the rule has it.
+};
+
+/// Returns true to keep the provider. Called from several threads at once, for each call and
+/// provider. Must not block.
+using app_rule_type = std::function<bool(const app_rule_call&)>;
+
+/// Replaces a type with the same name. Thread-safe.
+void add_rule_type(const std::string& name, app_rule_type keeps);
+
+/// Tells for each provider whether the rule keeps it. Fails with ec::not_found if this program has
+/// no such type of rules.
+[[nodiscard]] expected<std::vector<bool>> run_app_rule(
+  const app_rule& what, const call_info& call, const call_side& caller,
+  const std::vector<route_provider>& providers);
+
+/// Filters of apps: functions that look at each call of a service before it is executed, and can
+/// refuse it. The setting `filters` of a service or method names them.
+struct filtered_call {
+  std::string_view service;
+  std::string_view method;
+  std::string_view caller; ///< The service, person or program that calls; empty: unknown.
+  std::string_view node;   ///< That calls.
+  const std::map<std::string, std::string, std::less<>>& attachments;
+};
+
+/// Returns why the call is refused; none: it is executed. Called from several threads at once.
+/// Must not block.
+using call_filter = std::function<error(const filtered_call&)>;
+
+/// Lets settings use `check` by this name. Replaces a filter with the same name. Thread-safe.
+void add_filter(const std::string& name, call_filter check);
+
+/// Null if there is none.
+[[nodiscard]] std::shared_ptr<const call_filter> find_filter(std::string_view name);
+
+} // namespace troupe::router
