@@ -113,6 +113,14 @@ bool is_at(const std::string& name, std::string_view place) {
          && (name.size() == place.size() || name[place.size()] == '#' || name[place.size()] == ':');
 }
 
+/// Estimates in ns what a request to target `i` will take. A target of twice the average weight is
+/// taken to answer two requests at a time.
+double expected_response_time(const target_set& from, std::size_t i, time_point now) {
+  const auto& load = *from[i].load;
+  const auto each = static_cast<double>(load.response_time(now).count());
+  return each * (1 + load.active() / from.relative_weight(i));
+}
+
 } // namespace
 
 std::optional<std::size_t> pick_random(const target_set& from, pick_request& x) {
@@ -148,12 +156,6 @@ pick_weighted_least_conn(const target_set& from, pick_request& x) {
     const auto& load = *from[i].load;
     return (load.active() * 256.0 + load.inactive()) / from[i].weight;
   });
-}
-
-double expected_response_time(const target_set& from, std::size_t i, time_point now) {
-  const auto& load = *from[i].load;
-  const auto each = static_cast<double>(load.response_time(now).count());
-  return each * (1 + load.active() / from.relative_weight(i));
 }
 
 std::optional<std::size_t>

@@ -28,7 +28,6 @@ troupe_library(NAME router_calls
     service_wire.cpp
     stream_admin.proto
     stream_relay_actor.cpp
-    stream_sender.cpp
   COLD
     admin.proto
     authorizer.proto

@@ -139,7 +139,6 @@ private:
   [[nodiscard]] called_service* find(const caller_id& x);
   void take_results(std::span<invocation_result> results);
   void find_entities(call_table& with) const;
-  [[nodiscard]] call_table make_table(const std::string& service, random_source random);
   void perform(called_service& service, output_ptr out, time_point now);
   void send(called_service& service, call_table::output& out, time_point now);
   void store(called_service& service, invocation x, call_table::output& out);

@@ -3,8 +3,8 @@
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "registry/admin.pb.h"
-#include "router/calls/call_documents.hpp"
 #include "router/calls/parts.hpp"
+#include "router/calls/policy_texts.hpp"
 #include "router/rules/rule_names.hpp"
 
 #include <algorithm>

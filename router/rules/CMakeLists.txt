@@ -8,8 +8,6 @@ troupe_library(NAME router_rules
     choice_table.cpp
     choose.cpp
     condition.cpp
-    explanation.cpp
-    lane_maker.cpp
     lua_script.cpp
     prefix_index.cpp
     rule.cpp

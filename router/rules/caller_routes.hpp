@@ -16,7 +16,6 @@
 #include "router/rules/call_info.hpp"
 #include "router/rules/choice_table.hpp"
 #include "router/rules/condition.hpp"
-#include "router/rules/explanation.hpp"
 #include "router/rules/lua_script.hpp"
 #include "router/rules/prefix_index.hpp"
 
@@ -31,6 +30,25 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// The steps of a decision, as text for people.
+class explanation {
+public:
+  /// @param subject What the step is about: "providers", "health".
+  void add(std::string subject, std::string text) {
+    steps_.push_back({std::move(subject), std::move(text)});
+  }
+
+  /// One line for each step, in columns.
+  [[nodiscard]] std::string text() const;
+
+private:
+  struct step {
+    std::string subject;
+    std::string text;
+  };
+  std::vector<step> steps_;
+};
 
 struct lane {
   /// The providers that all rules keep; null if a rule blocks the calls.

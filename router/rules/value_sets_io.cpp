@@ -1,6 +1,6 @@
 #include "actors/base/text.hpp"
 #include "router/http/networks_io.hpp"
-#include "router/rules/value_sets.hpp"
+#include "router/rules/condition.hpp"
 
 #include <string>
 

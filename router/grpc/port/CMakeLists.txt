@@ -4,7 +4,6 @@ troupe_library(NAME router_grpc_port
     entrance_io.cpp
     gateway_actor.cpp
     request.cpp
-    response.cpp
     standard_wire.cpp
   COLD grpc_part.cpp reflection_wire.cpp
   DEPS troupe::router_grpc_protocol troupe::router_listing)

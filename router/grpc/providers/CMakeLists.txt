@@ -6,7 +6,6 @@ troupe_library(NAME router_grpc_providers
     adoption_wire.cpp
     discovery_wire.cpp
     lease_io.cpp
-    provider_config.cpp
     providers_part.cpp
     server_spec.cpp
     spec_wire.cpp

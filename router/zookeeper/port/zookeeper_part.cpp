@@ -244,8 +244,6 @@ std::vector<actors::child_spec> hub_children(parts::environment& in) {
   return {in.child(hub_name, start, hub_name)};
 }
 
-} // namespace
-
 std::vector<parts::rpc> tree_rpcs() {
   return {
     parts::using_services(parts::answering(answer_znodes)),
@@ -264,6 +262,8 @@ parts::command tree_command() {
       "port.",
     .run = run_tree_command};
 }
+
+} // namespace
 
 parts::part zookeeper_part() {
   return {
