@@ -1,7 +1,6 @@
 #include "router/balance/retry_budget.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/config.hpp"
 
 #include <chrono>
 

@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 
-#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstdint>

@@ -1,7 +1,6 @@
 #include "router/calls/call_policy_actor.hpp"
 
 #include "router/calls/policy_texts.hpp"
-#include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/authored_text.hpp"

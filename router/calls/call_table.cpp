@@ -1,6 +1,5 @@
 #include "router/calls/call_table.hpp"
 
-#include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/balance/algorithms.hpp"

@@ -4,7 +4,6 @@
 #include "actors/engine/home.hpp"
 #include "actors/parts/on_demand.hpp"
 #include "actors/parts/rights_of.hpp"
-#include "actors/parts/view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
 #include "cluster/membership/ask_member_actor.hpp"

@@ -1,5 +1,7 @@
 #include "router/calls/entity_key.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <cstddef>
 #include <optional>
 

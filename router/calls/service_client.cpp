@@ -1,6 +1,5 @@
 #include "router/calls/service_client.hpp"
 
-#include "actors/base/assert.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
 #include "router/calls/batcher_actor.hpp"

@@ -1,6 +1,5 @@
 #include "actors/engine/behavior.hpp"
 #include "actors/parts/view.hpp"
-#include "cluster/membership/ask_peer_actor.hpp"
 #include "router/calls/command_views.hpp"
 #include "router/calls/service_host_actor.hpp"
 #include "router/data/ask_data.hpp"

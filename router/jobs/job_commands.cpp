@@ -1,6 +1,5 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "actors/parts/part.hpp"
 #include "actors/parts/view.hpp"
 #include "router/calls/command_views.hpp"
 #include "router/entities/node_rows_actor.hpp"

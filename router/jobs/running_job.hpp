@@ -18,7 +18,6 @@
 #include "router/jobs/jobs_config.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>

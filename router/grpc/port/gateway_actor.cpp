@@ -5,7 +5,6 @@
 #include "router/calls/description_wire.hpp"
 #include "router/calls/keyed_calls.hpp"
 #include "router/calls/outside_attachments.hpp"
-#include "router/data/snapshot_cell.hpp"
 #include "router/grpc/port/standard_wire.hpp"
 #include "router/grpc/protocol/framing.hpp"
 #include "router/grpc/protocol/status.hpp"
