@@ -36,7 +36,7 @@ void batcher::send(const caf::strong_actor_ptr& to, invocation&& x, time_point n
     x.arrived.at = now; // The provider need not read the clock again.
     deliver(to, std::move(x));
   } else {
-    auto alone = parcel{to};
+    auto alone = pending_batch{to};
     alone.calls.push_back(std::move(x));
     deliver(alone);
   }
@@ -49,14 +49,14 @@ void batcher::send(const caf::strong_actor_ptr& to, invocation_result&& x) {
   } else if (actors::link_version_of(to) == actors::local_link_version) {
     deliver(to, std::move(x));
   } else {
-    auto alone = parcel{to};
+    auto alone = pending_batch{to};
     alone.results.push_back(std::move(x));
     deliver(alone);
   }
 }
 
-// The limits of one batch apply to all parcels together, which also bounds the search.
-batcher::parcel&
+// The limits of one batch apply to all batches together, which also bounds the search.
+batcher::pending_batch&
 batcher::make_room(const caf::strong_actor_ptr& to, bool for_call, std::size_t bytes) {
   may_hold_ = true;
   if (!std::exchange(turn_end_asked_, true))
@@ -68,16 +68,18 @@ batcher::make_room(const caf::strong_actor_ptr& to, bool for_call, std::size_t b
     send_all();
   ++count_;
   bytes_ += bytes;
-  const auto last = std::find_if(
-    parcels_.rbegin(), parcels_.rend(), [&to](const parcel& x) { return x.to == to; });
-  if (last != parcels_.rend() && last->calls.empty() != for_call)
+  const auto last
+    = std::find_if(batches_.rbegin(), batches_.rend(), [&to](const pending_batch& x) {
+        return x.to == to;
+      });
+  if (last != batches_.rend() && last->calls.empty() != for_call)
     return *last;
-  parcels_.push_back({to});
+  batches_.push_back({to});
   if (for_call)
-    parcels_.back().calls.reserve(usual_size_);
+    batches_.back().calls.reserve(usual_size_);
   else
-    parcels_.back().results.reserve(usual_size_);
-  return parcels_.back();
+    batches_.back().results.reserve(usual_size_);
+  return batches_.back();
 }
 
 void batcher::flush() {
@@ -99,17 +101,17 @@ void batcher::flush_overdue() {
 }
 
 void batcher::send_all() {
-  if (parcels_.empty())
+  if (batches_.empty())
     return;
-  usual_size_ = count_ / parcels_.size();
-  for (auto& x : parcels_)
+  usual_size_ = count_ / batches_.size();
+  for (auto& x : batches_)
     deliver(x);
-  parcels_.clear();
+  batches_.clear();
   count_ = bytes_ = 0;
 }
 
 // Between nodes even a batch of one is cheaper than the Protobuf form of a single call.
-void batcher::deliver(parcel& x) {
+void batcher::deliver(pending_batch& x) {
   const auto version = actors::link_version_of(x.to);
   const auto is_alone = x.calls.size() + x.results.size() == 1;
   if (

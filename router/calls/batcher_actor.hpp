@@ -55,7 +55,7 @@ private:
   static constexpr auto at_once_max = 4;
 
   /// Has either calls or results.
-  struct parcel {
+  struct pending_batch {
     caf::strong_actor_ptr to;
     std::vector<invocation> calls{};
     std::vector<invocation_result> results{};
@@ -63,12 +63,12 @@ private:
 
   [[nodiscard]] bool may_go_at_once();
   /// Returns where the next call or result for `to` goes. Call it under the lock.
-  [[nodiscard]] parcel&
+  [[nodiscard]] pending_batch&
   make_room(const caf::strong_actor_ptr& to, bool for_call, std::size_t bytes);
   void send_all();
   template <class Message>
   void deliver(const caf::strong_actor_ptr& to, Message x);
-  void deliver(parcel& x);
+  void deliver(pending_batch& x);
 
   caf::actor_control_block* owner_;
   actors::node_clock* clock_ = nullptr;
@@ -77,10 +77,10 @@ private:
   bool turn_end_asked_ = false; // `send_held` is in the mailbox.
 
   std::mutex mutex_; // Guards all below. Held while they are sent, for their order.
-  std::vector<parcel> parcels_;
+  std::vector<pending_batch> batches_;
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t usual_size_ = 0; // Of the last parcel, to reserve the next one.
+  std::size_t usual_size_ = 0; // Of the last pending_batch, to reserve the next one.
   bool timer_is_set_ = false;
 };
 

@@ -109,7 +109,7 @@ void call_policy_state::catalog_read(const entries& found) {
         in_.context->log.error(
           "a text in the catalog cannot be used", "name", document, "why", wrong);
   in_.texts->set_known();
-  in_.troubles->end(rules_unknown, in_.node);
+  in_.alerts->end(rules_unknown, in_.node);
   publish();
   store({});
 }
@@ -117,7 +117,7 @@ void call_policy_state::catalog_read(const entries& found) {
 void call_policy_state::catalog_unread() {
   auto& clock = *in_.context->clock;
   if (!in_.texts->are_known() && clock.now() - started_ >= policy_read_deadline)
-    in_.troubles->raise({rules_unknown, in_.node, without_rules(in_.node), true});
+    in_.alerts->raise({rules_unknown, in_.node, without_rules(in_.node), true});
   clock.after(self_, policy_read_pause, caf::get_atom_v);
 }
 
@@ -173,9 +173,9 @@ error call_policy_state::use_rules(const std::string& stored) {
   policy_.rules = std::move(loaded->rules);
   const auto subject = std::string{rules_document.name};
   if (loaded->outdated.empty())
-    in_.troubles->end(rules_outdated, subject);
+    in_.alerts->end(rules_outdated, subject);
   else
-    in_.troubles->raise(
+    in_.alerts->raise(
       {rules_outdated, subject,
        fmt::format(
          "the rules for calls keep the meaning that an earlier version gave them, and may "

@@ -46,7 +46,7 @@ struct call_policy_environment {
   policy_file_actor file;
   /// Only this actor changes them. They outlive its restarts.
   std::shared_ptr<policy_texts> texts;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
   std::string node;
   /// The node has founded its cluster in this process, so no texts existed before it.
   bool has_founded = false;

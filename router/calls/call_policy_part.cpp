@@ -181,7 +181,7 @@ call_policy_environment call_policy_environment_of(parts::environment& in) {
     .catalog = in.get<data_client_actor>(),
     .file = in.get<policy_file_actor>(),
     .texts = in.get<std::shared_ptr<policy_texts>>(),
-    .troubles = parts::alerts_of(*in.locator),
+    .alerts = parts::alerts_of(*in.locator),
     .node = self.name.value(),
     .has_founded = is_first_life && std::ranges::count(founders, self.id) > 0};
 }

@@ -359,9 +359,9 @@ void explain(
   const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
   if (x.from().empty())
     return explain_here(in, x, to);
-  auto question = x;
-  question.clear_from();
-  cluster::ask_member(in, x.from(), question, to);
+  auto query = x;
+  query.clear_from();
+  cluster::ask_member(in, x.from(), query, to);
 }
 
 constexpr auto caller_flag = std::string_view{"--caller"};

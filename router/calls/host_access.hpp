@@ -35,7 +35,7 @@ public:
 
 private:
   [[nodiscard]] std::optional<error> ask_authorizers(const invocation& x, error why);
-  [[nodiscard]] bool wait_for(const authorizations::question& what, const invocation& x);
+  [[nodiscard]] bool wait_for(const authorizations::query& what, const invocation& x);
   [[nodiscard]] error filter_error(const invocation& x) const;
 
   tools with_;

@@ -23,11 +23,11 @@ namespace troupe::router {
 
 namespace {
 
-// The question of a provider to an authorizer, and its answer.
+// The query of a provider to an authorizer, and its answer.
 
 /// @param service Whom the caller wants to call.
 call_request authorize_request(
-  const authorizations::question& x, const std::string& service, duration deadline) {
+  const authorizations::query& x, const std::string& service, duration deadline) {
   auto message = v1::AuthorizeRequest{};
   message.set_caller(x.caller);
   message.set_service(service);
@@ -133,7 +133,7 @@ std::optional<error> host_access::ask_authorizers(const invocation& x, error why
         return error{};
       continue;
     }
-    const auto what = authorizations::question{authorizer, std::string{caller}, x.method};
+    const auto what = authorizations::query{authorizer, std::string{caller}, x.method};
     const auto known = authorizations_.find(what, with_.runtime.now());
     if (!known && x.remaining <= duration{0})
       return fail(ec::deadline_exceeded, "the deadline has passed");
@@ -154,7 +154,7 @@ std::optional<error> host_access::ask_authorizers(const invocation& x, error why
 }
 
 /// Keeps `x` until the authorizer has answered. Returns false if there is no room.
-bool host_access::wait_for(const authorizations::question& what, const invocation& x) {
+bool host_access::wait_for(const authorizations::query& what, const invocation& x) {
   const auto step = authorizations_.hold(
     what, sizeof(x) + x.content.size() + x.metadata.size(), with_.defer(x));
   if (step == authorizations::step::ask)

@@ -18,7 +18,7 @@ namespace {
 
 constexpr auto overload_condition = "provider_overloaded";
 
-// The trouble stands while this many calls are shed in each period. Fewer are a short burst.
+// The alert stands while this many calls are shed in each period. Fewer are a short burst.
 constexpr auto overload_calls_min = 5U;
 constexpr auto overload_period = duration{std::chrono::seconds{15}};
 
@@ -59,10 +59,10 @@ bool is_short(const arrival& x) { return x.cost_is_known && x.cost < batch_cost_
 
 void host_entrance::open(
   const actors::actor_context* context, std::string service,
-  std::shared_ptr<parts::alerts> troubles) {
+  std::shared_ptr<parts::alerts> alerts) {
   context_ = context;
   service_ = std::move(service);
-  troubles_ = std::move(troubles);
+  alerts_ = std::move(alerts);
   phase_ = phase::open;
 }
 
@@ -82,8 +82,8 @@ void host_entrance::serve(
 void host_entrance::close() {
   const auto guard = std::scoped_lock{mutex_};
   phase_ = phase::closed;
-  if (std::exchange(troubled_, false))
-    troubles_->end(overload_condition, service_);
+  if (std::exchange(is_alerting_, false))
+    alerts_->end(overload_condition, service_);
 }
 
 bool host_entrance::arrives(invocation& x, const caf::strong_actor_ptr& from) {
@@ -164,27 +164,27 @@ host_entrance::refusal_of(const invocation& x, outcome how, const error& why) {
   return {x.id, x.attempt, how, {}, code_of(why), sentence_of(why), subject_of(why)};
 }
 
-// -- the trouble
+// -- the alert
 
 void host_entrance::shed(const error& why) {
   const auto guard = std::scoped_lock{mutex_};
   const auto now = context_->clock->now();
-  if (!troubled_ && (shed_count_ == 0 || now - counted_since_ > overload_period)) {
+  if (!is_alerting_ && (shed_count_ == 0 || now - counted_since_ > overload_period)) {
     counted_since_ = now;
     shed_count_ = 0;
   }
   if (++shed_count_ != overload_calls_min)
     return;
   last_reason_ = sentence_of(why);
-  if (!troubled_ && troubles_ && phase_ != phase::closed)
-    raise_failure();
+  if (!is_alerting_ && alerts_ && phase_ != phase::closed)
+    raise_alert();
 }
 
-// The host runs the review, so the trouble of one that stays blocked does not end.
-void host_entrance::raise_failure() {
-  troubled_ = true;
+// The host runs the review, so the alert of one that stays blocked does not end.
+void host_entrance::raise_alert() {
+  is_alerting_ = true;
   shed_count_ = 0;
-  troubles_->raise(
+  alerts_->raise(
     {overload_condition, service_,
      fmt::format(
        "{} gets more calls than it can execute, and refuses some ({}). 'traffic' shows "
@@ -192,18 +192,18 @@ void host_entrance::raise_failure() {
        service_, last_reason_)});
   context_->clock->schedule(
     caf::strong_actor_ptr{host_}, overload_period,
-    caf::make_message(service_timer{[this] { review_failure(); }}));
+    caf::make_message(service_timer{[this] { review_alert(); }}));
 }
 
-void host_entrance::review_failure() {
+void host_entrance::review_alert() {
   const auto guard = std::scoped_lock{mutex_};
   if (shed_count_ >= overload_calls_min) {
-    raise_failure();
+    raise_alert();
     return;
   }
-  troubled_ = false;
+  is_alerting_ = false;
   shed_count_ = 0;
-  troubles_->end(overload_condition, service_);
+  alerts_->end(overload_condition, service_);
 }
 
 } // namespace troupe::router

@@ -2,7 +2,7 @@
 ///
 /// So it works while the host is busy or blocked, and costs no further message. It notes the time
 /// of the arrival, refuses what the host cannot execute (admission.hpp), answers requests for the
-/// description, and raises the trouble `provider_overloaded`.
+/// description, and raises the alert `provider_overloaded`.
 ///
 /// Thread-safe.
 #pragma once
@@ -38,10 +38,10 @@ public:
   explicit host_entrance(caf::actor_control_block* host) : host_{host} {}
 
   /// From now on, notes when calls arrive.
-  /// @param troubles May be null.
+  /// @param alerts May be null.
   void open(
     const actors::actor_context* context, std::string service,
-    std::shared_ptr<parts::alerts> troubles);
+    std::shared_ptr<parts::alerts> alerts);
 
   /// From now on, decides about calls. Call it once, after `open`.
   void serve(const std::vector<method_definition>& methods, std::size_t calls_max);
@@ -83,14 +83,14 @@ private:
   [[nodiscard]] bool
   admit(invocation& x, const caf::strong_actor_ptr& from, phase reached, time_point now);
   void describe(std::size_t method, const invocation& x, const caf::strong_actor_ptr& to);
-  void raise_failure();
-  void review_failure();
+  void raise_alert();
+  void review_alert();
 
   caf::actor_control_block* host_;
   std::atomic<phase> phase_ = phase::closed; // Publishes the members below.
   const actors::actor_context* context_ = nullptr;
   std::string service_;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   std::vector<std::string> methods_;
   std::vector<std::shared_ptr<call_statistics>> statistics_;
   std::function<void(const invocation&, responder)> describe_;
@@ -101,7 +101,7 @@ private:
   time_point counted_since_;
   std::uint64_t shed_count_ = 0;
   std::string last_reason_;
-  bool troubled_ = false;
+  bool is_alerting_ = false;
 };
 
 } // namespace troupe::router

@@ -18,7 +18,7 @@ host_environment_of(const parts::environment& in) {
     .node = in.get<cluster::stored_identity>().id,
     .incarnation = in.get<cluster::stored_identity>().incarnation,
     .authorizers = in.config_of<authorizer_config>(),
-    .troubles = parts::alerts_of(*in.locator),
+    .alerts = parts::alerts_of(*in.locator),
     .awaits_rules = true,
     .shards = in.get<const data_client_environment*>()};
 }

@@ -123,7 +123,7 @@ void service_host_state::start(
   entrance_ = &entrance;
   sender_ = &sender;
   sender.guard_with(context().clock);
-  entrance.open(&context(), name_, environment->troubles);
+  entrance.open(&context(), name_, environment->alerts);
   keyed_ = environment->keyed_calls_of
              ? environment->keyed_calls_of(service_)
              : std::make_shared<keyed_calls>(environment->config);

@@ -91,7 +91,7 @@ struct service_host_environment {
   node_id node;
   troupe::incarnation incarnation;
   authorizer_config authorizers{};
-  std::shared_ptr<parts::alerts> troubles{}; ///< Null: nobody is told of overload.
+  std::shared_ptr<parts::alerts> alerts{}; ///< Null: nobody is told of overload.
   bool awaits_rules = false; ///< Hosts execute no calls until they know who may call.
   /// For the hosts of entities, which have a client of their own. Null: they use `data`, too.
   const data_client_environment* shards = nullptr;

@@ -1,4 +1,4 @@
-/// Holds the streams of programs outside the cluster, which can only ask questions. It keeps the
+/// Holds the streams of programs outside the cluster, which can only ask rpcs. It keeps the
 /// messages of each until its program fetches them: at most one window (stream_window.hpp).
 #pragma once
 

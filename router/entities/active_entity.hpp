@@ -35,7 +35,7 @@ struct entity_request {
 };
 
 struct active_entity : activation {
-  struct asker {
+  struct reply_target {
     responder respond;
     content_form form{};
   };
@@ -43,8 +43,9 @@ struct active_entity : activation {
   struct asked_call {
     entity_request request;
     std::string hash; ///< Of the request, if a client has chosen the key of the call.
-    asker first;
-    std::vector<asker> others{}; ///< They have repeated the call while it was under way.
+    reply_target first;
+    std::vector<reply_target>
+      others{}; ///< They have repeated the call while it was under way.
   };
 
   active_entity(entity_name which, const entity_surroundings& around)

@@ -74,7 +74,7 @@ void dispatcher_state::start(
     metrics.make_gauge(
       "troupe_router_outbox_oldest_message_seconds",
       "For how long the oldest of these messages has waited on this node.")});
-  overdue_.emplace(environment->troubles, "messages_waiting");
+  overdue_.emplace(environment->alerts, "messages_waiting");
   self_->send(
     environment->shards,
     storage::subscribe_outbox{caf::actor_cast<storage::outbox_listener>(self_)});

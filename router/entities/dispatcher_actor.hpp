@@ -2,7 +2,7 @@
 /// the master. `outbox_queue` decides when and to whom.
 ///
 /// The outbox also has the rows of jobs, timers and failed messages (`outbox_keys.hpp`). The
-/// courier passes them on to the actors that take care of them.
+/// dispatcher passes them on to the actors that take care of them.
 ///
 /// It also stores calls of this node that have failed, if `cluster_mode::failback` says
 /// so. Then they are messages like others, and the master of their shard repeats them.
@@ -37,7 +37,7 @@
 
 namespace troupe::router {
 
-// The troubles of one kind that an actor reports, one for each service.
+// The alerts of one kind that an actor reports, one for each service.
 
 /// They end with the object. Not thread-safe.
 class service_alerts {
@@ -122,13 +122,13 @@ using dispatcher_actor = caf::typed_actor<
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
-/// What the courier needs of its node. Outlives it.
+/// What the dispatcher needs of its node. Outlives it.
 struct dispatcher_environment {
   const service_client_environment* calls = nullptr;
   data_client_actor data;
   storage::shards_actor shards;
   outbox_config config;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
 };
 
 class dispatcher_state {

@@ -36,7 +36,7 @@ using receipts_actor = caf::typed_actor<caf::reacts_to<caf::tick_atom>>;
 /// The pointers outlive the actor.
 struct receipts_environment {
   const actors::actor_context* context = nullptr;
-  const snapshot_cell* locator = nullptr;
+  const snapshot_cell* snapshots = nullptr;
   data_client_actor data;
   duration retention{};
 };
@@ -82,7 +82,7 @@ void receipts_state::start(receipts_environment in) {
 
 // A shard that is down must not slow the sweep of the others.
 void receipts_state::read(data_read_request x, const rows_answered& done) {
-  const auto map = in_.locator->read()->map;
+  const auto map = in_.snapshots->read()->map;
   if (const auto shard = map->shard_of(x.in); !shard || !map->master_of(*shard))
     x.time_left = std::chrono::milliseconds{1};
   ask_data(self_, in_.data, std::move(x), done);
@@ -92,7 +92,7 @@ void receipts_state::tick() {
   auto& clock = *in_.context->clock;
   clock.after(self_, receipts_tick, caf::tick_atom_v);
   const auto now = clock.now();
-  const auto view = in_.locator->read();
+  const auto view = in_.snapshots->read();
   const auto wall = clock.wall_time(); // A jump makes lists due as a pause does.
   const auto was_paused = wall - std::exchange(ticked_at_, wall) > 2 * receipts_tick;
   auto is_whole = !was_paused && !view->map->ranges().empty();
@@ -158,17 +158,17 @@ std::vector<actors::child_spec> children(parts::environment& in) {
     in.child("receipts", receipts)};
 }
 
-// -- questions
+// -- rpcs
 
 constexpr auto entities_in = [](auto& reply) { return reply.mutable_entities(); };
 
 void entities(
   const parts::rpc_context& in, const v1::EntitiesQuery& x,
   const parts::answer<v1::EntitiesQuery>& to) {
-  auto question = v1::OwnEntitiesQuery{};
-  question.set_service(x.service());
-  question.set_key(x.key());
-  collect_node_rows(in, question, to, entities_in);
+  auto query = v1::OwnEntitiesQuery{};
+  query.set_service(x.service());
+  query.set_key(x.key());
+  collect_node_rows(in, query, to, entities_in);
 }
 
 /// The hosts of this node that provide `service`.
@@ -306,9 +306,9 @@ error run_subscriptions(
   if (x.arguments.size() != 2 || x.arguments[0] != "end")
     return fail(
       ec::invalid_argument, "write 'subscriptions' or 'subscriptions end SERVICE'");
-  auto question = v1::UnsubscribeCommand{};
-  question.set_service(x.arguments[1]);
-  return ask_and_show(in, question, done, [service = x.arguments[1]](const auto&) {
+  auto query = v1::UnsubscribeCommand{};
+  query.set_service(x.arguments[1]);
+  return ask_and_show(in, query, done, [service = x.arguments[1]](const auto&) {
     return parts::shown{
       parts::json_text(service), parts::one_line(service + " receives no events")};
   });

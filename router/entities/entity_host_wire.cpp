@@ -85,9 +85,9 @@ void entity_host::complete(std::vector<method_definition>& table) {
 
 void entity_host::take(
   const invocation& arrived, entity_request&& request, const responder& respond) {
-  auto asker = active_entity::asker{respond, arrived.form};
+  auto reply_target = active_entity::reply_target{respond, arrived.form};
   if (is_timer(request) && !is_version_of(with_.terms.service, arrived.from))
-    return asker.respond(fail(ec::unauthorized, "only an entity sets its timers"));
+    return reply_target.respond(fail(ec::unauthorized, "only an entity sets its timers"));
   const auto now = with_.runtime.now();
   auto& entity = entity_for(request, now);
   if (!std::exchange(cleaning_, true))
@@ -96,8 +96,8 @@ void entity_host::take(
   if (auto* known = find_or_null(entity.asked, arrived.id)) {
     auto& asked = *known;
     if (!hash.empty() && !asked.hash.empty() && asked.hash != hash)
-      return asker.respond(key_reused());
-    return asked.others.push_back(std::move(asker));
+      return reply_target.respond(key_reused());
+    return asked.others.push_back(std::move(reply_target));
   }
   auto call = entity_call_of(
     arrived, with_.methods[request.method], is_timer(request), entity.name(), now);
@@ -105,8 +105,8 @@ void entity_host::take(
     if (auto sender = sender_of(arrived, with_.context.clock->wall_time()))
       call.sender = std::make_shared<const sender_row>(std::move(*sender));
   entity.asked.emplace(
-    arrived.id,
-    active_entity::asked_call{std::move(request), std::move(hash), std::move(asker)});
+    arrived.id, active_entity::asked_call{
+                  std::move(request), std::move(hash), std::move(reply_target)});
   events_.handle(
     entity, now, [call](activation& to, time_point then) { return to.call(call, then); });
 }
@@ -127,7 +127,7 @@ void entity_host::perform(active_entity& of, activation::output& out, time_point
     const auto node = of.asked.extract(x.to);
     const auto& call = node.mapped();
     const auto& type = *with_.methods[call.request.method].reply;
-    const auto answer = [&](const active_entity::asker& to) {
+    const auto answer = [&](const active_entity::reply_target& to) {
       to.respond(x.reply ? decode_reply(type, *x.reply, to.form) : x.reply);
     };
     answer(call.first);

@@ -54,8 +54,8 @@ void failed_messages_state::start(
   kept_ = &metrics.make_gauge(
     "troupe_router_outbox_failed_messages",
     "Messages that were set aside and are still kept.");
-  unhandled_.emplace(environment->troubles, "messages_failed");
-  handled_.emplace(environment->troubles, "messages_compensated");
+  unhandled_.emplace(environment->alerts, "messages_failed");
+  handled_.emplace(environment->alerts, "messages_compensated");
 }
 
 // -- reading
@@ -84,11 +84,11 @@ void failed_messages_state::read_page(
   if (x->shards.empty())
     return x->done({});
   const auto& [shard, reader] = x->shards.back();
-  auto question = storage::read_outbox{shard, from, failed_page_count, failed_page_bytes};
-  question.kept_rows = true;
+  auto query = storage::read_outbox{shard, from, failed_page_count, failed_page_bytes};
+  query.kept_rows = true;
   if (const auto in = slot_of_message(x->id))
-    question.from.in = question.last = *in;
-  self_->request(reader, failed_page_deadline, std::move(question))
+    query.from.in = query.last = *in;
+  self_->request(reader, failed_page_deadline, std::move(query))
     .then(
       [this, x](storage::outbox_page& page) {
         auto rows = failed_in(page.rows);

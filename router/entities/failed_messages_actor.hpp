@@ -53,7 +53,7 @@ struct failed_changed {
 };
 
 using failed_messages_actor = caf::typed_actor<
-  // From the courier; see `storage::outbox_listener`.
+  // From the dispatcher; see `storage::outbox_listener`.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
   caf::replies_to<list_failed>::with<failed_list>,
   caf::replies_to<change_failed>::with<failed_changed>,

@@ -1,4 +1,4 @@
-/// The attachments that the courier adds to a message for its receiver.
+/// The attachments that the dispatcher adds to a message for its receiver.
 ///
 /// Their names begin with "entity ", so clients cannot set them, and entities do not pass them
 /// on to their own messages.

@@ -1,4 +1,4 @@
-/// Lists that each node has a part of, for the questions and commands of this folder.
+/// Lists that each node has a part of, for the rpcs and commands of this folder.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -18,11 +18,11 @@ inline constexpr auto node_rows_deadline = duration{std::chrono::seconds{2}};
 /// Collects the rows of all nodes in one reply, and names the nodes that do not answer.
 template <class Own, class Query, class Rows>
 void collect_node_rows(
-  const parts::rpc_context& in, const Own& question, const parts::answer<Query>& to,
+  const parts::rpc_context& in, const Own& query, const parts::answer<Query>& to,
   Rows rows, duration deadline = node_rows_deadline) {
   const auto all = std::make_shared<typename Query::Reply>();
   cluster::ask_all<Own>(
-    in, question, deadline,
+    in, query, deadline,
     [all, rows](const std::string& node, expected<typename Own::Reply> x) {
       if (!x) {
         all->add_silent_nodes(node);

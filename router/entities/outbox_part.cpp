@@ -166,10 +166,10 @@ void drop_message(
   const parts::answer<v1::DropMessage>& to) {
   const auto dropped = std::make_shared<bool>(false);
   const auto silent = std::make_shared<std::string>();
-  auto question = v1::DropOwnMessage{};
-  question.set_id(x.id());
+  auto query = v1::DropOwnMessage{};
+  query.set_id(x.id());
   cluster::ask_all<v1::DropOwnMessage>(
-    in, question, failed_deadline,
+    in, query, failed_deadline,
     [dropped,
      silent](const std::string& node, const expected<v1::DropOwnMessage::Reply>& y) {
       *dropped = *dropped || y;
@@ -234,11 +234,11 @@ void change_failed_messages(
   const parts::rpc_context& in, const v1::ChangeFailedMessages& x,
   const parts::answer<v1::ChangeFailedMessages>& to) {
   const auto all = std::make_shared<v1::ChangeFailedMessages::Reply>();
-  auto question = v1::ChangeOwnFailedMessages{};
-  question.set_id(x.id());
-  question.set_retry(x.retry());
+  auto query = v1::ChangeOwnFailedMessages{};
+  query.set_id(x.id());
+  query.set_retry(x.retry());
   cluster::ask_all<v1::ChangeOwnFailedMessages>(
-    in, question, failed_deadline,
+    in, query, failed_deadline,
     [all](
       const std::string& node, const expected<v1::ChangeOwnFailedMessages::Reply>& y) {
       if (!y)
@@ -288,10 +288,10 @@ void show_message(
   const parts::answer<v1::MessageQuery>& to) {
   const auto found = std::make_shared<v1::MessageQuery::Reply>();
   const auto silent = std::make_shared<std::string>();
-  auto question = v1::OwnMessageQuery{};
-  question.set_id(x.id());
+  auto query = v1::OwnMessageQuery{};
+  query.set_id(x.id());
   cluster::ask_all<v1::OwnMessageQuery>(
-    in, question, failed_deadline,
+    in, query, failed_deadline,
     [found,
      silent](const std::string& node, const expected<v1::OwnMessageQuery::Reply>& y) {
       if (y) {
@@ -423,9 +423,8 @@ view_changes(const std::string& done, const v1::ChangeFailedMessages::Reply& x) 
 error run_outbox(
   const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
-  const auto ask = [&](const auto& question, auto view) {
-    return ask_and_show(in, question, done, view);
-  };
+  const auto ask
+    = [&](const auto& query, auto view) { return ask_and_show(in, query, done, view); };
   const auto action = x.first_argument();
   const auto id = x.arguments.size() > 1 ? x.arguments[1] : "";
   if (x.arguments.empty())
@@ -438,24 +437,24 @@ error run_outbox(
       "write 'outbox', 'outbox failed', 'outbox show ID', 'outbox retry ID', "
       "'outbox retry all', 'outbox drop ID' or 'outbox drop failed'");
   if (action == "show") {
-    auto question = v1::MessageQuery{};
-    question.set_id(id);
-    return ask(question, [](const auto& y) { return view_message(y.message()); });
+    auto query = v1::MessageQuery{};
+    query.set_id(id);
+    return ask(query, [](const auto& y) { return view_message(y.message()); });
   }
   if (action == "drop" && id != "failed") {
-    auto question = v1::DropMessage{};
-    question.set_id(id);
-    question.set_author(x.user);
-    return ask(question, [id](const auto&) { return view_one_change("dropped", id); });
+    auto query = v1::DropMessage{};
+    query.set_id(id);
+    query.set_author(x.user);
+    return ask(query, [id](const auto&) { return view_one_change("dropped", id); });
   }
-  auto question = v1::ChangeFailedMessages{};
-  question.set_retry(action == "retry");
-  question.set_author(x.user);
-  if (question.retry() && id != "all") {
-    question.set_id(id);
-    return ask(question, [id](const auto&) { return view_one_change("retried", id); });
+  auto query = v1::ChangeFailedMessages{};
+  query.set_retry(action == "retry");
+  query.set_author(x.user);
+  if (query.retry() && id != "all") {
+    query.set_id(id);
+    return ask(query, [id](const auto&) { return view_one_change("retried", id); });
   }
-  return ask(question, [retry = question.retry()](const auto& y) {
+  return ask(query, [retry = query.retry()](const auto& y) {
     return view_changes(retry ? "retried" : "dropped", y);
   });
 }

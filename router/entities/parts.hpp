@@ -8,7 +8,7 @@ namespace troupe::router {
 /// Delivers the messages that entities have stored. Publishes `dispatcher_actor`.
 [[nodiscard]] parts::part entities_part();
 
-/// Adds the command `outbox` and its questions.
+/// Adds the command `outbox` and its rpcs.
 void add_outbox_command(parts::part& to);
 
 } // namespace troupe::router

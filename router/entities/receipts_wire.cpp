@@ -127,20 +127,19 @@ void ask_senders(
     std::vector<std::size_t> asked{};
   };
   // Only the rows of jobs are read with their bytes.
-  auto questions = std::map<std::pair<slot, bool>, slot_query>{};
+  auto rpcs = std::map<std::pair<slot, bool>, slot_query>{};
   for (std::size_t i = 0; i < senders.size(); ++i)
     if (const auto& [in, key] = senders[i].where; !key.empty())
       for (auto& each : keys_of_sender(key)) {
-        auto& question = questions[{in, key.starts_with(job_mark)}];
-        question.request.keys.push_back(std::move(each));
-        question.asked.push_back(i);
+        auto& query = rpcs[{in, key.starts_with(job_mark)}];
+        query.request.keys.push_back(std::move(each));
+        query.asked.push_back(i);
       }
   const auto all = std::make_shared<sender_inquiry>(sender_inquiry{
-    senders, std::vector<sender_state>(senders.size()), questions.size(),
-    std::move(done)});
-  if (questions.empty())
+    senders, std::vector<sender_state>(senders.size()), rpcs.size(), std::move(done)});
+  if (rpcs.empty())
     all->done(all->states);
-  for (auto& [of, x] : questions) {
+  for (auto& [of, x] : rpcs) {
     x.request.in = of.first;
     x.request.what = storage::row_fetch{storage::space::outbox, !of.second};
     x.request.time_left = sender_read_time;

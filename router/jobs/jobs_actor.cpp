@@ -31,7 +31,7 @@ constexpr auto sleep_max = duration{10s};
 // How many of its next starts a job shows.
 constexpr auto next_starts_max = std::size_t{5};
 
-// Further questions are answered at once.
+// Further rpcs are answered at once.
 constexpr auto waiting_lists_max = std::size_t{64};
 
 // Jobs that this node reads at once when it becomes the master.
@@ -56,7 +56,7 @@ router::attachments run_attachment(const std::string& name, const job_run& run) 
   return {{"job-run", run_id(name, run.due, 1)}};
 }
 
-/// The row of a message that the courier delivers exactly once.
+/// The row of a message that the dispatcher delivers exactly once.
 storage::effect
 message_of(const std::string& name, const job_run& run, const job_spec& order) {
   const auto what = router::outgoing_message{
@@ -275,7 +275,7 @@ void jobs_state::perform(shard_id shard, const shard_jobs::output& out) {
     request(shard, x);
   for (const auto& x : out.finished)
     tell(x);
-  for (const auto& [which, why] : out.troubles)
+  for (const auto& [which, why] : out.errors)
     environment_->context->log.error("a job cannot run", "job", which, "why", why);
 }
 

@@ -85,7 +85,7 @@ struct web_answer {
 };
 
 using jobs_actor = caf::typed_actor<
-  // From the courier; see `storage::outbox_listener`.
+  // From the dispatcher; see `storage::outbox_listener`.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
   // From the data router.
   caf::reacts_to<router::data_changed>,

@@ -91,7 +91,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   return {in.child("jobs", start)};
 }
 
-// -- questions
+// -- rpcs
 
 double late_seconds(const std::string& name, const job& of, const job_run& x) {
   return std::max(to_seconds(x.began - x.due - delay_of(name, of.order)), 0.0);
@@ -136,9 +136,9 @@ job without_tokens(job x) {
 void list_own(
   const parts::rpc_context& in, const v1::OwnJobsQuery& x,
   const parts::answer<v1::OwnJobsQuery>& to) {
-  const auto question
+  const auto query
     = list_jobs{x.part(), listed_max, x.may_wait() ? reading_timeout : duration::zero()};
-  in.request<jobs_actor>(to, question, [to, hides = in.is_viewer](const job_list& found) {
+  in.request<jobs_actor>(to, query, [to, hides = in.is_viewer](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
     for (const auto& [name, each] : found.jobs)
@@ -152,12 +152,12 @@ void list_own(
 void list(
   const parts::rpc_context& in, const v1::JobsQuery& x,
   const parts::answer<v1::JobsQuery>& to) {
-  auto question = v1::OwnJobsQuery{};
-  question.set_part(x.part());
-  question.set_may_wait(x.may_wait());
+  auto query = v1::OwnJobsQuery{};
+  query.set_part(x.part());
+  query.set_may_wait(x.may_wait());
   const auto all = std::make_shared<v1::JobsQuery::Reply>();
   cluster::ask_all<v1::OwnJobsQuery>(
-    in, question, peer_deadline,
+    in, query, peer_deadline,
     [all,
      hides = in.is_viewer](const std::string& node, expected<v1::OwnJobsQuery::Reply> y) {
       if (!y) {

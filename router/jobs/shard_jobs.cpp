@@ -59,7 +59,7 @@ void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
   entry.version = x.version;
   auto what = decode_job(entry.bytes);
   if (!what) {
-    out.troubles.emplace_back(to->first, unreadable());
+    out.errors.emplace_back(to->first, unreadable());
     note(to, false, time_point::max());
     entry.running.reset();
     plan(to, std::nullopt);
@@ -80,7 +80,7 @@ shard_jobs::schedule_for(const std::string& name, const job& x, output& out) con
   auto result = schedules_(x.order);
   if (result)
     return std::move(*result);
-  out.troubles.emplace_back(name, std::move(result.error()));
+  out.errors.emplace_back(name, std::move(result.error()));
   return std::nullopt;
 }
 
@@ -269,7 +269,7 @@ shard_jobs::fetched(const std::string& name, std::optional<job_row> stored, mome
       out);
   } else {
     if (stored && !what)
-      out.troubles.emplace_back(name, unreadable());
+      out.errors.emplace_back(name, unreadable());
     forget(x);
   }
   start_due(at, out);

@@ -52,8 +52,8 @@ public:
     std::vector<shard_jobs::write> writes;
     std::vector<std::string> fetches;
     std::vector<request> requests;
-    std::vector<finished_run> finished;                  ///< Tell people.
-    std::vector<std::pair<std::string, error>> troubles; ///< Jobs that cannot run.
+    std::vector<finished_run> finished;                ///< Tell people.
+    std::vector<std::pair<std::string, error>> errors; ///< Jobs that cannot run.
   };
 
   /// Fails if this node cannot know when a job is due.

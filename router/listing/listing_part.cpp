@@ -40,7 +40,7 @@ namespace {
 // Reads the states and rows of entities, and the rows of tables, as JSON.
 //
 // It reads the shards and the types in the catalog, so no provider needs to run. That also
-// bypasses the rules of the services. Therefore the question is for operators only.
+// bypasses the rules of the services. Therefore the query is for operators only.
 
 /// Returns an error if no program has declared what `x` asks for.
 error check_declared(const v1::StoredQuery& x, const v1::TypesQuery::Reply& declared) {
@@ -63,7 +63,7 @@ error check_declared(const v1::StoredQuery& x, const v1::TypesQuery::Reply& decl
       guess.empty() ? "'stored' lists all" : "did you mean " + guess + "?"));
 }
 
-/// The steps of one question: the single row, the page, and then their types.
+/// The steps of one query: the single row, the page, and then their types.
 class stored_reading : public std::enable_shared_from_this<stored_reading> {
 public:
   stored_reading(
@@ -211,7 +211,7 @@ private:
   v1::StoredQuery::Reply reply_;
 };
 
-/// Returns the question with the name under which the data is stored.
+/// Returns the query with the name under which the data is stored.
 expected<v1::StoredQuery> checked_query(v1::StoredQuery x) {
   if (x.what() == v1::StoredQuery::TABLE) {
     // The rest would be a prefix of keys in another table, for which the rights may be lacking.

@@ -43,14 +43,14 @@ const std::vector<config_key>& authorizer_config::keys() {
 }
 
 std::optional<authorizations::verdict>
-authorizations::find(const question& x, time_point now) const {
+authorizations::find(const query& x, time_point now) const {
   const auto* found = find_or_null(answers_, x);
   return found != nullptr && now < found->until ? std::optional{found->what}
                                                 : std::nullopt;
 }
 
 authorizations::step
-authorizations::hold(const question& x, std::size_t bytes, continuation then) {
+authorizations::hold(const query& x, std::size_t bytes, continuation then) {
   if (held_bytes_ > 0 && held_bytes_ + bytes > config_.held_bytes_max.bytes)
     return step::refuse;
   held_bytes_ += bytes;
@@ -61,7 +61,7 @@ authorizations::hold(const question& x, std::size_t bytes, continuation then) {
 }
 
 std::vector<authorizations::continuation>
-authorizations::answered(const question& x, std::optional<bool> admits, time_point now) {
+authorizations::answered(const query& x, std::optional<bool> admits, time_point now) {
   // A silent authorizer is not asked for each call.
   const auto life
     = admits ? config_.answer_life : std::max(config_.deadline, answer_life_min);

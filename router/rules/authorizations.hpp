@@ -1,7 +1,7 @@
 /// What authorizers have said about the callers of one service (rule.hpp).
 ///
 /// Answers are kept for a short time, and calls wait while an authorizer is asked. There is one
-/// question at a time about the same caller and method, however many calls wait for it.
+/// query at a time about the same caller and method, however many calls wait for it.
 ///
 /// Pure. Not thread-safe.
 #pragma once
@@ -39,12 +39,12 @@ struct authorizer_config {
 
 class authorizations {
 public:
-  struct question {
+  struct query {
     std::string authorizer;
     std::string caller;
     std::string method;
 
-    friend auto operator<=>(const question&, const question&) = default;
+    friend auto operator<=>(const query&, const query&) = default;
   };
 
   struct verdict {
@@ -57,7 +57,7 @@ public:
   explicit authorizations(const authorizer_config& config) : config_{config} {}
 
   /// None: ask the authorizer, or wait for its answer, with `hold`.
-  [[nodiscard]] std::optional<verdict> find(const question& x, time_point now) const;
+  [[nodiscard]] std::optional<verdict> find(const query& x, time_point now) const;
 
   enum class step {
     ask,    ///< Ask the authorizer now, and report its answer.
@@ -68,12 +68,12 @@ public:
   /// Keeps `then` until there is an answer.
   /// @param bytes The size of the call.
   /// @pre `find` returns none.
-  [[nodiscard]] step hold(const question& x, std::size_t bytes, continuation then);
+  [[nodiscard]] step hold(const query& x, std::size_t bytes, continuation then);
 
   /// Returns what has waited for this answer.
   /// @param admits None: the authorizer is silent.
   [[nodiscard]] std::vector<continuation>
-  answered(const question& x, std::optional<bool> admits, time_point now);
+  answered(const query& x, std::optional<bool> admits, time_point now);
 
 private:
   struct known_answer {
@@ -87,9 +87,9 @@ private:
   };
 
   authorizer_config config_;
-  std::map<question, known_answer> answers_;
-  std::deque<question> order_; // Of `answers_`, oldest first. May name one twice.
-  std::map<question, open_query> open_;
+  std::map<query, known_answer> answers_;
+  std::deque<query> order_; // Of `answers_`, oldest first. May name one twice.
+  std::map<query, open_query> open_;
   std::size_t held_bytes_ = 0;
 };
 

@@ -22,11 +22,11 @@ constexpr auto refused_pause = duration{2s};
 constexpr auto repeat_pause = duration{1min};
 
 // A cluster that is being founded has no catalog for a moment.
-constexpr auto failure_after = duration{10s};
+constexpr auto alert_after = duration{10s};
 
-constexpr auto unchecked_failure = "types_unchecked";
-constexpr auto differ_failure = "types_differ";
-constexpr auto unrecorded_failure = "types_unrecorded";
+constexpr auto unchecked_alert = "types_unchecked";
+constexpr auto differ_alert = "types_differ";
+constexpr auto unrecorded_alert = "types_unrecorded";
 
 std::string name_in(const std::string& key) { return key.substr(types_prefix.size()); }
 
@@ -139,7 +139,7 @@ private:
         "types.allow_change lets this program misread data", "what",
         misreading(key, verdict));
     }
-    node_.troubles_->end(differ_failure, service_);
+    node_.alerts_->end(differ_alert, service_);
     write_from(0);
   }
 
@@ -168,10 +168,10 @@ private:
   void written(std::size_t index, const expected<storage::catalog_reply>& x) {
     const auto name = name_in(declared_[index].key);
     if (x)
-      node_.troubles_->end(unrecorded_failure, name);
+      node_.alerts_->end(unrecorded_alert, name);
     else if (x.error() == ec::invalid_argument) // No retry would help.
-      node_.troubles_->raise(
-        {unrecorded_failure, name,
+      node_.alerts_->raise(
+        {unrecorded_alert, name,
          fmt::format(
            "the catalog cannot store the types of {}, so no upgrade is checked against "
            "them: {}; 'types forget' makes room",
@@ -192,7 +192,7 @@ private:
   void admit() {
     if (std::exchange(is_admitted_, true))
       return;
-    node_.troubles_->end(unchecked_failure, service_);
+    node_.alerts_->end(unchecked_alert, service_);
     runtime_.resume();
     node_.dismiss(service_);
   }
@@ -202,9 +202,9 @@ private:
       return node_.refuse_.because(refusal_of(key, x));
     if (is_admitted_)
       return report(misreading(key, x));
-    node_.troubles_->end(unchecked_failure, service_);
-    node_.troubles_->raise(
-      {differ_failure, service_,
+    node_.alerts_->end(unchecked_alert, service_);
+    node_.alerts_->raise(
+      {differ_alert, service_,
        fmt::format(
          "{} gets no calls, because it would misread {}. Leave each stored field as it is, "
          "and add one with an unused number. If no data has the former type, stop the former "
@@ -215,8 +215,8 @@ private:
   }
 
   void report(const std::string& what) {
-    node_.troubles_->raise(
-      {differ_failure, service_,
+    node_.alerts_->raise(
+      {differ_alert, service_,
        fmt::format(
          "{} misreads {}; a restore or types.allow_change has replaced the types, so run "
          "the program that belongs to them",
@@ -226,9 +226,9 @@ private:
   }
 
   void try_again(const error& why, bool has_master = false) {
-    if (!is_admitted_ && runtime_.now() - since_ >= failure_after)
-      node_.troubles_->raise(
-        {unchecked_failure, service_,
+    if (!is_admitted_ && runtime_.now() - since_ >= alert_after)
+      node_.alerts_->raise(
+        {unchecked_alert, service_,
          fmt::format(
            "{} is not provided until the catalog has confirmed its stored types ({}); "
            "start the nodes of shard 0",
@@ -297,8 +297,8 @@ void type_checks::check_server(
 }
 
 void type_checks::forget_server(const std::string& service) {
-  troubles_->end(differ_failure, service);
-  troubles_->end(unchecked_failure, service);
+  alerts_->end(differ_alert, service);
+  alerts_->end(unchecked_alert, service);
 }
 
 } // namespace troupe::router

@@ -6,7 +6,7 @@
 /// no replica answers, so will the record that this node has read last.
 ///
 /// The check is repeated every minute, because a restore or `types.allow_change` can replace
-/// a record. A difference is then a trouble: ending the node would end all nodes at once.
+/// a record. A difference is then an alert: ending the node would end all nodes at once.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -58,9 +58,9 @@ struct known_types {
 class type_checks {
 public:
   type_checks(
-    types_config config, logger log, std::shared_ptr<parts::alerts> troubles,
+    types_config config, logger log, std::shared_ptr<parts::alerts> alerts,
     refuse_program refuse, known_types known = {})
-      : config_{std::move(config)}, log_{std::move(log)}, troubles_{std::move(troubles)},
+      : config_{std::move(config)}, log_{std::move(log)}, alerts_{std::move(alerts)},
         refuse_{std::move(refuse)}, known_{std::move(known)} {}
 
   /// From now on `unchecked` lists the service, until it has passed or is `dismissed`.
@@ -74,7 +74,7 @@ public:
   check(service_runtime& runtime, std::string service, std::vector<declared_types> all);
 
   /// The same for code in a server, whose types must not end the node. If they differ, the service
-  /// stays held and has a trouble, until `forget_server`.
+  /// stays held and has an alert, until `forget_server`.
   void check_server(service_runtime& runtime, std::string service, declared_types types);
   void forget_server(const std::string& service);
 
@@ -86,7 +86,7 @@ private:
 
   const types_config config_;
   const logger log_;
-  const std::shared_ptr<parts::alerts> troubles_;
+  const std::shared_ptr<parts::alerts> alerts_;
   const refuse_program refuse_;
   mutable std::mutex mutex_;
   std::set<std::string> unchecked_;

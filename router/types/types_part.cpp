@@ -51,7 +51,7 @@ void publish_checks(parts::environment& in) {
     in.get<refuse_program>(), known_types_of(in)));
 }
 
-// -- questions
+// -- rpcs
 
 void add_type_rows(const storage::catalog_entry& x, v1::TypesQuery::Reply& to) {
   const auto record = read_type_record(x.value);
@@ -131,9 +131,9 @@ error run_types(
     return ask_and_show(in, v1::TypesQuery{}, done, view_types);
   if (x.arguments.size() != 2 || x.arguments[0] != "forget")
     return fail(ec::invalid_argument, "write 'types' or 'types forget NAME'");
-  auto question = v1::ForgetTypes{};
-  question.set_name(x.arguments[1]);
-  return ask_and_show(in, question, done, [name = x.arguments[1]](const auto&) {
+  auto query = v1::ForgetTypes{};
+  query.set_name(x.arguments[1]);
+  return ask_and_show(in, query, done, [name = x.arguments[1]](const auto&) {
     return parts::shown{
       parts::json_text(name), parts::one_line("forgot the types of " + name)};
   });

@@ -61,7 +61,7 @@ struct entity_server {
   std::vector<std::string> reach{"*"};
 };
 
-/// The subject of the troubles with its stored types.
+/// The subject of the alerts with its stored types.
 [[nodiscard]] inline std::string
 entity_server_title(const std::string& service, const std::string& address) {
   return service + " at " + address;

@@ -177,7 +177,7 @@ rpc_exchange::rpc_exchange(
         target_ == rpc_target::service ? backend.message_bytes_max
                                        : standard_request_bytes_max},
       caller_{std::move(caller)},
-      order_{
+      task_{
         .what = std::move(what), .who = std::move(caller_.who), .since = backend.now()},
       reader_{bytes_max_, is_compressed_}, response_{client, dialect_, compresses_} {
   if (target_ == rpc_target::reflection)
@@ -187,7 +187,7 @@ rpc_exchange::rpc_exchange(
   if (dialect_.protocol != rpc_protocol::connect_unary)
     form_ = request_form::unknown;
   if (caller_.may_stay)
-    service_ = order_.what.service();
+    service_ = task_.what.service();
 }
 
 rpc_exchange::~rpc_exchange() {
@@ -233,7 +233,7 @@ expected<std::optional<std::string>> rpc_exchange::read_frame(std::string_view& 
 }
 
 error rpc_exchange::read_body(std::string_view payload) {
-  auto& body = order_.content;
+  auto& body = task_.content;
   if (body.size() + payload.size() > bytes_max_)
     return too_large();
   body += payload;
@@ -264,9 +264,9 @@ void rpc_exchange::receive(std::string_view payload, bool last) {
 
 void rpc_exchange::ask_form() {
   form_ = request_form::asked;
-  auto question = order_;
-  question.lacks_request = true;
-  order(std::move(question));
+  auto query = task_;
+  query.lacks_request = true;
+  submit(std::move(query));
 }
 
 void rpc_exchange::take_progress(const rpc_event& x) {
@@ -306,20 +306,20 @@ void rpc_exchange::take_body(std::string_view payload, bool resumes) {
     if (!message)
       return refuse(message.error());
     has_request_ = message->has_value();
-    order_.content = std::move(*message).value_or("");
+    task_.content = std::move(*message).value_or("");
   }
   if (!payload.empty())
     return take(rpc_failure(
       {grpc_code::unimplemented, "this method takes one request, not a stream"}));
   // The caller keeps the request for retries, and sends a copy.
-  client_.holds(2 * (order_.content.size() + reader_.held_bytes()));
+  client_.holds(2 * (task_.content.size() + reader_.held_bytes()));
   if (input_ended_)
     call();
   else if (resumes)
     client_.resume();
 }
 
-void rpc_exchange::order(rpc_order&& x) {
+void rpc_exchange::submit(rpc_task&& x) {
   x.ticket = ticket_ = ++backend_.last_ticket;
   backend_.start(std::move(x), self_);
 }
@@ -327,15 +327,15 @@ void rpc_exchange::order(rpc_order&& x) {
 void rpc_exchange::call() {
   if (!has_request_)
     return refuse(incomplete_request());
-  if (dialect_.form == content_form::json && order_.content.empty())
-    order_.content = "{}";
+  if (dialect_.form == content_form::json && task_.content.empty())
+    task_.content = "{}";
   if (target_ != rpc_target::service)
     return check_health();
-  order(std::move(order_));
+  submit(std::move(task_));
 }
 
 void rpc_exchange::check_health() {
-  const auto subject = health_subject(order_.content, dialect_.form);
+  const auto subject = health_subject(task_.content, dialect_.form);
   if (!subject)
     return refuse(fail(ec::malformed, "the request is no HealthCheckRequest"));
   if (subject->empty() && target_ == rpc_target::health_check) {
@@ -347,7 +347,7 @@ void rpc_exchange::check_health() {
   }
   if (caller_.refusal.code != grpc_code::ok)
     return take(rpc_failure(caller_.refusal));
-  auto& what = order_.what;
+  auto& what = task_.what;
   what.interface_name = *subject;
   if (const auto name = registry::parse_service_name(*subject);
       name && name->interface_name != *subject) {
@@ -357,7 +357,7 @@ void rpc_exchange::check_health() {
   }
   if (!is_rpc_name(what.group + what.interface_name + what.version))
     return refuse(fail(ec::not_found, "no service can have this name"));
-  order(std::move(order_));
+  submit(std::move(task_));
 }
 
 void rpc_exchange::reflect() {
@@ -369,8 +369,8 @@ void rpc_exchange::reflect() {
   if (!message)
     return refuse(message.error());
   if (*message) {
-    order_.content = std::move(**message);
-    order(rpc_order{order_});
+    task_.content = std::move(**message);
+    submit(rpc_task{task_});
   } else if (!input_ended_) {
     client_.resume();
   } else if (reader_.held_bytes() > 0) {

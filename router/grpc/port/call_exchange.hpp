@@ -1,4 +1,4 @@
-/// One call of a gRPC, Connect or Triple client: reads its request, orders the call, and writes
+/// One call of a gRPC, Connect or Triple client: reads its request, tasks the call, and writes
 /// what comes back.
 ///
 /// A stream gets credit only for messages that have left. A stream of requests is passed on as
@@ -101,8 +101,8 @@ public:
   rpc_backend(const rpc_backend&) = delete;
   rpc_backend& operator=(const rpc_backend&) = delete;
 
-  /// Passes the events of the order to `rpc_exchange::take`, after it has returned.
-  virtual void start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) = 0;
+  /// Passes the events of the task to `rpc_exchange::take`, after it has returned.
+  virtual void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) = 0;
   virtual void cancel(content_form form, rpc_cancel x) = 0;
   virtual void credit(content_form form, rpc_credit x) = 0;
   virtual void upload(rpc_upload&& x) = 0;
@@ -146,7 +146,7 @@ private:
   [[nodiscard]] error read_body(std::string_view payload);
   [[nodiscard]] expected<std::optional<std::string>> read_frame(std::string_view& input);
   [[nodiscard]] rpc_message packed(std::string& message);
-  void order(rpc_order&& x);
+  void submit(rpc_task&& x);
   void ask_form();
   [[nodiscard]] bool has_lost_access() const;
 
@@ -169,7 +169,7 @@ private:
   const std::size_t bytes_max_;
   rpc_caller caller_;
   std::string service_; // Only for `may_stay`.
-  rpc_order order_;
+  rpc_task task_;
   message_reader reader_;
   rpc_response response_;
   std::string unread_; // Waits for a reply of reflection, or for the form.
@@ -177,7 +177,7 @@ private:
   std::uint64_t passed_bytes_ = 0; // Of a stream of requests.
   std::uint64_t uploaded_bytes_ = 0;
   stream_meter meter_;
-  std::uint64_t ticket_ = 0; // Of the order that is under way.
+  std::uint64_t ticket_ = 0; // Of the task that is under way.
   bool has_request_ = false;
   bool input_ended_ = false;
   bool owes_credit_ = false;

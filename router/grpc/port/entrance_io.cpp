@@ -36,7 +36,7 @@ void entrance::leave() const {
     send_to_worker(in_.get<workers>(), form, atom::drain_v);
 }
 
-void entrance::start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) {
+void entrance::start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) {
   in_.get<service_aliases>().resolve(x.what.interface_name);
   auto& loop = in_.loops->of_node();
   const auto workers = in_.get<grpc::workers>();

@@ -17,7 +17,7 @@ public:
   /// The node leaves, so streams must end. Any thread may call it.
   void leave() const;
 
-  void start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) override;
+  void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) override;
   void cancel(content_form form, rpc_cancel x) override;
   void credit(content_form form, rpc_credit x) override;
   void upload(rpc_upload&& x) override;

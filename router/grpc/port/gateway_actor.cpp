@@ -94,11 +94,11 @@ void gateway_state::start(
   client_.emplace(environment, "", random, caf::actor_cast<service_client_parts>(self_));
 }
 
-gateway_state::open_order* gateway_state::find(std::uint64_t ticket) {
-  return find_or_null(orders_, ticket);
+gateway_state::open_task* gateway_state::find(std::uint64_t ticket) {
+  return find_or_null(tasks_, ticket);
 }
 
-void gateway_state::on(rpc_order&& x) {
+void gateway_state::on(rpc_task&& x) {
   const auto ticket = x.ticket;
   auto service = x.what.interface_name.empty() ? "" : x.what.service();
   if (!service.empty() && !permits(x.who.rights, actors::right::call, service))
@@ -110,8 +110,8 @@ void gateway_state::on(rpc_order&& x) {
     x.who.name = anonymous_caller;
   set_caller(x.what.attachments, x.who.name);
   advance(
-    orders_
-      .emplace_hint(orders_.end(), ticket, open_order{std::move(x), std::move(service)})
+    tasks_
+      .emplace_hint(tasks_.end(), ticket, open_task{std::move(x), std::move(service)})
       ->second);
   if (leaves_since_)
     plan_tick(look_interval);
@@ -119,8 +119,8 @@ void gateway_state::on(rpc_order&& x) {
 
 // -- until there is a provider
 
-duration gateway_state::limit_of(const open_order& x, const choice_table* routes) const {
-  const auto& what = x.order.what;
+duration gateway_state::limit_of(const open_task& x, const choice_table* routes) const {
+  const auto& what = x.task.what;
   const auto& config = environment_->calls;
   const auto usual = routes != nullptr
                        ? duration{routes->settings_of(what.method).deadline}
@@ -129,8 +129,8 @@ duration gateway_state::limit_of(const open_order& x, const choice_table* routes
     what.deadline.value_or(usual), std::max<duration>(usual, config.deadline_max));
 }
 
-void gateway_state::advance(open_order& x) {
-  const auto& what = x.order.what;
+void gateway_state::advance(open_task& x) {
+  const auto& what = x.task.what;
   const auto* routes = client_->routes_of(x.service);
   x.limit = limit_of(x, routes);
   if (what.target != rpc_target::service)
@@ -154,13 +154,13 @@ void gateway_state::advance(open_order& x) {
                        : routes->traits().methods.empty()
                          ? std::min(x.limit / 2, unknown_after)
                          : duration{};
-  if (now() - x.order.since < timeout)
+  if (now() - x.task.since < timeout)
     wait(x);
   else
-    end(x.order.ticket, rpc_failure(std::move(why)));
+    end(x.task.ticket, rpc_failure(std::move(why)));
 }
 
-void gateway_state::wait(const open_order& x) {
+void gateway_state::wait(const open_task& x) {
   if (waiting_.size() >= environment_->calls.calls_max)
     return fail_with(
       x,
@@ -169,7 +169,7 @@ void gateway_state::wait(const open_order& x) {
   if (!x.service.empty() && !client_->keep_routes(x.service))
     return fail_with(
       x, fail(ec::busy, "the clients of this node call too many services"));
-  waiting_.insert(x.order.ticket);
+  waiting_.insert(x.task.ticket);
   plan_tick(x.told ? watch_interval : look_interval);
 }
 
@@ -181,34 +181,34 @@ void gateway_state::plan_tick(duration delay) {
   }
 }
 
-void gateway_state::tell_health(open_order& x, const choice_table* routes) {
+void gateway_state::tell_health(open_task& x, const choice_table* routes) {
   const auto state = leaves_since_       ? serving_state::not_serving
                      : x.service.empty() ? serving_state::serving
                                          : serving_state_of(routes);
   if (
     state == serving_state::unknown
-    && now() - x.order.since < std::min(x.limit / 2, unknown_after))
+    && now() - x.task.since < std::min(x.limit / 2, unknown_after))
     return wait(x);
-  const auto form = x.order.what.dialect.form;
-  x.streams = x.order.what.target == rpc_target::health_watch;
+  const auto form = x.task.what.dialect.form;
+  x.streams = x.task.what.target == rpc_target::health_watch;
   if (x.streams) {
     if (std::exchange(x.told, state) != state)
-      x.order.tell({health_reply(state, form)});
+      x.task.tell({health_reply(state, form)});
     wait(x);
   } else if (state == serving_state::unknown) {
     fail_with(x, fail(ec::not_found, fmt::format("there is no service {}", x.service)));
   } else {
-    end(x.order.ticket, {health_reply(state, form), ending{}});
+    end(x.task.ticket, {health_reply(state, form), ending{}});
   }
 }
 
 void gateway_state::on(const routes_changed& x) {
   client_->on(x);
   for (const auto ticket : std::vector(waiting_.begin(), waiting_.end()))
-    if (auto* order = find(ticket);
-        order != nullptr && order->service == x.now->choices->service()) {
+    if (auto* task = find(ticket);
+        task != nullptr && task->service == x.now->choices->service()) {
       waiting_.erase(ticket);
-      advance(*order);
+      advance(*task);
     }
 }
 
@@ -217,19 +217,19 @@ void gateway_state::tick(std::uint64_t number) {
     return; // An earlier tick has replaced this one.
   next_tick_ = time_point::max();
   for (const auto ticket : std::exchange(waiting_, {}))
-    if (auto* order = find(ticket))
-      advance(*order);
+    if (auto* task = find(ticket))
+      advance(*task);
   if (!leaves_since_)
     return;
   if (now() - *leaves_since_ >= leave_grace)
-    for (auto next = orders_.begin(); next != orders_.end();)
+    for (auto next = tasks_.begin(); next != tasks_.end();)
       if (const auto& x = (next++)->second; x.streams)
         fail_with(
           x, fail(
                // The server may have executed some requests of an upload.
                x.upload ? ec::link_lost : ec::stopping,
                "this node is leaving; open the stream again"));
-  if (!orders_.empty())
+  if (!tasks_.empty())
     plan_tick(look_interval);
 }
 
@@ -241,8 +241,8 @@ void gateway_state::leave() {
 // -- the call
 
 void gateway_state::begin(
-  open_order& x, const choice_table& routes, method_traits traits) {
-  const auto& what = x.order.what;
+  open_task& x, const choice_table& routes, method_traits traits) {
+  const auto& what = x.task.what;
   const auto is_protobuf = what.dialect.form == content_form::protobuf;
   x.passes_through = routes.traits().passes_through;
   const auto all_take_metadata = [&] {
@@ -252,13 +252,13 @@ void gateway_state::begin(
   // Any other provider gets only the attachments, and would silently miss some fields.
   if (what.attachments_error && !all_take_metadata())
     return fail_with(x, what.attachments_error);
-  if (x.order.lacks_request && !traits.uploads)
-    return end(x.order.ticket, {.needs_request = true});
+  if (x.task.lacks_request && !traits.uploads)
+    return end(x.task.ticket, {.needs_request = true});
   if (
     traits.uploads
     && (!is_protobuf || what.dialect.protocol == rpc_protocol::connect_unary))
     return end(
-      x.order.ticket,
+      x.task.ticket,
       rpc_failure(
         {grpc_code::unimplemented,
          fmt::format(
@@ -284,37 +284,37 @@ void gateway_state::begin(
 }
 
 std::shared_ptr<const passed_call>
-gateway_state::passed_call_of(open_order& x, bool uploads) {
-  auto& what = x.order.what;
+gateway_state::passed_call_of(open_task& x, bool uploads) {
+  auto& what = x.task.what;
   auto result = passed_call{std::move(what.metadata), uploads};
   // A stored reply must not reach a client that the server would have refused. A token that the
   // node has checked is left out, because a repeat may come with a renewed one.
-  if (!what.key.empty() && (x.order.who.name.empty() || what.has_troupe_key))
+  if (!what.key.empty() && (x.task.who.name.empty() || what.has_troupe_key))
     if (const auto credentials = credentials_in(result.metadata); !credentials.empty())
       what.attachments.emplace(
         credentials_attachment, std::to_string(request_hash(what.key + credentials)));
   if (what.dialect.protocol != rpc_protocol::connect_unary)
-    result.progressed = [this, ticket = x.order.ticket](const call_progress& news) {
+    result.progressed = [this, ticket = x.task.ticket](const call_progress& news) {
       progressed(ticket, news);
     };
   if (uploads) {
     if (!what.encoding.empty())
       append_field("grpc-encoding", what.encoding, result.metadata);
     auto body = std::string{};
-    if (!x.order.lacks_request) // The whole stream was one message.
-      append_grpc_message(std::exchange(x.order.content, {}), body);
-    x.upload.emplace().append(body, !x.order.lacks_request);
+    if (!x.task.lacks_request) // The whole stream was one message.
+      append_grpc_message(std::exchange(x.task.content, {}), body);
+    x.upload.emplace().append(body, !x.task.lacks_request);
   }
   return std::make_shared<const passed_call>(std::move(result));
 }
 
-void gateway_state::describe(const open_order& x, method_traits traits) {
-  const auto ticket = x.order.ticket;
-  const auto left = std::max(x.limit - (now() - x.order.since), duration{});
+void gateway_state::describe(const open_task& x, method_traits traits) {
+  const auto ticket = x.task.ticket;
+  const auto left = std::max(x.limit - (now() - x.task.since), duration{});
   self_
     ->request(
       describer_, left + look_interval,
-      describe_service{x.service, x.order.what.attachments, left})
+      describe_service{x.service, x.task.what.attachments, left})
     .then(
       [this, ticket, traits](const description_ptr& found) {
         described(ticket, found, traits);
@@ -328,24 +328,24 @@ void gateway_state::described(
   if (x == nullptr)
     return;
   const auto* method = description
-                         ? description->service().FindMethodByName(x->order.what.method)
+                         ? description->service().FindMethodByName(x->task.what.method)
                          : nullptr;
   if (method == nullptr) // The provider translates.
     return send(*x, traits);
-  if (x->order.what.dialect.form == content_form::json) {
-    auto content = description->request_from_json(*method, x->order.content);
+  if (x->task.what.dialect.form == content_form::json) {
+    auto content = description->request_from_json(*method, x->task.content);
     if (!content)
       return fail_with(*x, content.error());
-    x->order.content = std::move(*content);
+    x->task.content = std::move(*content);
     x->translated = method;
   }
   x->description = std::move(description);
   send(*x, {traits.idempotent || is_idempotent(*method), method->server_streaming()});
 }
 
-void gateway_state::send(open_order& x, method_traits traits) {
-  auto& what = x.order.what;
-  const auto ticket = x.order.ticket;
+void gateway_state::send(open_task& x, method_traits traits) {
+  auto& what = x.task.what;
+  const auto ticket = x.task.ticket;
   if (traits.streams && what.dialect.protocol == rpc_protocol::connect_unary)
     return end(
       ticket,
@@ -360,14 +360,14 @@ void gateway_state::send(open_order& x, method_traits traits) {
   auto passed = x.passes_through ? passed_call_of(x, traits.uploads) : nullptr;
   auto request = call_request{
     .method = std::move(what.method),
-    .content = std::move(x.order.content),
+    .content = std::move(x.task.content),
     .form = x.translated != nullptr ? content_form::protobuf : what.dialect.form,
     .idempotent = traits.idempotent,
     .trace = what.trace,
     .attachments = std::move(what.attachments),
     .passed = std::move(passed)};
   if (!x.streams || what.deadline)
-    request.deadline = std::max(x.limit - (now() - x.order.since), duration{});
+    request.deadline = std::max(x.limit - (now() - x.task.since), duration{});
   if (x.streams)
     request.each = std::make_shared<const std::function<void(std::string)>>(
       [this, ticket](std::string message) { pass_on(ticket, {std::move(message)}); });
@@ -383,7 +383,7 @@ void gateway_state::send(open_order& x, method_traits traits) {
 }
 
 void gateway_state::send_keyed(
-  const open_order& x, const std::string& service, call_request request) {
+  const open_task& x, const std::string& service, call_request request) {
   if (keyed_bytes_ >= keyed_bytes_max)
     return fail_with(
       x, fail(ec::busy, "too many large calls with a key are in progress"));
@@ -391,8 +391,8 @@ void gateway_state::send_keyed(
     = request.content.size() + (request.passed ? request.passed->metadata.size() : 0);
   keyed_bytes_ += bytes;
   client_->call_once(
-    service, key_of_caller(x.order.what.key, x.order.who.name), std::move(request),
-    [this, bytes, ticket = x.order.ticket](expected<call_answer> answer) {
+    service, key_of_caller(x.task.what.key, x.task.who.name), std::move(request),
+    [this, bytes, ticket = x.task.ticket](expected<call_answer> answer) {
       keyed_bytes_ -= bytes;
       answered(ticket, std::move(answer));
     });
@@ -403,22 +403,22 @@ void gateway_state::on(const rpc_cancel& x) {
 }
 
 void gateway_state::on(const rpc_credit& x) {
-  if (const auto* order = find(x.ticket); order != nullptr && order->call)
-    client_->credit(*order->call, x.consumed);
+  if (const auto* task = find(x.ticket); task != nullptr && task->call)
+    client_->credit(*task->call, x.consumed);
 }
 
 void gateway_state::on(const rpc_upload& x) {
-  if (auto* order = find(x.ticket); order != nullptr && order->upload) {
-    order->upload->append(x.bytes, x.is_last);
-    flush_upload(*order);
+  if (auto* task = find(x.ticket); task != nullptr && task->upload) {
+    task->upload->append(x.bytes, x.is_last);
+    flush_upload(*task);
   }
 }
 
-void gateway_state::flush_upload(open_order& x) {
+void gateway_state::flush_upload(open_task& x) {
   const auto to_provider
     = [this](upload_part part) { return client_->upload(std::move(part)); };
   if (x.call && !x.upload->flush(*x.call, to_provider))
-    stalled_.insert(x.order.ticket);
+    stalled_.insert(x.task.ticket);
 }
 
 // Each time another upload is the first, so that the oldest ones cannot take all the room.
@@ -439,10 +439,10 @@ void gateway_state::progressed(std::uint64_t ticket, const call_progress& news) 
   if (x->upload) {
     x->upload->take(news);
     flush_upload(*x);
-    x->order.tell({.uploaded = news.uploaded});
+    x->task.tell({.uploaded = news.uploaded});
   }
   if (!news.metadata.empty())
-    x->order.tell({.head = ending_of({}, news.metadata).head});
+    x->task.tell({.head = ending_of({}, news.metadata).head});
 }
 
 void gateway_state::pass_on(std::uint64_t ticket, rpc_event x) {
@@ -458,7 +458,7 @@ void gateway_state::pass_on(std::uint64_t ticket, rpc_event x) {
   if (x.ending)
     end(ticket, std::move(x));
   else
-    to->order.tell(std::move(x));
+    to->task.tell(std::move(x));
 }
 
 void gateway_state::answered(std::uint64_t ticket, expected<call_answer> answer) {
@@ -476,30 +476,30 @@ void gateway_state::answered(std::uint64_t ticket, expected<call_answer> answer)
   pass_on(ticket, std::move(last));
 }
 
-void gateway_state::fail_with(const open_order& x, const error& why) {
+void gateway_state::fail_with(const open_task& x, const error& why) {
   auto ending = ending_of(why);
-  const auto& wished = x.order.what.deadline;
+  const auto& wished = x.task.what.deadline;
   if (
     why == ec::deadline_exceeded && wished != x.limit
-    && now() - x.order.since >= x.limit - look_interval)
+    && now() - x.task.since >= x.limit - look_interval)
     ending.status.message += fmt::format(
       "; {}, so the limit was {} ms",
       !wished            ? "the client has set no deadline"
       : x.passes_through ? "the call has a key, and a deadline above grpc.deadline"
                          : "the client's deadline is above call.deadline_max",
       x.limit / 1ms);
-  end(x.order.ticket, {.ending = std::move(ending)});
+  end(x.task.ticket, {.ending = std::move(ending)});
 }
 
 void gateway_state::end(std::uint64_t ticket, rpc_event last) {
-  const auto ended = orders_.extract(ticket);
+  const auto ended = tasks_.extract(ticket);
   if (ended.empty())
     return;
   waiting_.erase(ticket);
   stalled_.erase(ticket);
   if (const auto& call = ended.mapped().call)
     client_->cancel(*call);
-  ended.mapped().order.tell(std::move(last));
+  ended.mapped().task.tell(std::move(last));
 }
 
 grpc_gateway_actor::behavior_type make_grpc_gateway(
@@ -510,7 +510,7 @@ grpc_gateway_actor::behavior_type make_grpc_gateway(
   state->start(environment, std::move(describer), passed_deadline, random);
   return {
     // CAF tries the handlers in this order, so the frequent ones come first.
-    [state](rpc_order& x) { state->on(std::move(x)); },
+    [state](rpc_task& x) { state->on(std::move(x)); },
     [state](invocation_result& x) { state->client().on(x); },
     [state](result_batch& x) { state->client().on(x); },
     [state](send_held x) { state->client().on(x); },

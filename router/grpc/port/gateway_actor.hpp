@@ -1,7 +1,7 @@
 /// Makes the calls of gRPC, Connect and Triple clients, and tells them the health of services.
 ///
 /// A request does not say whether its method is idempotent or returns a stream. The entries of
-/// the providers do, so an order waits until there is one. Only JSON and providers of an earlier
+/// the providers do, so a task waits until there is one. Only JSON and providers of an earlier
 /// version need the description.
 #pragma once
 
@@ -19,7 +19,7 @@
 
 namespace troupe::router::grpc {
 
-// `timeout_atom` is private: time to look at the orders that wait.
+// `timeout_atom` is private: time to look at the tasks that wait.
 using grpc_gateway_actor = worker::extend_with<service_client_parts>::extend<
   caf::reacts_to<caf::timeout_atom, std::uint64_t>, caf::reacts_to<actors::room_came>>;
 
@@ -33,7 +33,7 @@ public:
   void start(
     const service_client_environment* environment, external_calls_actor describer,
     duration passed_deadline, random_source random);
-  void on(rpc_order&& x);
+  void on(rpc_task&& x);
   void on(const rpc_cancel& x);
   void on(const rpc_credit& x);
   void on(const rpc_upload& x);
@@ -44,8 +44,8 @@ public:
   [[nodiscard]] service_client& client() { return *client_; }
 
 private:
-  struct open_order {
-    rpc_order order;
+  struct open_task {
+    rpc_task task;
     std::string service;
     std::optional<call_id> call{}; // None: it cannot be cancelled.
     bool streams = false;
@@ -58,33 +58,33 @@ private:
   };
 
   [[nodiscard]] time_point now() const { return environment_->context->clock->now(); }
-  [[nodiscard]] open_order* find(std::uint64_t ticket);
-  [[nodiscard]] duration limit_of(const open_order& x, const choice_table* routes) const;
-  void advance(open_order& x);
-  void begin(open_order& x, const choice_table& routes, method_traits traits);
+  [[nodiscard]] open_task* find(std::uint64_t ticket);
+  [[nodiscard]] duration limit_of(const open_task& x, const choice_table* routes) const;
+  void advance(open_task& x);
+  void begin(open_task& x, const choice_table& routes, method_traits traits);
   [[nodiscard]] std::shared_ptr<const passed_call>
-  passed_call_of(open_order& x, bool uploads);
+  passed_call_of(open_task& x, bool uploads);
   void progressed(std::uint64_t ticket, const call_progress& news);
-  void flush_upload(open_order& x);
-  void wait(const open_order& x);
+  void flush_upload(open_task& x);
+  void wait(const open_task& x);
   void plan_tick(duration delay);
-  void tell_health(open_order& x, const choice_table* routes);
-  void describe(const open_order& x, method_traits traits);
+  void tell_health(open_task& x, const choice_table* routes);
+  void describe(const open_task& x, method_traits traits);
   void described(std::uint64_t ticket, description_ptr description, method_traits traits);
-  void send(open_order& x, method_traits traits);
-  void send_keyed(const open_order& x, const std::string& service, call_request request);
+  void send(open_task& x, method_traits traits);
+  void send_keyed(const open_task& x, const std::string& service, call_request request);
   void pass_on(std::uint64_t ticket, rpc_event x);
   void answered(std::uint64_t ticket, expected<call_answer> answer);
   void end(std::uint64_t ticket, rpc_event last);
-  void fail_with(const open_order& x, const error& why);
+  void fail_with(const open_task& x, const error& why);
 
   pointer self_;
   const service_client_environment* environment_ = nullptr;
   external_calls_actor describer_;
   duration passed_deadline_{};
-  std::map<std::uint64_t, open_order> orders_; // By ticket.
-  std::set<std::uint64_t> waiting_; // For a provider, or for a change of health.
-  std::set<std::uint64_t> stalled_; // Uploads that wait for their link.
+  std::map<std::uint64_t, open_task> tasks_; // By ticket.
+  std::set<std::uint64_t> waiting_;          // For a provider, or for a change of health.
+  std::set<std::uint64_t> stalled_;          // Uploads that wait for their link.
   std::size_t room_count_ = 0;
   std::size_t keyed_bytes_ = 0;
   time_point next_tick_ = time_point::max();

@@ -39,7 +39,7 @@ constexpr auto searches_max = std::size_t{256};
 /// Asks one service after the other.
 struct description_search : std::enable_shared_from_this<description_search> {
   reflection_state::pointer self = nullptr;
-  rpc_order order;
+  rpc_task task;
   time_point until;
   std::vector<registry::service_name> left;
   error failure; // The first one.
@@ -48,15 +48,15 @@ struct description_search : std::enable_shared_from_this<description_search> {
     auto names = std::set<registry::service_name>{};
     for (const auto& x : providers)
       if (const auto name = registry::parse_service_name(x.key.name);
-          name && permits(order.who.rights, actors::right::call, x.key.name))
+          name && permits(task.who.rights, actors::right::call, x.key.name))
         names.insert(*name);
     left.assign(names.begin(), names.end());
-    if (auto reply = own_reflection_reply(order.content, left))
+    if (auto reply = own_reflection_reply(task.content, left))
       return end(std::move(*reply));
     std::stable_partition(left.begin(), left.end(), [this](const auto& x) {
-      return x.group != order.what.group || x.version != order.what.version;
+      return x.group != task.what.group || x.version != task.what.version;
     });
-    left = reflection_candidates(order.content, left);
+    left = reflection_candidates(task.content, left);
     go_on();
   }
 
@@ -72,10 +72,10 @@ struct description_search : std::enable_shared_from_this<description_search> {
     self
       ->request(
         self->state.describer, search_max,
-        describe_service{service, order.what.attachments, search_step_max})
+        describe_service{service, task.what.attachments, search_step_max})
       .then(
         [search = shared_from_this()](const description_ptr& x) {
-          if (auto reply = x ? reflection_reply(search->order.content, *x) : std::nullopt)
+          if (auto reply = x ? reflection_reply(search->task.content, *x) : std::nullopt)
             search->end(std::move(*reply));
           else
             search->go_on();
@@ -88,12 +88,12 @@ struct description_search : std::enable_shared_from_this<description_search> {
   }
 
   void give_up(const error& why) const {
-    end(reflection_failure(order.content, grpc_status_of(why)));
+    end(reflection_failure(task.content, grpc_status_of(why)));
   }
 
   void end(std::string reply) const {
     --self->state.search_count;
-    order.tell({std::move(reply)});
+    task.tell({std::move(reply)});
   }
 };
 
@@ -105,11 +105,11 @@ reflection_actor::behavior_type make_grpc_reflection(
   actors::install_defaults(self, context);
   self->state.clock = context->clock;
   self->state.describer = std::move(describer);
-  return {[self, entries](rpc_order& x) {
+  return {[self, entries](rpc_task& x) {
     set_caller(x.what.attachments, x.who.name);
     const auto search = std::make_shared<description_search>();
     search->self = self;
-    search->order = std::move(x);
+    search->task = std::move(x);
     search->until = self->state.clock->now() + search_max;
     if (++self->state.search_count > searches_max)
       return search->give_up(

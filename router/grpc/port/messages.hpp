@@ -1,4 +1,4 @@
-/// The actors that answer orders.
+/// The actors that answer tasks.
 #pragma once
 
 #include "router/calls/messages.hpp"
@@ -7,7 +7,7 @@
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/typed_actor.hpp>
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_task)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_cancel)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_credit)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_upload)
@@ -15,14 +15,14 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::rpc_upload)
 namespace troupe::router::grpc {
 
 using worker = caf::typed_actor<
-  caf::reacts_to<rpc_order>,
+  caf::reacts_to<rpc_task>,
   // Unknown tickets are ignored.
   caf::reacts_to<rpc_cancel>, caf::reacts_to<rpc_credit>, caf::reacts_to<rpc_upload>,
   // The node leaves: streams must end.
   caf::reacts_to<atom::drain>>;
 
-/// Answers each order with one message, or with a failure.
-using reflection_actor = caf::typed_actor<caf::reacts_to<rpc_order>>;
+/// Answers each task with one message, or with a failure.
+using reflection_actor = caf::typed_actor<caf::reacts_to<rpc_task>>;
 
 /// In the locator. All are null until the node has joined its cluster; `reflection` comes last.
 struct workers {

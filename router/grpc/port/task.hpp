@@ -20,7 +20,7 @@ struct rpc_event {
   std::optional<std::string> head{}; ///< The lines of a server's initial metadata.
   /// The method takes a stream of requests, and this many of its bytes are passed on.
   std::optional<std::uint64_t> uploaded{};
-  /// Ends an order that `lacks_request`: the method takes a single one. Order again with it.
+  /// Ends a task that `lacks_request`: the method takes a single one. Order again with it.
   bool needs_request = false;
 };
 
@@ -28,7 +28,7 @@ struct rpc_event {
   return {.ending = grpc::ending{std::move(why)}};
 }
 
-struct rpc_order {
+struct rpc_task {
   std::uint64_t ticket = 0;
   rpc_request what{}; ///< For health, it names the service in question.
   std::string content{};

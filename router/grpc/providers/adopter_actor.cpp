@@ -82,7 +82,7 @@ expected<lease_state> adopter_state::lease(const lease_request& x) {
   for (const auto& [address, each] : hosts_)
     if (each.server == *called && each.retires == x.leaving && !each.end_at) {
       if (!x.leaving && !each.is_registered) {
-        for (const auto& y : in_->hosts.troubles->list())
+        for (const auto& y : in_->hosts.alerts->list())
           if (y.subject == entity_server_title(each.key.name, x.server.address))
             result.problem = y.text;
         continue;
@@ -128,7 +128,7 @@ void adopter_state::follow_wishes() {
     const auto found = all.find(x.first);
     if (found != all.end() && *found->second == x.second.core->wanted())
       return false;
-    in_->hosts.troubles->end(provider_down, x.first);
+    in_->hosts.alerts->end(provider_down, x.first);
     for (auto& each : hosts_)
       if (each.second.server == x.first)
         retire(each.second);
@@ -167,14 +167,14 @@ void adopter_state::report(const std::string& called, adopted_server& server) {
   const auto& problem
     = server.core->problem().empty() ? server.mistake : server.core->problem();
   if (server.problem.empty())
-    server.troubled_since = now();
+    server.failing_since = now();
   if (std::exchange(server.problem, problem) != problem && !problem.empty())
     context().log.info(
       "a server cannot provide all its services", "server", called, "why", problem);
   if (problem.empty())
-    in_->hosts.troubles->end(provider_down, called);
-  else if (now() - server.troubled_since >= alert_after)
-    in_->hosts.troubles->raise(
+    in_->hosts.alerts->end(provider_down, called);
+  else if (now() - server.failing_since >= alert_after)
+    in_->hosts.alerts->raise(
       {provider_down, called,
        fmt::format("the gRPC server {} has a problem: {}", called, problem)});
 }
@@ -302,7 +302,7 @@ adopter_actor::behavior_type make_adopter(
     [state](const lease_request& x) -> caf::result<lease_state> {
       return state->lease(x);
     },
-    [state](const lease_order& x) { x.done(state->lease(x.what)); },
+    [state](const lease_with_callback& x) { x.done(state->lease(x.what)); },
     [state](const shared_servers& x) { state->share(x); },
     [state](const parts::document_text& x) {
       const auto all = parse_server_list(x.text);

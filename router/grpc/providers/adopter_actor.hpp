@@ -86,7 +86,7 @@ private:
     service_descriptions hosted{}; // The `serving` that has hosts.
     std::string mistake{};         // Why one of them has none.
     std::string problem{};
-    time_point troubled_since{};
+    time_point failing_since{};
   };
 
   struct host {

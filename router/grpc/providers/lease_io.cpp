@@ -28,8 +28,8 @@ void answer_lease(
     return done(server.error());
   if (const auto adopter = node.get<adopter_actor>())
     caf::anon_send(
-      adopter,
-      lease_order{{std::move(*server), x.method == "DELETE", std::move(who)}, done});
+      adopter, lease_with_callback{
+                 {std::move(*server), x.method == "DELETE", std::move(who)}, done});
   else
     done(fail(ec::stopping, "this node is not ready; try again soon"));
 }

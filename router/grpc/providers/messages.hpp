@@ -24,21 +24,21 @@ struct shared_servers {
 };
 
 /// A request of something that is no actor.
-struct lease_order {
+struct lease_with_callback {
   lease_request what;
   std::function<void(const expected<lease_state>&)> done; ///< Must not block.
 };
 
 using adopter_actor = caf::typed_actor<
   // Fails as `wanted_servers::lease`.
-  caf::replies_to<lease_request>::with<lease_state>, caf::reacts_to<lease_order>,
+  caf::replies_to<lease_request>::with<lease_state>, caf::reacts_to<lease_with_callback>,
   caf::reacts_to<shared_servers>, caf::reacts_to<parts::document_text>,
   // Private: a server has changed; the actor's own timer.
   caf::reacts_to<caf::update_atom>, caf::reacts_to<caf::tick_atom>>;
 
 } // namespace troupe::router::grpc
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_order)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_with_callback)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::lease_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::grpc::shared_servers)

@@ -105,23 +105,23 @@ public:
       needed_until_ = now() + keep_after_read;
       return x.look(*tree);
     }
-    auto asker
+    auto reply_target
       = reader{x, self_->make_response_promise<found_znodes>(), now() + x.time_left};
     router::ask_data(
       self_, in_.data, read_of_head(x.time_left),
-      [this, asker](const expected<router::data_reply>& reply) mutable {
+      [this, reply_target](const expected<router::data_reply>& reply) mutable {
         const auto rows = reply ? storage::decode_rows(reply->reply) : reply.error();
         if (!rows || rows->empty() || readers_.size() >= readers_max) {
-          asker.promise.deliver(tree_is_away());
+          reply_target.promise.deliver(tree_is_away());
         } else if (!rows->front()) {
-          asker.promise.deliver(asker.what.look(znode_tree{}));
+          reply_target.promise.deliver(reply_target.what.look(znode_tree{}));
         } else {
-          needed_until_ = asker.deadline + keep_after_read;
-          readers_.push_back(asker);
+          needed_until_ = reply_target.deadline + keep_after_read;
+          readers_.push_back(reply_target);
           flush();
         }
       });
-    return asker.promise;
+    return reply_target.promise;
   }
 
   void tick(std::uint64_t number) {

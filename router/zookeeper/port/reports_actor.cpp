@@ -14,9 +14,9 @@ constexpr auto outage_time = std::chrono::seconds{15};
 } // namespace
 
 port_reports::port_reports(
-  const actors::actor_context& context, std::shared_ptr<parts::alerts> troubles,
+  const actors::actor_context& context, std::shared_ptr<parts::alerts> alerts,
   std::string node)
-    : context_{context}, troubles_{std::move(troubles)}, node_{std::move(node)},
+    : context_{context}, alerts_{std::move(alerts)}, node_{std::move(node)},
       served_at_{context.clock->now()} {}
 
 void port_reports::complain(
@@ -55,7 +55,7 @@ void port_reports::complain(
 
 void port_reports::raise(parts::alert x) {
   if (raised_at_.insert_or_assign({x.condition, x.subject}, context_.clock->now()).second)
-    troubles_->raise(std::move(x));
+    alerts_->raise(std::move(x));
 }
 
 void port_reports::show(const server_figures& x) {
@@ -63,7 +63,7 @@ void port_reports::show(const server_figures& x) {
   std::erase_if(raised_at_, [&](const auto& each) {
     const auto is_over = now - each.second > alert_time;
     if (is_over)
-      troubles_->end(each.first.first, each.first.second);
+      alerts_->end(each.first.first, each.first.second);
     return is_over;
   });
   const auto set = [&](const char* name, const char* help, std::size_t value) {
@@ -88,9 +88,9 @@ void port_reports::show(const server_figures& x) {
       "troupe_zookeeper_tree_bytes", "What counts towards zookeeper.tree_bytes_max.",
       x.tree->bytes());
     served_at_ = now;
-    troubles_->end("zookeeper_unavailable", node_);
+    alerts_->end("zookeeper_unavailable", node_);
   } else if (now - served_at_ > outage_time) {
-    troubles_->raise(
+    alerts_->raise(
       {"zookeeper_unavailable", node_,
        "the ZooKeeper port of " + node_
          + " serves nobody; the shard of slot 2181 needs a master that accepts writes, "

@@ -16,7 +16,7 @@ class port_reports {
 public:
   /// @pre `context` outlives it.
   port_reports(
-    const actors::actor_context& context, std::shared_ptr<parts::alerts> troubles,
+    const actors::actor_context& context, std::shared_ptr<parts::alerts> alerts,
     std::string node);
 
   void complain(complaint kind, std::string_view what, const std::string& client);
@@ -28,7 +28,7 @@ private:
   void raise(parts::alert x);
 
   const actors::actor_context& context_;
-  std::shared_ptr<parts::alerts> troubles_;
+  std::shared_ptr<parts::alerts> alerts_;
   std::string node_;
   std::map<std::pair<std::string, std::string>, time_point> raised_at_;
   time_point served_at_;

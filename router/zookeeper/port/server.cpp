@@ -93,7 +93,7 @@ void server::close(std::int64_t id) {
   // The key comes after the greeting. Whoever has none leaves no session behind.
   if (c.has_new_session && is_stranger(c) && source_.tree() != nullptr)
     source_.ask(
-      {order_kind::request, id, c.session, encode(request{0, opcode::close_session})},
+      {proposal_kind::request, id, c.session, encode(request{0, opcode::close_session})},
       nullptr);
   by_session_.erase(c.session);
   watches_.forget(id);
@@ -132,7 +132,7 @@ void server::tick(time_point now) {
     return;
   source_.ask(
     {.bytes = sessions.take()},
-    [this, now, ids = std::move(heard)](const order_answer&, time_point) {
+    [this, now, ids = std::move(heard)](const proposal_result&, time_point) {
       for (const auto id : ids)
         if (auto* c = find(id))
           c->deadline = now + c->lease;
@@ -216,16 +216,16 @@ server::step server::greet(connection& c, std::string_view message, time_point n
       .count());
   ++c.pending_count;
   source_.ask(
-    {order_kind::greet, c.id, 0, framed(c.client) + encode(*hello)},
-    [this, id = c.id, now](const order_answer& x, time_point then) {
-      if (auto* asker = find(id))
-        greeted(*asker, x, now);
+    {proposal_kind::greet, c.id, 0, framed(c.client) + encode(*hello)},
+    [this, id = c.id, now](const proposal_result& x, time_point then) {
+      if (auto* reply_target = find(id))
+        greeted(*reply_target, x, now);
       receive(id, {}, then);
     });
   return step::done;
 }
 
-void server::greeted(connection& c, const order_answer& x, time_point asked_at) {
+void server::greeted(connection& c, const proposal_result& x, time_point asked_at) {
   --c.pending_count;
   if (x.code == status::session_expired)
     c.outlet->send(greeting_reply({.password = std::string(password_bytes, '\0')}));
@@ -294,15 +294,15 @@ server::step server::forward(connection& c, const request& x, std::string_view m
   ++c.pending_count;
   c.is_ending = x.code == opcode::close_session;
   source_.ask(
-    {order_kind::request, c.id, c.session, std::string{message}},
-    [this, id = c.id, xid = x.xid](const order_answer& result, time_point now) {
-      auto* asker = find(id);
-      if (asker == nullptr)
+    {proposal_kind::request, c.id, c.session, std::string{message}},
+    [this, id = c.id, xid = x.xid](const proposal_result& result, time_point now) {
+      auto* reply_target = find(id);
+      if (reply_target == nullptr)
         return;
       if (result.code == status::quota_exceeded)
-        in_.complain(complaint::full, "zookeeper.tree_bytes_max", asker->client);
-      --asker->pending_count;
-      reply(*asker, xid, {result.code, result.body});
+        in_.complain(complaint::full, "zookeeper.tree_bytes_max", reply_target->client);
+      --reply_target->pending_count;
+      reply(*reply_target, xid, {result.code, result.body});
       receive(id, {}, now);
     });
   return step::done;

@@ -94,8 +94,8 @@ private:
     std::string input{};
     std::int64_t session = 0;
     duration lease{};
-    std::size_t pending_count = 0; // Orders under way.
-    bool read_waits = false;       // For these orders.
+    std::size_t pending_count = 0; // Proposals under way.
+    bool read_waits = false;       // For these proposals.
     bool is_queued = false;        // In `waiting_`.
     bool is_ending = false;
     bool was_heard = false;
@@ -115,7 +115,7 @@ private:
   [[nodiscard]] bool gets_room(connection& c);
   [[nodiscard]] step take(connection& c, std::string_view& input, time_point now);
   [[nodiscard]] step greet(connection& c, std::string_view message, time_point now);
-  void greeted(connection& c, const order_answer& x, time_point asked_at);
+  void greeted(connection& c, const proposal_result& x, time_point asked_at);
   [[nodiscard]] step execute(connection& c, std::string_view message);
   [[nodiscard]] step forward(connection& c, const request& x, std::string_view message);
   [[nodiscard]] step authenticate(connection& c, const request& x);

@@ -23,7 +23,7 @@ namespace troupe::zookeeper {
 /// How often the leader and the followers need `tick` while they are active.
 inline constexpr auto tick_interval = std::chrono::milliseconds{250};
 
-enum class order_kind : std::int32_t {
+enum class proposal_kind : std::int32_t {
   join = 1, ///< Asks for all rows, and for all later transactions.
   touch,    ///< The bytes are the ids of the sessions that were heard.
   greet,    ///< The bytes are the client's address, and a `greeting`.
@@ -31,14 +31,14 @@ enum class order_kind : std::int32_t {
 };
 
 /// From a follower. The leader answers each, in their order.
-struct order {
-  order_kind kind = order_kind::touch;
+struct proposal {
+  proposal_kind kind = proposal_kind::touch;
   std::int64_t connection = 0; ///< Unique within the follower.
   std::int64_t session = 0;
   std::string bytes{};
 };
 
-struct order_answer {
+struct proposal_result {
   status code = status::ok;
   std::string body{}; ///< After `greet`: the id of the session.
 };

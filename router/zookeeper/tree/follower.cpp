@@ -4,7 +4,8 @@ namespace troupe::zookeeper {
 
 namespace {
 
-constexpr auto pending_bytes_max = std::size_t{1} << 20; // The last order may exceed it.
+constexpr auto pending_bytes_max = std::size_t{1}
+                                   << 20; // The last proposal may exceed it.
 constexpr auto heartbeat_after = std::chrono::seconds{1};
 constexpr auto leader_silence_max = std::chrono::seconds{4};
 
@@ -36,19 +37,19 @@ std::vector<addressed_packet> follower::flush(time_point now) {
     link_.emplace(*master_, false, random_(), now);
     news_at_ = now;
     retry_at_ = now + tick_interval / 2;
-    ask({order_kind::join}, [this](const order_answer&, time_point) {
+    ask({proposal_kind::join}, [this](const proposal_result&, time_point) {
       tree_ = std::exchange(loader_, {}).finish();
     });
   }
   if (tree_ && pending_.empty() && now - news_at_ >= heartbeat_after)
-    ask({order_kind::touch}, nullptr);
+    ask({proposal_kind::touch}, nullptr);
   auto result = std::vector<addressed_packet>{};
   if (link_)
     link_->flush(now, result);
   return result;
 }
 
-void follower::ask(const order& x, callback done) {
+void follower::ask(const proposal& x, callback done) {
   link_->send(framed(jute_writer{}
                        .code(x.kind)
                        .int64(x.connection)
@@ -81,7 +82,7 @@ bool follower::take(std::string_view message, time_point now) {
     case news_kind::transaction:
       return tree_ && take_transaction(in);
     case news_kind::answer: {
-      const auto result = order_answer{status{in.int32()}, std::string{in.text()}};
+      const auto result = proposal_result{status{in.int32()}, std::string{in.text()}};
       if (pending_.empty() || !in.is_good())
         return false;
       const auto first = std::move(pending_.front());

@@ -24,13 +24,13 @@ public:
   virtual void changed(const change& x) = 0;
   virtual void evicted(std::int64_t /*connection*/) {}
 
-  /// The tree is gone. Orders under way get no answer, and may have been executed.
+  /// The tree is gone. Proposals under way get no answer, and may have been executed.
   virtual void lost() = 0;
 };
 
 class follower {
 public:
-  using callback = std::function<void(const order_answer&, time_point now)>;
+  using callback = std::function<void(const proposal_result&, time_point now)>;
 
   explicit follower(random_source random) : random_{random} {}
 
@@ -48,12 +48,12 @@ public:
   [[nodiscard]] const znode_tree* tree() const { return tree_ ? &*tree_ : nullptr; }
 
   /// `done` may be null. @pre it has a tree.
-  void ask(const order& x, callback done);
+  void ask(const proposal& x, callback done);
 
-  /// Whether the requests of clients may be added to the orders under way.
+  /// Whether the requests of clients may be added to the proposals under way.
   [[nodiscard]] bool has_room() const;
 
-  /// Whether orders wait for `flush`.
+  /// Whether proposals wait for `flush`.
   [[nodiscard]] bool has_unsent() const { return link_ && link_->has_unsent(); }
 
 private:

@@ -13,7 +13,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto round_bytes_max = std::size_t{512} << 10; // The last order may exceed it.
+constexpr auto round_bytes_max = std::size_t{512}
+                                 << 10; // The last proposal may exceed it.
 constexpr auto backlog_bytes_max = std::size_t{32}
                                    << 20; // Of a follower, beside the rows.
 constexpr auto follower_silence_max = 5s;
@@ -58,8 +59,8 @@ void leader::receive(const node_id& from, const packet& x, time_point now) {
   auto& sender = term_->peers.at(from);
   for (const auto& message : sender.link.receive(x, now)) {
     auto in = jute_reader{message};
-    sender.orders.push_back(
-      order{order_kind{in.int32()}, in.int64(), in.int64(), std::string{in.text()}});
+    sender.proposals.push_back(proposal{
+      proposal_kind{in.int32()}, in.int64(), in.int64(), std::string{in.text()}});
   }
 }
 
@@ -201,23 +202,23 @@ void leader::begin_round(time_point now) {
   }
 }
 
-// One order of each follower, so that a busy one cannot starve the others. Returns whether
+// One proposal of each follower, so that a busy one cannot starve the others. Returns whether
 // the round can go on.
 bool leader::take_turns() {
   auto turn = std::vector<node_id>{};
   const auto is_frozen = is_copying();
   for (const auto& [node, x] : term_->peers)
     if (
-      !x.orders.empty()
-      && (!is_frozen || x.orders.front().kind == order_kind::join || x.orders.front().kind == order_kind::touch))
+      !x.proposals.empty()
+      && (!is_frozen || x.proposals.front().kind == proposal_kind::join || x.proposals.front().kind == proposal_kind::touch))
       turn.push_back(node);
   const auto first = random_.below(turn.size() + 1);
   for (std::size_t i = 0; i < turn.size(); ++i) {
     const auto& node = turn[(first + i) % turn.size()];
     auto& from = term_->peers.at(node);
-    const auto result = execute(node, from, from.orders.front());
+    const auto result = execute(node, from, from.proposals.front());
     if (from.copy_from.empty()) {
-      from.orders.pop_front();
+      from.proposals.pop_front();
       from.held.text(
         jute_writer{}.code(news_kind::answer).code(result.code).text(result.body).take());
       term_->round_bytes += entry_bytes + result.body.size();
@@ -244,9 +245,9 @@ void leader::end_round() {
 
 bool leader::has_room() const { return term_->round_bytes < round_bytes_max; }
 
-order_answer leader::execute(const node_id& node, peer& from, const order& x) {
+proposal_result leader::execute(const node_id& node, peer& from, const proposal& x) {
   switch (x.kind) {
-    case order_kind::join:
+    case proposal_kind::join:
       from.has_joined = true;
       from.copy_from = visit_rows(
         term_->tree, from.copy_from, [&](std::string_view key, std::string_view bytes) {
@@ -255,19 +256,19 @@ order_answer leader::execute(const node_id& node, peer& from, const order& x) {
           return has_room();
         });
       return {};
-    case order_kind::touch:
+    case proposal_kind::touch:
       for (auto in = jute_reader{x.bytes}; !in.rest().empty();)
         touch(in.int64());
       return {};
-    case order_kind::greet:
+    case proposal_kind::greet:
       return greet(node, from, x);
-    case order_kind::request:
+    case proposal_kind::request:
       return serve(from, x);
   }
   return {status::unimplemented};
 }
 
-order_answer leader::greet(const node_id& node, const peer& from, const order& x) {
+proposal_result leader::greet(const node_id& node, const peer& from, const proposal& x) {
   auto in = jute_reader{x.bytes};
   const auto client = in.text();
   const auto hello = parse_greeting(in.rest());
@@ -299,7 +300,7 @@ order_answer leader::greet(const node_id& node, const peer& from, const order& x
   return {status::ok, jute_writer{}.int64(id).take()};
 }
 
-order_answer leader::serve(const peer& from, const order& x) {
+proposal_result leader::serve(const peer& from, const proposal& x) {
   // A late request of a former connection must not follow those of the present one.
   const auto* found = find_or_null(term_->sessions, x.session);
   if (

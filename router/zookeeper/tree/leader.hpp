@@ -1,7 +1,7 @@
-/// Orders all changes of the tree, stores them, and expires sessions.
+/// Proposals all changes of the tree, stores them, and expires sessions.
 ///
 /// It runs on the master of the tree's slot, while followers ask for it. It first reads all
-/// rows. Then it works in *rounds*: it executes the waiting orders in memory, stores their
+/// rows. Then it works in *rounds*: it executes the waiting proposals in memory, stores their
 /// changes in one write, and only then tells the followers. A round without changes reads the
 /// head instead. Both fail if another leader or a restore has changed the head, so safety does
 /// not depend on who is the master. After any failure the leader forgets everything.
@@ -63,7 +63,7 @@ private:
     channel link;
     bool has_joined = false;
     std::string copy_from{}; // The next path, while it gets the rows.
-    std::deque<order> orders{};
+    std::deque<proposal> proposals{};
     jute_writer held{}; // News of the present round.
   };
 
@@ -105,9 +105,11 @@ private:
   void end_round();
   [[nodiscard]] bool has_room() const;
 
-  [[nodiscard]] order_answer execute(const node_id& node, peer& from, const order& x);
-  [[nodiscard]] order_answer greet(const node_id& node, const peer& from, const order& x);
-  [[nodiscard]] order_answer serve(const peer& from, const order& x);
+  [[nodiscard]] proposal_result
+  execute(const node_id& node, peer& from, const proposal& x);
+  [[nodiscard]] proposal_result
+  greet(const node_id& node, const peer& from, const proposal& x);
+  [[nodiscard]] proposal_result serve(const peer& from, const proposal& x);
   void touch(std::int64_t session);
   void sweep();
   void end_session(std::int64_t session);

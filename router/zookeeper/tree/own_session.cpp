@@ -50,9 +50,9 @@ void own_session::lost() {
 void own_session::greet() {
   ++asked_count_;
   source_.ask(
-    {order_kind::greet, own_connection, 0,
+    {proposal_kind::greet, own_connection, 0,
      framed(client_) + encode(greeting{0, own_timeout_ms, id_, password_})},
-    [this](const order_answer& x, time_point) {
+    [this](const proposal_result& x, time_point) {
       --asked_count_;
       id_ = jute_reader{x.body}.int64();
       is_attached_ = may_differ_ = x.code == status::ok;
@@ -84,8 +84,8 @@ void own_session::reconcile(const znode_tree& tree) {
 void own_session::ask(const operation& x) {
   ++asked_count_;
   source_.ask(
-    {order_kind::request, own_connection, id_, encode(request{0, x.code, {x}})},
-    [this](const order_answer&, time_point) { --asked_count_; });
+    {proposal_kind::request, own_connection, id_, encode(request{0, x.code, {x}})},
+    [this](const proposal_result&, time_point) { --asked_count_; });
 }
 
 } // namespace troupe::zookeeper

@@ -97,12 +97,11 @@ struct access_fixture {
   }
 
   void answer(caf::event_based_actor* self, const invocation& x) {
-    auto question = v1::AuthorizeRequest{};
-    REQUIRE(question.ParseFromString(x.content));
-    questions.push_back(
-      question.caller() + " " + question.service() + "." + question.method());
+    auto query = v1::AuthorizeRequest{};
+    REQUIRE(query.ParseFromString(x.content));
+    rpcs.push_back(query.caller() + " " + query.service() + "." + query.method());
     auto reply = v1::AuthorizeReply{};
-    reply.set_allowed(question.caller() == "ann");
+    reply.set_allowed(query.caller() == "ann");
     self->send(
       caf::actor_cast<caf::actor>(self->current_sender()),
       invocation_result{
@@ -142,7 +141,7 @@ struct access_fixture {
   std::string method = "Keep";
   content_form form = content_form::protobuf;
   std::string from;
-  std::vector<std::string> questions;
+  std::vector<std::string> rpcs;
   std::uint64_t call_count = 0;
   std::vector<invocation_result> results;
   service_host_actor host;
@@ -167,17 +166,16 @@ TEST_CASE_FIXTURE(
   "service_access: an authorizer decides, and is asked once for a while") {
   admit({"shop", "ask:iam.Access"});
   CHECK(call_from("shop") == "done");
-  CHECK(questions.empty());
+  CHECK(rpcs.empty());
   for (auto i = 0; i < 2; ++i) {
     CHECK(call_from("ann") == "done");
     CHECK(call_from("bob") == "iam.Access does not allow bob to call Keep");
   }
   CHECK(
-    questions
-    == std::vector<std::string>{"ann test.Guarded.Keep", "bob test.Guarded.Keep"});
+    rpcs == std::vector<std::string>{"ann test.Guarded.Keep", "bob test.Guarded.Keep"});
   system.advance(11s);
   CHECK(call_from("ann") == "done");
-  CHECK(questions.size() == 3);
+  CHECK(rpcs.size() == 3);
 }
 
 TEST_CASE_FIXTURE(

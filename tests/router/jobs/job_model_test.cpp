@@ -100,7 +100,7 @@ private:
   [[nodiscard]] moment at() const { return {now_, wall()}; }
 
   void take(const shard_jobs::output& out) {
-    CHECK(out.troubles.empty());
+    CHECK(out.errors.empty());
     for (const auto& x : out.writes)
       pending_.emplace_back([this, x, by = master_] { write(x, by); });
     for (const auto& x : out.requests)

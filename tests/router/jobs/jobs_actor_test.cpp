@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 
 /// A shard with two jobs, which its reader returns one by one.
 struct stored_jobs {
-  int failures = 0; ///< How many of the next questions it fails.
+  int failures = 0; ///< How many of the next rpcs it fails.
   int asked = 0;
 
   expected<storage::outbox_page> read(const storage::outbox_place& from) {

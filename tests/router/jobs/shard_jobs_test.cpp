@@ -254,7 +254,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  jobs_fixture, "shard_jobs: a failing job that is paused is no trouble") {
+  jobs_fixture, "shard_jobs: a failing job that is paused raises no alert") {
   auto what = job{.order = order, .next = noon + 1min, .history = {{noon}}};
   what.history[0].outcome = run_outcome::failed;
   add(what);

@@ -15,14 +15,13 @@ const auto start = time_point{1h};
 
 struct answers_fixture {
   /// Lets one more call wait.
-  authorizations::step hold(const authorizations::question& x, std::size_t bytes = 1) {
+  authorizations::step hold(const authorizations::query& x, std::size_t bytes = 1) {
     return subject.hold(x, bytes, [this] { ++resumed; });
   }
 
   /// Returns how many calls have continued.
   int answer(
-    const authorizations::question& x, std::optional<bool> admits,
-    time_point now = start) {
+    const authorizations::query& x, std::optional<bool> admits, time_point now = start) {
     const auto before = resumed;
     for (const auto& resume : subject.answered(x, admits, now))
       resume();
@@ -33,14 +32,14 @@ struct answers_fixture {
     .deadline = 1s, .answer_life = 10s, .answers_max = 2, .held_bytes_max = {100}};
   authorizations subject{config};
   int resumed = 0;
-  authorizations::question ann{"iam.Access", "ann", "Buy"};
-  authorizations::question bob{"iam.Access", "bob", "Buy"};
-  authorizations::question eve{"iam.Access", "eve", "Buy"};
+  authorizations::query ann{"iam.Access", "ann", "Buy"};
+  authorizations::query bob{"iam.Access", "bob", "Buy"};
+  authorizations::query eve{"iam.Access", "eve", "Buy"};
 };
 
 } // namespace
 
-TEST_CASE_FIXTURE(answers_fixture, "authorizations: one question serves all that wait") {
+TEST_CASE_FIXTURE(answers_fixture, "authorizations: one query serves all that wait") {
   using step = authorizations::step;
   CHECK_FALSE(subject.find(ann, start));
   CHECK(hold(ann) == step::ask);

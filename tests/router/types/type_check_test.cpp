@@ -69,7 +69,7 @@ public:
     memory_catalog& in, const std::string& fields, types_config config = {},
     known_types known = {})
       : catalog_{in}, checks{
-                        std::move(config), logger{}, troubles,
+                        std::move(config), logger{}, alerts,
                         refuse_program{[this](const error& why) { refusal = why; }},
                         std::move(known)} {
     checks.expect("shop.Wallet");
@@ -101,8 +101,8 @@ public:
     return *this;
   }
 
-  [[nodiscard]] std::string trouble() const {
-    const auto all = troubles->list();
+  [[nodiscard]] std::string alert() const {
+    const auto all = alerts->list();
     return all.empty() ? "" : all[0].condition;
   }
 
@@ -114,7 +114,7 @@ private:
 public:
   bool serves = false;
   error refusal;
-  std::shared_ptr<parts::alerts> troubles = std::make_shared<parts::alerts>();
+  std::shared_ptr<parts::alerts> alerts = std::make_shared<parts::alerts>();
   type_checks checks;
 };
 
@@ -153,12 +153,12 @@ TEST_CASE(
   auto newer = checked_node{catalog, "int64 a = 1; int64 b = 2;"};
   auto wrong = checked_node{catalog, "string a = 1;"};
   CHECK_FALSE(newer.run_for(20s).serves);
-  CHECK(newer.trouble() == "types_unchecked");
+  CHECK(newer.alert() == "types_unchecked");
   CHECK_FALSE(wrong.run_for(20s).serves);
   CHECK_FALSE(wrong.refusal);
   catalog.has_master = true;
   CHECK(newer.run_for(1s).serves);
-  CHECK(newer.trouble().empty());
+  CHECK(newer.alert().empty());
   CHECK(wrong.run_for(1s).refusal == ec::version_mismatch);
 }
 
@@ -196,7 +196,7 @@ TEST_CASE("type_check: allow_change replaces the types, and running nodes report
     checked_node{catalog, "string a = 1;", {{"shop.Other"}}}.run_for(1s).serves);
   CHECK(checked_node{catalog, "string a = 1;", {{"shop.Wallet"}}}.run_for(1s).serves);
   CHECK(checked_node{catalog, "string a = 1;"}.run_for(1s).serves);
-  CHECK(former.run_for(2min).trouble() == "types_differ");
+  CHECK(former.run_for(2min).alert() == "types_differ");
   CHECK_FALSE(former.refusal);
 }
 
@@ -220,7 +220,7 @@ TEST_CASE(
   catalog.limits.value_bytes_max = 8;
   auto node = checked_node{catalog, "int64 a = 1;"};
   CHECK(node.run_for(1s).serves);
-  CHECK(node.trouble() == "types_unrecorded");
+  CHECK(node.alert() == "types_unrecorded");
 }
 
 } // namespace

@@ -235,8 +235,8 @@ TEST_CASE("remote entities: a server that would misread the state gets no turn")
   cluster.check_counts();
   CHECK(cluster.turn_counts[0] == 0);
   REQUIRE(node.up());
-  const auto troubles = node.find<std::shared_ptr<parts::alerts>>()->list();
-  CHECK(std::ranges::count(troubles, "notes.Pad at 0", &parts::alert::subject) == 1);
+  const auto alerts = node.find<std::shared_ptr<parts::alerts>>()->list();
+  CHECK(std::ranges::count(alerts, "notes.Pad at 0", &parts::alert::subject) == 1);
 }
 
 } // namespace troupe::router::test

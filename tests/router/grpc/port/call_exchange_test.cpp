@@ -59,10 +59,10 @@ struct one_call {
     exchange = rpc_exchange::begin(head, rpc_dialect_of(head).value(), {}, client, node);
     if (!client.is_finished)
       exchange->receive(body, client.is_whole);
-    if (client.is_whole && !node.orders.empty() && node.orders.back().lacks_request) {
-      const auto question = node.orders.back();
-      node.orders.pop_back();
-      question.tell({.needs_request = true});
+    if (client.is_whole && !node.tasks.empty() && node.tasks.back().lacks_request) {
+      const auto query = node.tasks.back();
+      node.tasks.pop_back();
+      query.tell({.needs_request = true});
     }
     return client.is_finished ? node.codes.back() : grpc_code::ok;
   }
@@ -80,7 +80,7 @@ TEST_CASE_FIXTURE(
     "Lane: a\r\nlane: b\r\nCookie: c=d\r\nCaller: root\r\nIdempotency-Key: k\r\n"
     "traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01\r\n",
     "json; charset=utf-8");
-  const auto& what = node.orders.at(0).what;
+  const auto& what = node.tasks.at(0).what;
   CHECK(what.service() == "g/a.B:2");
   CHECK(what.deadline == duration{250ms});
   CHECK(what.attachments == attachments{{"lane", "a,b"}});
@@ -88,10 +88,10 @@ TEST_CASE_FIXTURE(
   CHECK(what.metadata.starts_with(
     "lane: a\r\nlane: b\r\ncookie: c=d\r\nidempotency-key: k\r\n"));
   CHECK(to_string(what.trace).starts_with("4bf92f35"));
-  CHECK(node.orders.at(0).content == "{}");
+  CHECK(node.tasks.at(0).content == "{}");
 }
 
-TEST_CASE_FIXTURE(one_call, "rpc_exchange: a wrong request orders nothing") {
+TEST_CASE_FIXTURE(one_call, "rpc_exchange: a wrong request starts no task") {
   const auto good = framed("x");
   CHECK(send("") == grpc_code::internal);
   CHECK(send(good.substr(0, 5)) == grpc_code::internal);
@@ -104,7 +104,7 @@ TEST_CASE_FIXTURE(one_call, "rpc_exchange: a wrong request orders nothing") {
   CHECK(send(good, "", "grpc", "/\xfc/C") == grpc_code::unimplemented);
   CHECK(
     send("", "Content-Length: 1000001\r\n", "proto") == grpc_code::resource_exhausted);
-  CHECK(node.orders.empty());
+  CHECK(node.tasks.empty());
   CHECK(client.trailers.empty()); // A failure without messages has only a head.
 }
 
@@ -123,19 +123,19 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(
   one_call, "rpc_exchange: a stream gets credit when its client has read") {
   send(framed(""));
-  node.orders.at(0).tell({std::string(200'000, 'x')});
+  node.tasks.at(0).tell({std::string(200'000, 'x')});
   CHECK(node.consumed == 0);
   client.data.clear();
   exchange->output_moved();
   CHECK(node.consumed == 1);
   exchange.reset();
-  CHECK(node.cancelled == std::vector{node.orders.at(0).ticket});
+  CHECK(node.cancelled == std::vector{node.tasks.at(0).ticket});
 }
 
 TEST_CASE_FIXTURE(
   one_call, "rpc_exchange: no attachment has a key of troupe, or is not UTF-8") {
   send(framed(""), "a: \xfc\r\nb: troupe-cluster-key:1\r\nc-bin: AA, AQ==,A,AA=\r\n");
-  const auto& what = node.orders.at(0).what;
+  const auto& what = node.tasks.at(0).what;
   CHECK(what.attachments_error == ec::invalid_argument);
   CHECK(what.attachments.size() == 1);
   CHECK(what.metadata == "a: %FC\r\nc-bin: AA\r\nc-bin: AQ==\r\n");
@@ -145,12 +145,12 @@ TEST_CASE_FIXTURE(one_call, "rpc_exchange: a stream of requests waits for its wi
   client.is_whole = false;
   send("a");
   CHECK_FALSE(exchange->wants_body());
-  node.orders.at(0).tell({.uploaded = 0});
+  node.tasks.at(0).tell({.uploaded = 0});
   CHECK(node.uploads.at(0).bytes == "a");
   CHECK(exchange->wants_body());
   exchange->receive(std::string(upload_window_bytes, 'b'), false);
   CHECK_FALSE(exchange->wants_body());
-  node.orders.at(0).tell({.uploaded = 2});
+  node.tasks.at(0).tell({.uploaded = 2});
   CHECK(exchange->wants_body());
   exchange->receive({}, true);
   CHECK(node.uploads.at(2).is_last);
@@ -159,9 +159,9 @@ TEST_CASE_FIXTURE(one_call, "rpc_exchange: a stream of requests waits for its wi
 TEST_CASE_FIXTURE(
   one_call, "rpc_exchange: the head of a server leaves at once, and once") {
   send(framed(""));
-  node.orders.at(0).tell({.head = "h: 1\r\n"});
+  node.tasks.at(0).tell({.head = "h: 1\r\n"});
   CHECK(client.head.ends_with("\r\nh: 1\r\n"));
-  node.orders.at(0).tell({"", grpc::ending{.head = "h: 1\r\n"}});
+  node.tasks.at(0).tell({"", grpc::ending{.head = "h: 1\r\n"}});
   CHECK(client.trailers == "grpc-status: 0\r\n");
 }
 
@@ -170,12 +170,12 @@ TEST_CASE_FIXTURE(one_call, "rpc_exchange: reflection takes one request at a tim
     framed("1") + framed("2"), "", "grpc",
     "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo");
   CHECK_FALSE(exchange->wants_body());
-  node.orders.at(0).tell({std::string(100'000, 'x')});
-  CHECK(node.orders.size() == 1);
+  node.tasks.at(0).tell({std::string(100'000, 'x')});
+  CHECK(node.tasks.size() == 1);
   client.data.clear();
   exchange->output_moved();
-  CHECK(node.orders.at(1).content == "2");
-  node.orders.at(1).tell({""});
+  CHECK(node.tasks.at(1).content == "2");
+  node.tasks.at(1).tell({""});
   CHECK(client.trailers == "grpc-status: 0\r\n");
 }
 
@@ -183,7 +183,7 @@ TEST_CASE_FIXTURE(
   one_call, "rpc_exchange: Connect gets the details and trailers of a server") {
   send("", "", "proto");
   // The details have the type x/a.D and the value 1.
-  node.orders.at(0).tell(
+  node.tasks.at(0).tell(
     {.ending = grpc::ending{
        {grpc_code::aborted, "a\"b"},
        "h: 1\r\n",

@@ -84,25 +84,24 @@ struct fuzzed_service final : http_service {
   }
 
   void answer(random_source& random) {
-    const auto order = node.orders[random.below(node.orders.size())];
-    if (order.lacks_request && random.below(4) > 0)
-      return order.tell(
+    const auto task = node.tasks[random.below(node.tasks.size())];
+    if (task.lacks_request && random.below(4) > 0)
+      return task.tell(
         random.below(2) == 0 ? rpc_event{.needs_request = true}
                              : rpc_event{.uploaded = 0});
     auto event = rpc_event{std::string(random.below(2) * 40'000, 'x')};
-    if (
-      order.what.dialect.protocol == rpc_protocol::connect_unary || random.below(2) == 0)
+    if (task.what.dialect.protocol == rpc_protocol::connect_unary || random.below(2) == 0)
       event.ending = ending_of(with_metadata(
         fail(ec::busy, ""),
         damaged("a: b\r\n\r\ngrpc-status: 5\r\ngrpc-message: %C3%BC\r\n", bits, random)));
-    order.tell(std::move(event));
+    task.tell(std::move(event));
   }
 
   noted_backend node;
   std::size_t begun = 0;
 };
 
-/// Returns the number of orders.
+/// Returns the number of tasks.
 std::size_t run_connection(random_source& random) {
   auto input = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, {});
   for (auto stream = 1; stream < 20; stream += 2)
@@ -124,7 +123,7 @@ std::size_t run_connection(random_source& random) {
     const auto part = rest.substr(0, random.between(1, 150));
     rest.remove_prefix(part.size());
     server->receive(part, node.clock);
-    if (!node.orders.empty() && random.below(2) == 0)
+    if (!node.tasks.empty() && random.below(2) == 0)
       service.answer(random);
     if (random.below(3) > 0)
       flush();
@@ -134,7 +133,7 @@ std::size_t run_connection(random_source& random) {
       server->leave(node.clock);
   }
   for (auto hour = 0; hour < 12; ++hour) {
-    for (const auto& x : std::vector{node.orders})
+    for (const auto& x : std::vector{node.tasks})
       x.tell(rpc_failure({grpc_code::deadline_exceeded}));
     server->tick(node.clock += 1h);
     while (is_woken && !server->is_over())
@@ -143,7 +142,7 @@ std::size_t run_connection(random_source& random) {
   expect(server->is_over(), input, "the connection of a silent client stays open");
   expect(server->held_bytes() == 0, input, "memory is still counted");
   expect(node.codes.size() == service.begun, input, "not each call has ended once");
-  return node.orders.size();
+  return node.tasks.size();
 }
 
 } // namespace
@@ -151,9 +150,9 @@ std::size_t run_connection(random_source& random) {
 
 int main(int count, char** arguments) {
   using namespace troupe::router::test;
-  auto orders = std::size_t{0};
+  auto tasks = std::size_t{0};
   run_fuzzer(count, arguments, [&](troupe::random_source& random) {
-    orders += run_connection(random);
+    tasks += run_connection(random);
   });
-  expect(orders > 0, "", "no request was valid");
+  expect(tasks > 0, "", "no request was valid");
 }

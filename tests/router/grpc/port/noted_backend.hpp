@@ -15,12 +15,12 @@ using namespace troupe::router::grpc;
 struct noted_backend final : rpc_backend {
   noted_backend() { message_bytes_max = 1'000'000; }
 
-  void start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) override {
+  void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) override {
     x.tell = [to = std::move(to)](rpc_event event) {
       if (const auto exchange = to.lock())
         (*exchange)->take(std::move(event));
     };
-    orders.push_back(std::move(x));
+    tasks.push_back(std::move(x));
   }
   void cancel(content_form, rpc_cancel x) override { cancelled.push_back(x.ticket); }
   void credit(content_form, rpc_credit x) override { consumed = x.consumed; }
@@ -29,7 +29,7 @@ struct noted_backend final : rpc_backend {
   [[nodiscard]] bool is_ready() const override { return true; }
   [[nodiscard]] time_point now() const override { return clock; }
 
-  std::vector<rpc_order> orders;
+  std::vector<rpc_task> tasks;
   std::vector<rpc_upload> uploads;
   std::vector<std::uint64_t> cancelled;
   std::vector<grpc_code> codes;

@@ -39,7 +39,7 @@ public:
   }
 
 private:
-  struct question {
+  struct query {
     std::int32_t xid;
     opcode code;
     std::int32_t highest; // When it was asked.
@@ -109,7 +109,7 @@ private:
     }
   }
 
-  void counted(const question& asked, std::int32_t count) {
+  void counted(const query& asked, std::int32_t count) {
     REQUIRE_MESSAGE(count >= least_, "a stale read");
     REQUIRE_MESSAGE((!is_watching_ || count == least_), "a change without its event");
     REQUIRE_MESSAGE(count <= all_.asked_count, "a write is repeated");
@@ -124,7 +124,7 @@ private:
   history& all_;
   noted_client* link_ = nullptr;
   greeting session_;
-  std::deque<question> asked_;
+  std::deque<query> asked_;
   std::int32_t xid_ = 0;
   std::int32_t least_ = 0;
   bool is_greeted_ = false;
