@@ -1,7 +1,7 @@
-/// Picks one of several targets for a request.
+/// Load balancing: picks one of several targets (providers of a service, or upstream servers).
 ///
 /// A balancer is a function. All of them respect weights, ejections, and the growing share
-/// of targets that have started or recovered. Each has a file of its own in this folder;
+/// of targets that have started or recovered. `algorithms.hpp` has the built-in ones;
 /// `find_balancer` knows their names. What a balancer learns is in the targets' loads, which
 /// all callers share; report there how requests end (`active_request`).
 #pragma once
@@ -47,7 +47,7 @@ struct pick_request {
   /// Whether `x` may get this request.
   [[nodiscard]] bool allows(const target& x) const;
 
-  /// The same, but for a target that has just started only as often as its share says.
+  /// Like `allows`, but admits a target in its slow start only as often as its share says.
   [[nodiscard]] bool draws(const target& x) const;
 };
 

@@ -62,7 +62,7 @@ struct health_config {
   double slow_factor = 5;
   std::chrono::milliseconds slow_min{5};
 
-  /// Answers needed to judge failures and response time. Fewer finds alert sooner, more
+  /// Answers needed to judge failures and response time. Fewer finds faults sooner, more
   /// avoids ejecting a target for bad luck.
   std::uint32_t answers_min = 20;
 

@@ -1,5 +1,5 @@
-/// What the callers of a node share about the targets of one group: settings, the typical
-/// response time, and which targets are ejected.
+/// Outlier detection (a circuit breaker for each target) in a group of load-balanced targets. All
+/// callers on a node share the group.
 ///
 /// A target that fails often, or is much slower than the others, is ejected: balancers do
 /// not use it. After a while single requests try it again. When enough of them succeed, it
@@ -71,7 +71,7 @@ private:
   const health_config health_;
   std::atomic<duration::rep> typical_response_time_{0};
   std::atomic<duration::rep> next_look_{0};
-  std::atomic<std::size_t> ejected_{0}; // Of the members.
+  std::atomic<std::size_t> ejected_{0}; // Counts the ejected members.
   std::mutex mutex_;                    // Guards the members, and the ejection of each.
   std::vector<std::weak_ptr<target_load>> members_;
   std::map<std::uint64_t, duration> typical_by_kind_; // Guarded, too.

@@ -1,4 +1,5 @@
-/// How busy, fast and reliable one target is, as all callers on this node have seen it.
+/// Measures the load, latency and failures of one target of a load balancer, for all callers on a
+/// node.
 ///
 /// Thread-safe. When two threads report at the same moment, the averages may lose one of the
 /// answers; the number of active requests is always exact.
@@ -81,7 +82,7 @@ public:
   /// The caller must then send a request, as a trial.
   [[nodiscard]] bool begin_trial(time_point now);
 
-  // For an owner that judges its targets itself. Its group must not eject any: its setting
+  // These are for an owner with its own health checks. Its group must eject none: its setting
   // `ejected_max` is 0.
 
   /// Whether balancers may use the target.
@@ -106,7 +107,7 @@ private:
     std::atomic<duration::rep> latest{0};
     std::atomic<duration::rep> average{0}; // 0: there were no two answers yet.
     std::atomic<duration::rep> measured_at{0};
-    std::atomic<std::uint32_t> answers{0}; // Since the group has judged them last.
+    std::atomic<std::uint32_t> answers{0}; // Counted since the last health check.
   };
 
   void end(request_result result, duration took, time_point now, std::uint64_t kind);
@@ -123,7 +124,7 @@ private:
   std::atomic<duration::rep> measured_at_{0};
   std::atomic<float> failure_ratio_{0};
 
-  // Since the group looked last.
+  // Requests since the group's last health check.
   std::atomic<std::uint32_t> ended_{0};
   std::atomic<std::uint32_t> failed_{0};
   std::atomic<std::uint32_t> failed_in_row_{0};

@@ -21,13 +21,13 @@ namespace troupe::router {
 /// A place that can take requests.
 struct target {
   std::string name;           ///< Places it on the ring of `consistent_hash`.
-  std::size_t number = 0;     ///< Its owner's, to find it again.
+  std::size_t number = 0;     ///< The owner's index for it.
   std::uint32_t weight = 100; ///< Its share, compared with others; 0: no requests.
   bool backup = false;        ///< Used only when no other target can be.
   std::shared_ptr<target_load> load;
 };
 
-/// The same on all nodes.
+/// Returns a hash that is equal on all nodes.
 [[nodiscard]] std::uint64_t hash_of(std::string_view key);
 
 class target_set {
@@ -67,7 +67,7 @@ private:
 
   const balance_config config_;
   std::vector<target> targets_;
-  std::vector<std::uint64_t> weights_up_to_; // Of each target and all before it.
+  std::vector<std::uint64_t> weights_up_to_; // The running sums of the weights.
   bool equal_weights_ = false;
   mutable std::once_flag rotation_once_;
   mutable std::vector<std::uint32_t> rotation_;

@@ -1,4 +1,4 @@
-/// Decides when a call arrives whether a provider accepts it, and again when its turn has come.
+/// Load shedding: decides whether a provider accepts a call, on arrival and again at its turn.
 ///
 /// Calls wait in the order of their arrival. An overloaded provider that executed them all would
 /// begin each one shortly before its deadline, and finish none in time. So it refuses a call whose
@@ -78,7 +78,7 @@ public:
     std::size_t method_ = 0;
   };
 
-  /// @param calls_max Of all methods, waiting or running.
+  /// @param calls_max Limits the waiting and running calls of all methods together.
   admission(std::size_t calls_max, const std::vector<std::string>& methods);
 
   /// @param calls_max 0: there is no limit.
@@ -107,7 +107,7 @@ private:
     std::string name;
     std::atomic<std::uint32_t> calls_max{0};
     std::atomic<std::uint32_t> calls{0};
-    std::atomic<duration> cost{duration::zero()}; // That of `usual`, for other threads.
+    std::atomic<duration> cost{duration::zero()}; // A copy of `usual`, for other threads.
     std::atomic<bool> cost_is_known{false};
     usual_time usual;
   };

@@ -80,7 +80,7 @@ private:
   std::vector<pending_batch> batches_;
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t usual_size_ = 0; // Of the last pending_batch, to reserve the next one.
+  std::size_t usual_size_ = 0; // The size of the last batch, to reserve the next one.
   bool timer_is_set_ = false;
 };
 

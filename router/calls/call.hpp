@@ -40,7 +40,7 @@ using trace_id = strong<struct trace_id_tag, uuid>;
 /// tenant.
 using attachments = std::map<std::string, std::string, std::less<>>;
 
-/// In which form `content` is.
+/// The encoding of a request or a reply.
 enum class content_form : std::uint8_t { protobuf = 1, json = 2 };
 
 /// Receives each message of a stream.
@@ -63,7 +63,7 @@ struct call_progress {
 /// The additions of a call that passes from a gRPC client to a gRPC server.
 struct passed_call {
   std::string metadata{}; ///< See `invocation`.
-  bool uploads = false;   ///< The same.
+  bool uploads = false;   ///< The requests are a stream.
   std::function<void(call_progress)> progressed{};
 };
 
@@ -73,10 +73,10 @@ struct call_request {
   std::string content{};
   content_form form = content_form::protobuf;
   bool idempotent = false; ///< Running it twice, on two providers, is as good as once.
-  /// Of the call that this one is made for; nil for the first, which gets one of its own.
+  /// The trace of the parent call. Nil: the call begins a new trace.
   trace_id trace{};
   std::optional<duration> deadline{};   ///< Replaces the setting `call.deadline`.
-  duration time_left = duration::max(); ///< Of the call that this one is made for.
+  duration time_left = duration::max(); ///< What the parent call has left.
   router::attachments attachments{};
   /// Replaces the id that the caller would give it; see `invocation::keyed`.
   std::optional<call_id> id{};
@@ -105,9 +105,8 @@ struct invocation {
   call_id id;
   std::uint32_t attempt = 1;
   trace_id trace;
-  duration
-    remaining{};       ///< Of the deadline when it was sent; a handler sees what is left.
-  std::string service; ///< group/interface:version
+  duration remaining{}; ///< The time left when it was sent, or when a handler gets it.
+  std::string service;  ///< group/interface:version
   std::string method;
   content_form form = content_form::protobuf;
   std::string content;
@@ -178,7 +177,7 @@ enum class outcome : std::uint8_t {
   stored = 5,
   /// The stream is open, or a `passed_call` has made progress. Other results follow.
   stream_open = 6,
-  /// The same, and this is its next message.
+  /// The next message of an open stream.
   stream_message = 7,
 };
 
@@ -189,10 +188,10 @@ struct invocation_result {
   router::outcome outcome = outcome::answered;
   std::string content{}; ///< When answered, in the invocation's form.
   ec code = ec::internal;
-  std::string why{};      ///< When not.
-  std::string app_code{}; ///< With `ec::app_failed`.
+  std::string why{};      ///< The message of the error.
+  std::string app_code{}; ///< The app's code, with `ec::app_failed`.
   std::uint64_t sent = 0; ///< Messages of the stream so far, with this one.
-  /// Of a gRPC server's response (router/grpc/protocol/metadata.hpp).
+  /// The headers and trailers of a gRPC server's response (router/grpc/protocol/metadata.hpp).
   std::string metadata{};
   std::uint64_t uploaded = 0; ///< Bytes of the upload that have left for the server.
 

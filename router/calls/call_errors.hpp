@@ -1,4 +1,4 @@
-/// What the error of a call says about its provider, and about the call.
+/// Classifies the errors of service calls: for retries, for the health of providers, and for apps.
 #pragma once
 
 #include "actors/base/containers.hpp"

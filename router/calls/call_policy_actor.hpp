@@ -1,6 +1,6 @@
-/// Reads from the catalog what people have decided about calls, and sends each change to
-/// the service router: the rules, the settings of services, and what is set for single
-/// providers. Adds the weights that probes of capacity have raised for a short time.
+/// Follows the call policy in the catalog (routing rules, settings of services and of single
+/// providers), and sends each change to the service router. Adds the weights that capacity probes have
+/// raised for a short time.
 ///
 /// It begins with the texts that the node has stored. A node without any refuses calls until it
 /// has read the catalog.
@@ -81,9 +81,9 @@ private:
   call_policy_environment in_;
   time_point started_;
   bool is_reading_ = false;
-  call_policy policy_; // As people have set it.
+  call_policy policy_; // It lacks the raised weights.
   raised_weights raised_;
-  actors::wake_timer timer_; // For the end of a raised weight.
+  actors::wake_timer timer_; // Rings when a raised weight ends.
 };
 
 /// Spawn function.

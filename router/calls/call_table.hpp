@@ -84,7 +84,7 @@ public:
   struct ending {
     std::uint64_t number = 0;
     expected<call_answer> result;
-    call_ended done; ///< As `call` got it.
+    call_ended done; ///< The callback that `call` has got.
     std::string method;
     std::uint32_t attempts = 0;
     duration took{};
@@ -177,16 +177,16 @@ private:
     time_point deadline;
     std::uint32_t attempt = 0;
     active_request request_at{};
-    std::vector<std::shared_ptr<target_load>> tried{}; // Without the present one.
-    bool waiting = true;                               // For a provider.
-    bool may_have_run = false;                         // In an earlier attempt.
+    std::vector<std::shared_ptr<target_load>> tried{}; // Earlier providers.
+    bool waiting = true;                               // It has no provider yet.
+    bool may_have_run = false;                         // An earlier attempt may have.
     bool trims_replies = false;          // Its attempts carry `answered_below`.
     std::unique_ptr<joint_call> parts{}; // If several providers execute it.
     std::uint64_t part_of = 0;           // The number of another call.
     counted_call counted{};
     error failure{}; // Set: the call has failed with it, and is being stored.
     std::unique_ptr<open_stream_state> stream{};
-    std::string metadata{};    // Of the result that ends it.
+    std::string metadata{};    // Comes with the last result.
     bool is_committed = false; // No other attempt can take over; see `report_progress`.
   };
 
@@ -241,7 +241,7 @@ private:
   caller_routes caller_;
   random_source random_;
   entity_finder find_entity_; // Null: all providers are equal.
-  random_source traces_;      // Its own, so that ids do not disturb who is picked.
+  random_source traces_;      // Draws trace ids, apart from the draws of balancers.
   choice_table_ptr routes_;   // Null until the first are known.
   numbered_table<pending, 16> calls_;
   std::uint64_t answered_below_ = 1; // See `invocation`.

@@ -1,4 +1,4 @@
-/// Invocations and their results, to bytes and back.
+/// Encodes the messages of service calls for the links between nodes.
 #pragma once
 
 #include "actors/base/error.hpp"

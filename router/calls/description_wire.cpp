@@ -5,7 +5,7 @@
 #include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
 #include "actors/remote/json_wire.hpp"
-#include "router/balance/algorithms.hpp"
+#include "router/balance/target_set.hpp"
 
 #include <set>
 #include <utility>

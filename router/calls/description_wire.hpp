@@ -26,7 +26,7 @@ inline constexpr auto describe_method = std::string_view{"troupe.describe"};
 /// routable. The method returns nothing if the program has no such file.
 [[nodiscard]] service_definition with_description(service_definition x);
 
-/// The same with a description that the program was not compiled with.
+/// This overload takes a description that the program was not compiled with.
 [[nodiscard]] service_definition with_description(
   service_definition x, const google::protobuf::ServiceDescriptor* service);
 

@@ -1,7 +1,7 @@
 #include "router/calls/external_calls_actor.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/balance/algorithms.hpp"
+#include "router/balance/target_set.hpp"
 #include "router/calls/collected_stream_wire.hpp"
 #include "router/calls/outside_attachments.hpp"
 

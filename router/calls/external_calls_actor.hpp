@@ -33,7 +33,7 @@ struct external_call {
   std::string service; ///< interface, or group/interface:version
   std::string method;
   std::string content;
-  content_form form = content_form::json; ///< Of the request and of the reply.
+  content_form form = content_form::json; ///< The form of the request and of the reply.
 
   /// The call may be executed twice, even if the .proto file does not say so.
   bool idempotent = false;

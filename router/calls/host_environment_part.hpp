@@ -1,4 +1,4 @@
-/// For the parts that start hosts.
+/// Collects what a service host, the actor that executes calls, needs from the node's other parts.
 #pragma once
 
 #include "actors/parts/part.hpp"

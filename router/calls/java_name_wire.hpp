@@ -1,4 +1,4 @@
-/// Dubbo registers a service under the name of its generated Java interface.
+/// Tags a provider with the name of its generated Java interface, by which Dubbo knows the service.
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ void add_java_name(const google::protobuf::ServiceDescriptor* service, Tags& to)
     to[java_name_tag] = package + '.' + service->name();
 }
 
-/// For a service that the program was compiled with.
+/// This overload is for a service that the program was compiled with.
 template <class Tags>
 void add_java_name(const std::string& service, Tags& to) {
   add_java_name(

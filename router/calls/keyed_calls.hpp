@@ -1,4 +1,4 @@
-/// Makes a provider execute a call with a key at most once, however often it arrives.
+/// Idempotency keys: a provider executes a call with a key at most once, however often it arrives.
 ///
 /// Only callers that choose the ids of their calls repeat a call that may have been executed.
 /// Their results are kept for `retention`. When the results take too much memory, the oldest
@@ -66,7 +66,7 @@ public:
 
   struct known_call {
     keyed_calls::verdict verdict = verdict::unknown;
-    std::optional<invocation_result> result{}; ///< Of a finished call.
+    std::optional<invocation_result> result{}; ///< Set if the call has finished.
   };
 
   explicit keyed_calls(const service_host_config& config)
@@ -75,7 +75,7 @@ public:
 
   [[nodiscard]] known_call find(const call_id& x) const;
 
-  /// The same. If the first call had another request, the result is `key_reused`.
+  /// Also compares the request. If the first call had another one, the result is `key_reused`.
   [[nodiscard]] known_call find(const invocation& x) const;
 
   /// Whether no further call can be remembered.
@@ -119,9 +119,10 @@ private:
   std::size_t bytes_max_;
   duration retention_;
   std::map<call_id, std::optional<invocation_result>> calls_; // None: it is running.
-  std::map<call_id, first_request> requests_; // Of the calls with the key of a client.
+  std::map<call_id, first_request> requests_; // Has the calls with a client's key.
   std::deque<finished_call> finished_;        // The oldest first.
-  std::size_t deleted_count_ = 0; // Of the oldest calls, which have no result any more.
+  std::size_t deleted_count_
+    = 0; // Counts the oldest calls, which have no result any more.
   std::size_t bytes_ = 0;
 };
 

@@ -1,4 +1,4 @@
-/// The messages of this folder's actors.
+/// The messages between the actors that make, route and execute service calls.
 #pragma once
 
 #include "registry/provider_controls.hpp"
@@ -25,7 +25,7 @@ namespace troupe::router {
 
 /// The handler of a call has answered in another thread.
 struct call_finished {
-  std::uint64_t number = 0; ///< Of the call, within its host.
+  std::uint64_t number = 0; ///< The number of the call, within its host.
   std::string content;
   error why; ///< None: it has succeeded.
   router::outcome failure = outcome::failed;
@@ -47,7 +47,7 @@ struct service_timer {
 /// the node.
 struct service_routes {
   std::shared_ptr<const choice_table> choices;
-  std::vector<caf::strong_actor_ptr> references; ///< Of the providers in `choices`.
+  std::vector<caf::strong_actor_ptr> references; ///< One for each provider in `choices`.
 };
 
 /// What people have decided about the calls of the cluster.
@@ -69,7 +69,7 @@ struct routes_changed {
 /// What is under way at this provider has an unknown fate, unless `why` is ec::unreachable.
 struct provider_lost {
   std::string service;
-  std::shared_ptr<target_load> provider; ///< As in the routes before.
+  std::shared_ptr<target_load> provider; ///< Identifies it in the former routes.
   error why;
 };
 

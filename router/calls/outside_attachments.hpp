@@ -14,7 +14,7 @@ namespace troupe::router {
 
 inline constexpr std::size_t attachments_max = 32;
 inline constexpr std::size_t attachment_name_bytes_max = 64;
-/// Of all names and values together. They are copied into each further call and message.
+/// Limits all names and values together. They are copied into each further call and message.
 inline constexpr std::size_t attachments_bytes_max = 8'192;
 
 /// The attachment with the address of a client of the load balancer.

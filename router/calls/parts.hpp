@@ -1,4 +1,4 @@
-/// The parts of a node that this folder has.
+/// The parts of a node that make service calls, and their shell commands.
 #pragma once
 
 #include "actors/parts/command.hpp"

@@ -1,4 +1,4 @@
-/// The texts of the catalog that say how calls are made, as far as this node knows them.
+/// This node's copy of the call policy: the catalog's texts with routing rules and call settings.
 ///
 /// They come from three sources: the node's own file, a read of the catalog, and the registry.
 /// The registry may be behind the file after a restart, and it cannot say that a text does not

@@ -24,8 +24,9 @@ namespace troupe::router {
 
 /// What a handler that passes calls on to a server knows besides the result.
 struct answer_notes {
-  outcome failure = outcome::failed; ///< For an error. Or `not_executed`, or `abandoned`.
-  std::string metadata{};            ///< See `invocation_result`.
+  outcome failure
+    = outcome::failed;    ///< An error may also be `not_executed` or `abandoned`.
+  std::string metadata{}; ///< See `invocation_result`.
 };
 
 /// Where a handler's answer goes: once, now or later, from any thread. When the last copy
@@ -94,7 +95,7 @@ public:
   /// Complete when the stream has ended. Null: there are none.
   [[nodiscard]] virtual std::shared_ptr<const answer_notes> notes() const { return {}; }
 
-  /// For a method that `uploads`. Returns false if `x` is not the next part, or has no room.
+  /// Takes a part of an upload. Returns false if `x` is not the next part, or has no room.
   [[nodiscard]] virtual bool take(const upload_part& /*x*/) { return false; }
   [[nodiscard]] virtual std::uint64_t uploaded() const { return 0; }
 };
@@ -157,13 +158,13 @@ protected:
 struct outside_server {
   std::string name; ///< See `registry::provider_entry`.
   std::string address;
-  call_side side; ///< As rules see it.
+  call_side side; ///< What routing rules see of it.
 };
 
 struct service_definition {
   registry::service_name name;
   std::vector<method_definition> methods; ///< Names differ.
-  std::uint32_t weight = 100;             ///< Of this provider among others; 0: no calls.
+  std::uint32_t weight = 100;             ///< The provider's share; 0: no calls.
   std::uint32_t instances = 1;            ///< Actors of each node that provide it.
   bool own_thread = false;                ///< Each of them has a thread, and may block.
   std::uint32_t entity_field = 0;         ///< See `registry::provider_entry`.

@@ -76,7 +76,7 @@ public:
   /// ec::provider_limit, ec::consumer_limit or ec::caller_limit.
   call_id call(const std::string& service, call_request x, call_ended done);
 
-  /// The same, but all calls with the same key and method are one call: each provider executes
+  /// Like `call`, but all calls with the same key and method are one call: each provider executes
   /// it at most once, even if another client repeats it. Repeats go to the same provider for as
   /// long as the providers do not change. If `x` has an id, the calls with this id are one call.
   void call_once(

@@ -132,7 +132,7 @@ public:
   void resume() override;
 
   /// Executes `event`, which may run code of the service.
-  /// @param count Of the calls or results in its message.
+  /// @param count The number of calls or results in its message.
   template <class Event>
   void take(const Event& event, std::size_t count = 1);
 
@@ -208,12 +208,12 @@ private:
   std::optional<bool> offered_with_rules_; // None: it has not registered.
   std::shared_ptr<keyed_calls> keyed_;
   std::optional<call_lines> lines_;
-  std::vector<consumer_nodes> consumers_; // Of each method.
+  std::vector<consumer_nodes> consumers_; // One for each method.
   std::optional<host_access> access_;
   std::optional<host_streams> streams_;
   numbered_table<running_call, 16> running_;
   bool finishing_ = false;
-  // Its node may leave while its server does.
+  // There may be two: the node can leave while the provider's server is withdrawn.
   std::vector<caf::typed_response_promise<caf::ok_atom>> finish_awaited_;
   // Their callbacks belong to the methods. So they end before them.
   std::optional<service_client> calls_;

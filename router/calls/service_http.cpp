@@ -1,7 +1,8 @@
 #include "router/calls/service_http.hpp"
 
 #include "actors/base/saved_text.hpp"
-#include "actors/parts/command.hpp"
+#include "actors/parts/json.hpp"
+#include "router/calls/call_errors.hpp"
 #include "router/calls/outside_attachments.hpp"
 
 #include <algorithm>
@@ -14,13 +15,10 @@ namespace {
 constexpr std::size_t key_bytes_max = 255;
 
 service_response failed(const error& why, const std::string& trace) {
-  const auto code = code_of(why);
-  const auto name
-    = code == ec::app_failed ? subject_of(why) : std::string{to_string(code)};
   return {
-    status_of(code),
+    status_of(code_of(why)),
     parts::json_object(
-      {{"code", name}, {"why", troupe::sentence_of(why)}, {"trace", trace}})
+      {{"code", code_name_of(why)}, {"why", troupe::sentence_of(why)}, {"trace", trace}})
       + '\n'};
 }
 

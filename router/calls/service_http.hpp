@@ -24,7 +24,7 @@ inline constexpr auto service_path = std::string_view{"/svc/"};
 inline constexpr auto attached_field_prefix = std::string_view{"troupe-attached-"};
 
 struct service_request {
-  std::string method; ///< Of HTTP.
+  std::string method; ///< The HTTP method.
   std::string body;
   std::string body_limit{}; ///< Set if the body was larger than this, and not read.
 
@@ -60,7 +60,7 @@ struct called_method {
 struct service_response {
   unsigned status = 200;
   std::string body;    ///< JSON
-  std::string allow{}; ///< For the field Allow, if not empty.
+  std::string allow{}; ///< The value of the field Allow, if not empty.
 };
 
 /// Returns the call that `x` asks for, or the response if there is nothing to call.

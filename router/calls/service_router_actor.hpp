@@ -95,7 +95,7 @@ private:
   struct watched_service {
     std::map<provider_key, known_provider> providers{};
     load_pool<provider_key> loads;
-    /// Of all that may have calls under way: also of former providers, until they end.
+    /// The loads of all providers that may have calls under way, also of former ones.
     std::map<provider_key, std::shared_ptr<target_load>> used{};
     std::shared_ptr<retry_budget> retries;
     statistics_by_method statistics{};

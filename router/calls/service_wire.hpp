@@ -33,7 +33,7 @@ public:
     to_(result ? write_content(form_, *result) : expected<std::string>{result.error()});
   }
 
-  /// Of the call that is answered: hand it to the calls that the answer takes.
+  /// Returns the trace of the call. Pass it to the calls that the handler makes.
   [[nodiscard]] trace_id trace() const { return trace_; }
 
 private:

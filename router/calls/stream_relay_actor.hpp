@@ -1,5 +1,5 @@
-/// Holds the streams of programs outside the cluster, which can only ask rpcs. It keeps the
-/// messages of each until its program fetches them: at most one window (stream_window.hpp).
+/// Buffers the reply streams of programs outside the cluster, which poll for them by rpc. It keeps at
+/// most one flow-control window of each stream (stream_window.hpp).
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -16,7 +16,7 @@ namespace troupe::router {
 
 struct open_relayed {
   external_calls_actor through;
-  external_call what; ///< With a ticket.
+  external_call what; ///< Must have a ticket.
 };
 
 struct read_relayed {

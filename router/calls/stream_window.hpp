@@ -57,7 +57,7 @@ public:
 private:
   std::uint64_t count_ = 0;
   std::uint64_t reported_ = 0;
-  std::size_t bytes_ = 0; // Since the last report.
+  std::size_t bytes_ = 0; // Consumed since the last report.
 };
 
 } // namespace troupe::router

@@ -1,4 +1,4 @@
-/// Runs the calls to one entity, one at a time, and makes each of them count exactly once.
+/// Runs the calls to one entity (a persistent virtual actor) one at a time, each exactly once.
 ///
 /// The first call reads the state. Each call runs on the state that the one before it has
 /// left. What a call changes is written under the condition that nobody else has changed
@@ -55,7 +55,7 @@ public:
 
   /// Asks for stored rows. Report with `fetched` or `fetch_failed`.
   struct fetch {
-    bool state = false;         ///< Else only the replies are wanted.
+    bool state = false;         ///< False: only the replies are wanted.
     std::vector<call_id> calls; ///< Whose replies may be stored.
     time_point deadline;
   };
@@ -162,7 +162,7 @@ public:
     return known_.empty() && !sent_ && !fetching_ && now >= refused_until_;
   }
 
-  /// Of the stored state; none if it is not known.
+  /// Returns the version of the stored state; none if it is not known.
   [[nodiscard]] std::optional<std::uint64_t> version() const {
     return copy_ ? copy_->version : std::nullopt;
   }
@@ -177,7 +177,7 @@ public:
   }
 
 private:
-  static constexpr auto timer_bytes = std::size_t{128}; // In the memory, roughly.
+  static constexpr auto timer_bytes = std::size_t{128}; // The approximate size in memory.
 
   struct waiting_call {
     entity_call call;
@@ -200,7 +200,7 @@ private:
     bool erases = false;
     bool writes_state = false; // Known when it is sent.
     std::size_t bytes = 0;
-    time_point own_deadline = time_point::min(); // Of a round without calls.
+    time_point own_deadline = time_point::min(); // Applies to a round without calls.
 
     void add(const entity_call& call, entity_result&& result);
     [[nodiscard]] time_point deadline() const;
@@ -256,7 +256,7 @@ private:
   std::optional<receipt_horizon>
     horizon_; // At the first lookup of a receipt with this copy.
 
-  std::uint32_t exceptions_ = 0; // In a row.
+  std::uint32_t exceptions_ = 0; // Counts those in a row.
   std::vector<call_id> thrown_;  // Calls of these exceptions; not all, if they are many.
   std::string last_exception_;
   time_point refused_until_ = time_point::min();

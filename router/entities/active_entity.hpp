@@ -26,7 +26,7 @@ public:
 };
 
 struct entity_request {
-  std::size_t method = 0; ///< Its index.
+  std::size_t method = 0; ///< The index in the table of methods.
   std::shared_ptr<const google::protobuf::Message> content;
   /// For code in this process: runs a function as a part of the call.
   std::function<void(const std::function<void()>&)> on_behalf{};
@@ -42,7 +42,8 @@ struct active_entity : activation {
 
   struct asked_call {
     entity_request request;
-    std::string hash; ///< Of the request, if a client has chosen the key of the call.
+    std::string
+      hash; ///< The hash of the request, if a client has chosen the key of the call.
     reply_target first;
     std::vector<reply_target>
       others{}; ///< They have repeated the call while it was under way.

@@ -1,4 +1,4 @@
-/// Decides which receiver gets messages next, so that a slow one does not hold up the others.
+/// Fair scheduling for the outbox: picks the next receiver, so that a slow one delays no others.
 ///
 /// A receiver is an entity, or a service that is none. Each service has its own limit for the
 /// messages that are under way, and an entity takes at most half of what is free of it.
@@ -70,7 +70,7 @@ private:
     std::set<std::uint64_t> tickets;
     std::set<std::uint64_t> unanswered; // Tickets that wait while `silences` is not 0.
     std::size_t under_way = 0;
-    std::uint32_t silences = 0; // In a row.
+    std::uint32_t silences = 0; // Unanswered attempts in a row.
     std::optional<time_point> paused_until;
     bool probing = false;
     bool is_candidate = false;

@@ -73,7 +73,7 @@ struct list_outbox {
 };
 
 struct outbox_list {
-  std::size_t count = 0; ///< Of all messages in the memory.
+  std::size_t count = 0; ///< Counts all messages in the memory.
   std::vector<outbox_queue::status> messages;
 };
 
@@ -105,7 +105,7 @@ struct subscribe_jobs {
   storage::outbox_listener listener; ///< Replaces the one before.
 };
 
-/// The same for the messages that were set aside.
+/// Asks for the rows of failed messages (dead letters).
 struct subscribe_failed {
   storage::outbox_listener listener;
 };

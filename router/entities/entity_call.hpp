@@ -55,7 +55,7 @@ struct entity_call {
 struct entity_changes {
   std::optional<std::string> state;                       ///< The new state.
   std::map<std::string, std::optional<std::string>> rows; ///< None: the row is deleted.
-  std::vector<std::string> messages;                      ///< For the outbox.
+  std::vector<std::string> messages;                      ///< They go into the outbox.
 
   timer_changes timers{};
   /// Replaces the changes of the state, of rows, and of the timers that are part of the entity.
@@ -87,13 +87,14 @@ enum class entity_life : std::uint8_t {
 
 /// The state as it is stored.
 struct stored_state {
-  /// Of its row; none if there is no row yet.
+  /// The version of its row; none if there is no row yet.
   std::optional<std::uint64_t> version;
   std::string bytes;
   entity_life life = entity_life::exists; ///< Ignored without a version.
   timer_table timers{};
   recent_replies replies{};
-  receipt_horizon horizon{}; ///< Of the slot. It is read with the replies to calls.
+  receipt_horizon
+    horizon{}; ///< Belongs to the slot. It is read with the replies to calls.
 };
 
 /// A message for the outbox. Its number is unique among those of its call.
@@ -127,10 +128,10 @@ struct entity_write {
   std::vector<call_id> unanswered{}; ///< None of these calls may have a row with a reply.
   std::vector<call_id> trimmed{};    ///< The rows of their replies are deleted.
 
-  /// Of those `replies` that are receipts.
+  /// The senders of those `replies` that are receipts.
   std::map<call_id, std::shared_ptr<const sender_row>> senders{};
   std::optional<receipt_horizon> horizon{}; ///< Set: it must be unchanged.
-  std::uint64_t time_ms = 0;                ///< Of the messages.
+  std::uint64_t time_ms = 0;                ///< The timestamp of the messages.
 };
 
 } // namespace troupe::router

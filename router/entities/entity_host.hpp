@@ -43,7 +43,7 @@ struct entity_method {
 struct entity_turn {
   active_entity& in;
   call_id id;
-  std::size_t method = 0; ///< Its index.
+  std::size_t method = 0; ///< The index in `entity_host::methods`.
   std::string timer{};    ///< The one that the method ends; empty if there is none.
 };
 
@@ -69,7 +69,7 @@ public:
   /// All references outlive the host.
   struct tools {
     timer_terms terms;
-    std::string key_name; ///< Of the field `terms.key_field`, a text in all requests.
+    std::string key_name; ///< Names the field `terms.key_field`, a text in all requests.
     std::vector<entity_method> methods;
     entity_config config;
     sip_key secret; ///< Random.
@@ -81,7 +81,7 @@ public:
   entity_host(const entity_host&) = delete;
   entity_host& operator=(const entity_host&) = delete;
 
-  /// Those of the app, and then `entity_timer_method`.
+  /// Returns the methods of the app, and then `entity_timer_method`.
   [[nodiscard]] const std::vector<entity_method>& methods() const {
     return with_.methods;
   }

@@ -1,4 +1,4 @@
-/// The activations of one service on a node.
+/// The entities of one service that are in a node's memory, in the order of their last use.
 ///
 /// Entities are added by their first call. Those without calls are dropped after a while, or
 /// earlier if all of them take too much memory.

@@ -1,4 +1,4 @@
-/// The writes that set a message aside, and that retry or delete it afterwards.
+/// Dead letters of the outbox: the writes that set a message aside, and later retry or delete it.
 ///
 /// A failed message stays in its slot, under `failed_mark` and its former key, until it
 /// expires. Each write has the version of the row as its condition, so it takes effect once,

@@ -1,6 +1,6 @@
-/// Takes care of the messages that were set aside in the shards of which this node is the
-/// master: it counts them for alerts and metrics, tells the journal, and lets people list,
-/// retry and delete them.
+/// Manages the dead letters, the outbox messages that could not be delivered, in the shards of which
+/// this node is the master. It counts them for alerts and metrics, tells the journal, and lets
+/// operators list, retry and delete them.
 ///
 /// There may be any number of them, so it keeps only counts, and reads the rows on demand.
 #pragma once
@@ -24,9 +24,9 @@ namespace troupe::router {
 struct failed_row {
   message_place where;
   std::uint64_t version = 0;
-  outgoing_message what; ///< With its `failure`.
+  outgoing_message what; ///< Its `failure` is set.
 
-  /// The same as while it waited.
+  /// Returns the id that the message had while it waited.
   [[nodiscard]] std::string id() const {
     return message_id(where.in, where.key.substr(1));
   }
@@ -44,7 +44,7 @@ struct failed_list {
 
 struct change_failed {
   std::string id; ///< Empty: all. A retry then leaves out those with a failure method.
-  bool retry = false; ///< Else they are deleted.
+  bool retry = false; ///< False: the messages are deleted.
 };
 
 struct failed_changed {
@@ -79,7 +79,7 @@ private:
   struct tally {
     std::size_t count = 0;
     std::size_t unhandled = 0;       // They have no failure method.
-    std::uint64_t handled_at_ms = 0; // Of the last one that has.
+    std::uint64_t handled_at_ms = 0; // When the last one with such a method failed.
     std::uint64_t first_expiry_ms = std::numeric_limits<std::uint64_t>::max();
 
     void add(const outgoing_message& x);

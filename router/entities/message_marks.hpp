@@ -1,4 +1,4 @@
-/// The attachments that the dispatcher adds to a message for its receiver.
+/// The attachments that tell the receiver of an outbox message its order, sender or failure.
 ///
 /// Their names begin with "entity ", so clients cannot set them, and entities do not pass them
 /// on to their own messages.

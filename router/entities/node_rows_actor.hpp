@@ -1,4 +1,4 @@
-/// Lists that each node has a part of, for the rpcs and commands of this folder.
+/// Gathers the rows of a listing from all nodes, for shell commands such as `entities` and `outbox`.
 #pragma once
 
 #include "actors/parts/command.hpp"

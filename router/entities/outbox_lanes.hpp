@@ -1,4 +1,4 @@
-/// The messages of one shard that are in memory, in their order.
+/// The undelivered outbox messages of one shard that are in memory, in their order.
 ///
 /// A *lane* has the messages that must arrive one after the other: those from one entity to
 /// another, the events of one entity that are not split yet, or its events for one entity.
@@ -30,7 +30,7 @@ namespace troupe::router {
 struct stored_message {
   message_place where;
   std::string bytes;
-  std::uint64_t version = 0; ///< Of the row.
+  std::uint64_t version = 0; ///< The version of the row.
 };
 
 class outbox_lanes {
@@ -47,13 +47,13 @@ public:
     message_place where;
     outgoing_message what; ///< With `failure`, it is to be set aside.
     bool readable = true;
-    std::uint64_t version = 0; ///< Of the row.
+    std::uint64_t version = 0; ///< The version of the row.
     message_order order{};
     std::size_t bytes = 0;
     time_point since;
     lane* in = nullptr; ///< Null: only its row is left to delete.
 
-    // For the user of the class.
+    // Only `outbox_queue` changes the rest.
     bool busy = false;  ///< Something is under way, so it stays in memory.
     bool leads = false; ///< It is the first of its burst.
     bool dropped = false;
@@ -71,14 +71,14 @@ public:
     message_order sure_below = behind_all;   ///< All earlier messages are in memory.
     message_order missing_from = behind_all; ///< Left on disk since its slot was read.
 
-    // For the user of the class.
+    // Only `outbox_queue` changes the rest.
     std::size_t busy = 0; ///< Answers that it waits for.
     std::size_t burst = burst_max;
     bool got_no_answer = false;
     bool probes = false;
     std::optional<time_point> paused_until{};
     std::uint64_t ticket = 0;
-    receiver_name to{}; ///< Of the ticket, and then of the burst.
+    receiver_name to{}; ///< The receiver of the ticket, and then of the burst.
 
     [[nodiscard]] entry& first() const { return *messages.begin()->second; }
   };
@@ -117,7 +117,7 @@ private:
   };
 
   [[nodiscard]] std::vector<lane*> lanes_in(const storage::slot_range& slots);
-  /// Those that may leave the memory, the most valuable first.
+  /// Returns the messages that may leave the memory, the most valuable first.
   [[nodiscard]] std::vector<entry*> ranked();
   void note_missing(lane& x, const message_order& from, time_point now);
 
@@ -125,7 +125,7 @@ private:
   outbox_reading* reading_;
   std::map<message_place, entry> messages_;
   std::map<message_place, lane> lanes_;
-  std::map<std::string, usage> services_; // Of the messages in lanes.
+  std::map<std::string, usage> services_; // Counts the messages in lanes.
   std::size_t bytes_ = 0;
 };
 

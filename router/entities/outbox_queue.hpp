@@ -1,4 +1,4 @@
-/// Decides when the messages of one shard are delivered, and to whom.
+/// The transactional outbox of one shard: decides when its messages are delivered, and to whom.
 ///
 /// A message is delivered until its receiver has acknowledged it, and deleted afterwards. Each
 /// delivery is the same call, so that an entity executes it once. A message that is refused or
@@ -39,7 +39,7 @@ public:
   /// Call `message->method`. Report with `acknowledged` or `failed`.
   struct delivery {
     place what;                                ///< Its key identifies the call.
-    const outgoing_message* message = nullptr; ///< Until it is reported.
+    const outgoing_message* message = nullptr; ///< Valid until it is reported.
     bool follows
       = false; ///< It must be executed after the delivery before it in the output.
   };
@@ -47,7 +47,7 @@ public:
   /// Replace the rows of events by these, if all still have their versions. Report with
   /// `split_ended`.
   struct split {
-    std::vector<std::pair<place, std::uint64_t>> events;   ///< Of one slot.
+    std::vector<std::pair<place, std::uint64_t>> events;   ///< All are in one slot.
     std::vector<std::pair<std::string, std::string>> rows; ///< Keys and bytes.
   };
   enum class split_result : std::uint8_t { done, refused, failed };
@@ -56,7 +56,7 @@ public:
   struct failed_delivery {
     place what;
     std::uint64_t version = 0;
-    outgoing_message message; ///< With its `failure`.
+    outgoing_message message; ///< Its `failure` is set.
   };
 
   /// What the caller must do.
@@ -170,7 +170,7 @@ private:
   std::set<place> gone_; // Rows that the page which is being read may still have.
 
   std::vector<lane*> unaddressed_; // Their events wait for the subscriptions.
-  /// Those whose subscriptions are being read.
+  /// The lanes and events whose subscriptions are being read.
   std::vector<std::pair<lane*, std::vector<entry*>>> looked_up_;
   bool met_unsubscribed_ = false;
 };

@@ -1,4 +1,4 @@
-/// Knows which slots of a shard have messages that are only on disk, and plans their reading.
+/// Knows which slots of a shard have outbox messages that are only on disk, and plans their reading.
 ///
 /// Keys do not have the order of messages. So a slot is read to its end before anybody relies
 /// on knowing the first message of a lane (`outbox_lanes`) in it.
@@ -69,7 +69,7 @@ private:
     storage::slot_range rest; // Not known to be complete.
     message_place from;
     bool is_first_time = false;
-    std::set<std::string> services{}; // Else those whose lanes it may bring.
+    std::set<std::string> services{}; // A repeated scan may bring their lanes.
   };
 
   [[nodiscard]] bool is_unread(slot in) const;

@@ -25,7 +25,7 @@ struct failure_call {
 
 /// Why a message was set aside.
 struct message_failure {
-  std::string code{}; ///< Of the app, or the name of an `ec`.
+  std::string code{}; ///< A code of the app, or the name of an `ec`.
   std::string why{};
   std::uint64_t at_ms = 0; ///< Since 1970.
   std::uint32_t attempts = 0;
@@ -35,8 +35,10 @@ struct message_failure {
 
 /// The place of a message among those of its sender.
 struct message_order {
-  std::uint64_t version = 0;  ///< Of the write that has stored it. 0: that of its row.
-  std::uint32_t position = 0; ///< In that write, from 1. 0: the message has no order.
+  std::uint64_t version
+    = 0; ///< The version of the write that has stored it. 0: that of its row.
+  std::uint32_t position
+    = 0; ///< The position in that write, from 1. 0: the message has no order.
 
   friend auto operator<=>(const message_order&, const message_order&) = default;
 };
@@ -47,7 +49,7 @@ struct outgoing_message {
   std::string content{}; ///< As Protobuf, unless `form` says otherwise.
   std::string event{};   ///< The name of its type, if it is a published event.
   router::attachments attachments{};
-  std::string trace{}; ///< Of the call that has stored it, in 16 bytes.
+  std::string trace{}; ///< The trace of the call that has stored it, in 16 bytes.
   std::string from{};  ///< The service that has stored it.
 
   content_form form = content_form::protobuf;
@@ -73,7 +75,7 @@ struct outgoing_message {
 /// position.
 [[nodiscard]] std::string with_order(std::string bytes, const message_order& x);
 
-/// The same for `time_ms`.
+/// Sets `time_ms` in an encoded message.
 [[nodiscard]] std::string with_time(std::string bytes, std::uint64_t time_ms);
 
 /// Returns the order of a message whose row has this version.
@@ -86,7 +88,7 @@ order_of(const outgoing_message& x, std::uint64_t row_version) {
 /// method and the request that the app has named, or none if `x` is no such timer.
 [[nodiscard]] std::optional<outgoing_message> unwrapped_timer(const outgoing_message& x);
 
-/// For people: "shop.Mail.Send", "shop.Sold" or "shop.Sold -> shop.Audit".
+/// Returns "shop.Mail.Send", "shop.Sold" or "shop.Sold -> shop.Audit".
 [[nodiscard]] std::string receiver_of(const outgoing_message& x);
 
 /// Attachments of this prefix tell an entity which calls it waits for.

@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The part of a node that delivers the messages of entities, and lists entities in the shell.
 #pragma once
 
 #include "actors/parts/part.hpp"

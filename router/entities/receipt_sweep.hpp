@@ -1,4 +1,4 @@
-/// Deletes the receipts that their senders have acknowledged (`receipts.hpp`).
+/// Deletes the receipts, by which entities recognise repeated messages, once no repeat can come.
 ///
 /// A pass reads the lists of some slots, one page at a time. It leaves to the next pass whatever
 /// fails. Its writes are conditional, so two nodes may sweep the same slot.

@@ -110,7 +110,7 @@ private:
 
   // Most entities have one caller with one reply, which then costs no further cache misses.
   boost::container::small_vector<caller_entry, 1> callers_;
-  std::optional<expiry> unlisted_repeats_; // Of rows that `callers_` had no room for.
+  std::optional<expiry> unlisted_repeats_; // Covers rows that `callers_` had no room for.
   std::size_t bytes_ = head_bytes;
 };
 

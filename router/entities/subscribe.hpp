@@ -1,4 +1,4 @@
-/// Subscribes services to events.
+/// Subscribes a service to the events that entities publish.
 #pragma once
 
 #include "actors/base/log.hpp"
@@ -11,8 +11,8 @@
 namespace troupe::router {
 
 struct event_subscriber {
-  std::string service;            ///< Without group and version.
-  std::string served_as;          ///< With them. May be empty if it has neither.
+  std::string service;            ///< The name without group and version.
+  std::string served_as;          ///< The full name. May be empty if it equals `service`.
   std::uint32_t entity_field = 0; ///< 0: it is no entity.
   std::map<std::string, std::string> methods{}; ///< By the types of their events.
 };

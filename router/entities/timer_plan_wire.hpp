@@ -17,8 +17,8 @@ namespace troupe::router {
 
 /// What the timers of all entities of a service have in common.
 struct timer_terms {
-  std::string service;   ///< Without group and version.
-  std::string served_as; ///< With them.
+  std::string service;   ///< The name without group and version.
+  std::string served_as; ///< The full name.
   std::uint32_t key_field = 0;
   std::uint32_t timers_max = 0;
 };
@@ -68,7 +68,7 @@ private:
   const timer_terms& with_;
   std::string key_;
   planned_timers changed_;
-  std::uint32_t unnamed_count_ = 0; // Of the method.
+  std::uint32_t unnamed_count_ = 0; // Unnamed timers that the method has set.
 };
 
 } // namespace troupe::router

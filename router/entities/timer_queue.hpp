@@ -39,7 +39,7 @@ public:
   struct write {
     slot in;
     storage::conditional_write what;
-    std::vector<std::uint64_t> due_ms; ///< Of its timers.
+    std::vector<std::uint64_t> due_ms; ///< The due times of its timers.
   };
 
   struct output {
@@ -73,7 +73,7 @@ public:
 private:
   struct busy_slot {
     std::uint64_t from_ms = 0;
-    std::optional<std::uint64_t> next_ms{}; // Of the rows behind those of the write.
+    std::optional<std::uint64_t> next_ms{}; // When the rows behind the write are due.
     bool has_left = false;
   };
 
@@ -82,7 +82,8 @@ private:
 
   std::map<slot, std::uint64_t>
     due_; // No timer of the slot is earlier, except those under way.
-  std::set<std::pair<std::uint64_t, slot>> order_; // Those of `due_` that are not busy.
+  std::set<std::pair<std::uint64_t, slot>>
+    order_; // The slots of `due_` that are not busy.
   std::map<slot, busy_slot> busy_;
   time_point paused_until_ = time_point::min();
 };

@@ -1,4 +1,4 @@
-/// A job, as it is stored: what people have ordered, and what has become of it.
+/// A scheduled job as it is stored: its specification, its state and its last runs.
 ///
 /// Its row is in the slot of its name, in the space `space::outbox`, so that masters find
 /// it without reading anything else. Whoever changes it states the version that he has
@@ -57,7 +57,7 @@ enum class run_outcome : std::uint8_t {
 struct job_spec {
   // One of three: an expression, an interval that begins at `at`, or `at` alone.
   std::string cron{};
-  std::string zone{}; ///< Of the expression; empty: UTC.
+  std::string zone{}; ///< The time zone of the expression; empty: UTC.
   duration every{};
   wall_point at{};
   missed_runs missed = missed_runs::coalesce;
@@ -69,9 +69,9 @@ struct job_spec {
   std::string method{};
   std::vector<std::string> urls{}; ///< Runs take turns. Others are used if one is down.
   std::string content{};
-  bool is_protobuf = false; ///< Else JSON.
+  bool is_protobuf = false; ///< False: `content` is JSON.
 
-  duration timeout = std::chrono::minutes{1}; ///< Of each attempt.
+  duration timeout = std::chrono::minutes{1}; ///< Limits each attempt.
   std::uint32_t retries = 3;
   overlap_rule overlap = overlap_rule::skip;
   crash_rule on_crash = crash_rule::repeat;
@@ -100,7 +100,7 @@ struct job_run {
 struct job {
   job_spec order{};
   std::optional<wall_point> next{}; ///< Due time of the next run.
-  wall_point last{};                ///< That of the last run; no earlier one begins.
+  wall_point last{};                ///< Due time of the last run; no earlier one begins.
   bool paused = false;
   bool removed = false;            ///< The row is about to expire.
   std::vector<wall_point> asked{}; ///< Runs that people want now.

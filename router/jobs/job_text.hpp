@@ -1,4 +1,4 @@
-/// Jobs as people write and read them.
+/// Parses and formats scheduled jobs, for the shell and for apps.
 #pragma once
 
 #include "actors/parts/command.hpp"
@@ -22,10 +22,10 @@ namespace troupe::jobs {
 [[nodiscard]] error
 read_time(std::string_view text, wall_point now, time_zones& zones, job_spec& to);
 
-/// As `read_time` reads it.
+/// Formats when the job is due, as `read_time` reads it.
 [[nodiscard]] std::string time_words(const job_spec& x);
 
-/// The same with the time zone, for people.
+/// Returns `time_words` followed by the time zone.
 [[nodiscard]] std::string time_text(const job_spec& x);
 
 /// "call mall.Inventory Restock"

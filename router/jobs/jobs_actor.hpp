@@ -62,7 +62,7 @@ struct list_jobs {
 };
 
 struct job_list {
-  std::size_t count = 0; ///< Of all jobs.
+  std::size_t count = 0; ///< Counts all jobs.
   std::vector<std::pair<std::string, job>> jobs;
   /// Shards without a master, and those of this node whose jobs it has not read yet.
   std::set<shard_id> missing;
@@ -74,7 +74,7 @@ struct list_failing_jobs {
 };
 
 struct failing_jobs {
-  std::size_t count = 0;                                 ///< Of all of them.
+  std::size_t count = 0;                                 ///< Counts all failing jobs.
   std::vector<std::pair<std::string, std::string>> jobs; ///< Names and reasons.
 };
 

@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The part of a node that runs scheduled jobs, and its shell command `jobs`.
 #pragma once
 
 #include "actors/parts/command.hpp"

@@ -71,7 +71,7 @@ public:
     std::vector<finished_run> finished; ///< Tell people.
   };
 
-  /// @param version Of the row that `what` was read from.
+  /// @param version The version of the row that `what` was read from.
   running_job(
     std::string name, const mastership& master, job what, std::uint64_t version,
     schedule when);
@@ -112,7 +112,7 @@ private:
     phase now = phase::asking;
     wall_point since;          // When this master has begun or found it.
     time_point first_sent;     // The present attempt.
-    bool may_have_run = false; // That attempt.
+    bool may_have_run = false; // The present attempt may have.
     std::uint32_t failures = 0;
     std::uint32_t servers_down = 0;
     time_point again_at = time_point::max();

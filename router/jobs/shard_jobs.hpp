@@ -31,13 +31,13 @@ public:
     std::string bytes;
     std::optional<wall_point> expires{};
     std::vector<job_run> messages{}; ///< To be stored in the same write.
-    const job_spec* order = nullptr; ///< Until the next event.
+    const job_spec* order = nullptr; ///< Valid until the next event.
   };
 
   struct request {
     std::string name;
     job_run run;
-    const job_spec* order = nullptr; ///< Until the next event.
+    const job_spec* order = nullptr; ///< Valid until the next event.
   };
 
   struct finished_run {
@@ -90,7 +90,7 @@ public:
   /// How long nothing happens by itself; none if there is nothing to wait for.
   [[nodiscard]] std::optional<duration> wait(moment at) const;
 
-  /// Those whose name contains `part`, in the order of their names.
+  /// Returns the jobs whose name contains `part`, in the order of their names.
   [[nodiscard]] std::vector<std::pair<std::string, job>>
   list(const std::string& part, std::size_t count_max) const;
   [[nodiscard]] std::size_t size() const { return jobs_.size(); }
@@ -138,7 +138,7 @@ private:
   scheduler schedules_;
   jobs jobs_;
   start_times starts_;
-  std::set<std::pair<time_point, std::string>> wakes_; // Of jobs that run.
+  std::set<std::pair<time_point, std::string>> wakes_; // Timers of jobs that run.
   std::size_t busy_ = 0;
   bool is_held_ = false;
   // The largest wall time minus monotonic time since all jobs were checked.

@@ -1,4 +1,4 @@
-/// The listings of what apps store (`router/entities/entity_rows.hpp`).
+/// Defines the scans that list the stored states of entities, their rows, and the rows of tables.
 #pragma once
 
 #include "router/calls/service.hpp"
@@ -17,7 +17,8 @@ inline constexpr auto listed_state_type = static_cast<std::uint8_t>(entity_life:
 
 struct app_listing {
   row_listing rows;
-  std::size_t skipped_bytes = 0; ///< Of a stored key, before the key that the app knows.
+  std::size_t skipped_bytes
+    = 0; ///< The prefix of a stored key that the app does not see.
 
   [[nodiscard]] std::string key_of(const storage::scanned_row& x) const {
     return x.at.key.substr(skipped_bytes);

@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The part of a node that lists stored entities and tables.
 #pragma once
 
 #include "actors/parts/part.hpp"

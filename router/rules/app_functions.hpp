@@ -20,14 +20,14 @@ namespace troupe::router {
 /// The setting `cluster` names them like troupe's own.
 struct failed_attempt {
   const error& why;
-  std::uint32_t attempts = 0; ///< With this one.
+  std::uint32_t attempts = 0; ///< Includes this one.
   bool may_have_run = false;  ///< The provider may have executed the call.
   bool idempotent = false;
 };
 
 enum class next_step : std::uint8_t {
-  fail,  ///< With the error of this attempt.
-  retry, ///< With another provider, unless the call could then be executed twice.
+  fail,  ///< Fail with the error of this attempt.
+  retry, ///< Try another provider, unless the call could then be executed twice.
   reply_empty,
 };
 
@@ -51,7 +51,7 @@ struct app_rule_call {
   const call_info& call;
   const call_side& caller;
   const call_side& provider;
-  const std::string& argument; ///< As the rule has it.
+  const std::string& argument; ///< The text in the rule.
 };
 
 /// Returns true to keep the provider. Called from several threads at once, for each call and
@@ -73,7 +73,7 @@ struct filtered_call {
   std::string_view service;
   std::string_view method;
   std::string_view caller; ///< The service, person or program that calls; empty: unknown.
-  std::string_view node;   ///< That calls.
+  std::string_view node;   ///< The calling node.
   const std::map<std::string, std::string, std::less<>>& attachments;
 };
 

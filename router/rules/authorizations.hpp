@@ -1,4 +1,4 @@
-/// What authorizers have said about the callers of one service (rule.hpp).
+/// Caches the verdicts of authorizers, the services that decide who may call a provider.
 ///
 /// Answers are kept for a short time, and calls wait while an authorizer is asked. There is one
 /// query at a time about the same caller and method, however many calls wait for it.
@@ -88,7 +88,7 @@ private:
 
   authorizer_config config_;
   std::map<query, known_answer> answers_;
-  std::deque<query> order_; // Of `answers_`, oldest first. May name one twice.
+  std::deque<query> order_; // The keys of `answers_`, oldest first. May name one twice.
   std::map<query, open_query> open_;
   std::size_t held_bytes_ = 0;
 };

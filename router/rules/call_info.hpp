@@ -1,4 +1,4 @@
-/// What the choice of a provider depends on, of one call.
+/// The properties of one service call by which routing rules and balancers choose its provider.
 #pragma once
 
 #include "router/balance/balancer.hpp"

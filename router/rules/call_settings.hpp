@@ -36,7 +36,7 @@ enum class cluster_mode : std::uint8_t {
   forking,
   /// Ask all providers. Fail if one of them fails.
   broadcast,
-  /// The same, and merge the replies: lists are joined, and of other fields the last one
+  /// Broadcast, and merge the replies: lists are joined, and of other fields the last one
   /// that is set counts.
   mergeable,
   of_app, ///< A function decides; see `app_functions.hpp`.
@@ -44,7 +44,7 @@ enum class cluster_mode : std::uint8_t {
 
 [[nodiscard]] std::string_view to_string(cluster_mode x);
 
-/// Those of troupe, in the order in which messages list them.
+/// Returns the built-in modes, in the order in which messages list them.
 [[nodiscard]] const std::vector<cluster_mode>& cluster_modes();
 
 /// Fails with ec::invalid_argument.
@@ -64,14 +64,14 @@ struct call_settings {
   /// The field of the request that `consistent_hash` keeps together; empty: all that are
   /// routable.
   std::string hash_field{};
-  /// In the order in which providers apply them. A provider refuses calls whose filter it
+  /// Providers apply the filters in this order. A provider refuses calls whose filter it
   /// does not know.
   std::vector<std::string> filters{};
 
   // Limits; 0: none. All count for each method separately.
-  std::uint32_t caller_calls_max = 0;   ///< In progress, of one calling node.
-  std::uint32_t provider_calls_max = 0; ///< In progress, at one provider.
-  std::uint32_t consumer_nodes_max = 0; ///< That use one provider.
+  std::uint32_t caller_calls_max = 0;   ///< Calls in progress, of one calling node.
+  std::uint32_t provider_calls_max = 0; ///< Calls in progress, at one provider.
+  std::uint32_t consumer_nodes_max = 0; ///< Nodes that use one provider.
 
   bool has_own_deadline = false; ///< `deadline` is set for the service or the method.
 };

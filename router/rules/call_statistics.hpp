@@ -36,7 +36,7 @@ private:
   void count_error(ec why);
 
   metrics_registry& metrics_;
-  std::string prefix_; // Of the metrics' names.
+  std::string prefix_; // Begins the metrics' names.
   metric_labels labels_;
   counter& calls_;
   counter& failures_;

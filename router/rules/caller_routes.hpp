@@ -1,4 +1,4 @@
-/// What a caller has worked out about the routes of one service.
+/// Evaluates the routing rules of one service for one caller, and caches the results.
 ///
 /// Most of a rule depends only on the caller and the method. That part is applied once for
 /// each method. What is left for each call are conditions on fields and attachments, and shares. For each
@@ -53,7 +53,7 @@ private:
 struct lane {
   /// The providers that all rules keep; null if a rule blocks the calls.
   std::shared_ptr<const target_list> preferred;
-  /// Those that the rules with `force` keep: used when the preferred ones fail.
+  /// The providers that the rules with `force` keep: used when the preferred ones fail.
   std::shared_ptr<const target_list> allowed;
   const routing_rule* blocked_by = nullptr;
   balance_memory memory{};
@@ -102,12 +102,12 @@ private:
   struct method_plan {
     balancer how = nullptr;
     std::vector<open_rule> rules;
-    std::vector<condition_key> fields; // Those that the terms use.
+    std::vector<condition_key> fields; // The fields that the terms use.
     bool has_scripts = false;          // Or rules of apps.
     std::map<bits, lane> lanes;        // By which rules apply.
 
     bits usual;                       // The rules that apply if no index finds them.
-    std::vector<field_index> indexes; // For each of `fields`.
+    std::vector<field_index> indexes; // One for each of `fields`.
 
     std::vector<std::string_view>
       compared; // Attachments that are compared with providers.
@@ -115,8 +115,8 @@ private:
     std::map<std::string_view, std::uint64_t> provider_values;
 
     std::vector<std::size_t> shares;       // The rules that have one.
-    std::optional<std::uint64_t> position; // Of the latest call; see `draw_share`.
-    bool keeps_keys_together = false;      // Its balancer does.
+    std::optional<std::uint64_t> position; // Drawn for the latest call; see `draw_share`.
+    bool keeps_keys_together = false;      // Its balancer hashes keys.
 
     /// Whether all calls of the method have the same lane.
     [[nodiscard]] bool is_fixed() const {
@@ -139,11 +139,11 @@ private:
   [[nodiscard]] lane make_lane(const method_plan& plan, explanation* steps) const;
 
   call_side who_;
-  std::shared_ptr<const choice_table> table_; // For which the plans are.
+  std::shared_ptr<const choice_table> table_; // The plans are for this table.
   plans plans_;
   plans::value_type* latest_ = nullptr; // Most callers use the same method again.
 
-  // Of the present call. Members, so that a call allocates nothing.
+  // The state of the present call. These are members, so that a call allocates nothing.
   std::vector<std::string_view> values_;
   std::string backwards_;
   bits applies_; // Followed by all else that the lane depends on.

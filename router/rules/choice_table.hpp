@@ -31,7 +31,7 @@ struct route_provider {
   bool last_resort = false;   ///< Used only when no other provider can be.
   std::shared_ptr<target_load> load{};
   bool trims_replies = false;  ///< See `provider_entry`.
-  bool takes_metadata = false; ///< The same.
+  bool takes_metadata = false; ///< It passes gRPC metadata on to a server.
 };
 
 /// Bounds of a rule's script, for each call.
@@ -55,7 +55,7 @@ struct method_traits {
 
 /// What the entries of the providers say about a service.
 struct service_traits {
-  /// Of all descriptions together. 0: there is no provider, or one does not tell its traits.
+  /// A hash of all descriptions. 0: there is no provider, or one does not tell its traits.
   std::uint64_t description_hash = 0;
   std::map<std::string, method_traits, std::less<>> methods{};
   bool passes_through = false; ///< A provider passes the calls on to a gRPC server.
@@ -65,7 +65,7 @@ struct service_traits {
 struct route_info {
   std::string service; ///< group/interface:version
   std::vector<route_provider> providers{};
-  std::vector<routing_rule> rules{}; ///< Those for other services are left out.
+  std::vector<routing_rule> rules{}; ///< Rules for other services are left out.
   std::uint32_t entity_field = 0;    ///< See `provider_entry`.
   balance_config balancing{};
   script_limits scripts{};
@@ -73,8 +73,8 @@ struct route_info {
   service_settings settings{};
   /// The fields of requests that rules and balancers can use.
   std::vector<registry::routable_field> routable{};
-  statistics_by_method statistics{};       ///< Of the calls that this node makes.
-  std::shared_ptr<retry_budget> retries{}; ///< Of all tables of this service.
+  statistics_by_method statistics{};       ///< Counts the calls that this node makes.
+  std::shared_ptr<retry_budget> retries{}; ///< Shared by all tables of this service.
   bool lacks_rules = false;                ///< See `choice_table::lacks_rules`.
   service_traits traits{};
 };
@@ -110,9 +110,9 @@ public:
   /// providers of the node execute no calls.
   [[nodiscard]] bool lacks_rules() const { return info_.lacks_rules; }
 
-  /// In the order in which they are applied.
+  /// Returns the routing rules in the order in which they are applied.
   [[nodiscard]] const std::vector<routing_rule>& rules() const { return info_.rules; }
-  /// Those that say who may call. They are not among `rules`.
+  /// Returns the rules that say who may call. They are not among `rules`.
   [[nodiscard]] const std::vector<routing_rule>& access_rules() const { return access_; }
   [[nodiscard]] const script_limits& scripts() const { return info_.scripts; }
   [[nodiscard]] retry_budget& retries() const { return *info_.retries; }

@@ -86,7 +86,7 @@ enum class condition_field : std::uint8_t {
 
 struct condition_key {
   condition_field field{};
-  std::string name; ///< Of a tag, a request's field or an attachment.
+  std::string name; ///< Names a tag, a request's field or an attachment.
 
   friend auto operator<=>(const condition_key&, const condition_key&) = default;
 };
@@ -110,9 +110,9 @@ struct condition_value {
   };
   kind what{};
   std::string text;
-  condition_key of_caller{};                      ///< Of a reference.
-  std::shared_ptr<const network_set> addresses{}; ///< Of a network.
-  number_range numbers{};                         ///< Of a range.
+  condition_key of_caller{};                      ///< Set for a reference.
+  std::shared_ptr<const network_set> addresses{}; ///< Set for a network.
+  number_range numbers{};                         ///< Set for a range.
 
   /// @pre It is no reference.
   [[nodiscard]] bool matches(std::string_view actual) const;
@@ -140,7 +140,7 @@ struct condition_term {
   friend bool operator==(const condition_term&, const condition_term&) = default;
 };
 
-/// As it can be written in a condition.
+/// Formats the term as it can be written in a condition.
 [[nodiscard]] std::string to_string(const condition_term& x);
 
 struct condition {
@@ -159,8 +159,8 @@ struct text_place {
 /// How a text of rules is read.
 enum class rule_syntax : std::uint8_t {
   first,  ///< As releases have stored it: `10.0.0.0/8` and `1~100` are plain text.
-  second, ///< With networks and ranges.
-  checked ///< The same, and what can never match is a mistake.
+  second, ///< Adds networks and ranges.
+  checked ///< Like `second`, and what can never match is a mistake.
 };
 
 /// Fails with ec::invalid_argument. The text begins with line and column of the mistake:

@@ -1,4 +1,4 @@
-/// Finds which of many texts a text begins with.
+/// Finds which of many prefixes a text begins with, to look up routing rules by a request's field.
 ///
 /// Cost: a binary search, whatever the number of texts.
 #pragma once

@@ -33,20 +33,20 @@ struct tag_rule {
 /// Decides by a script in Lua; `lua_script.hpp` says what it can do.
 struct script_rule {
   std::string source;
-  text_place at{}; ///< Of the source in its file.
+  text_place at{}; ///< The position of the source in its file.
 };
 
 /// Decides by a function of the app; see `app_functions.hpp`.
 struct app_rule {
   std::string type;
-  std::string argument{}; ///< For the function.
+  std::string argument{}; ///< Passed to the function.
 };
 
 /// Says who may call methods. It does not choose providers; they apply it themselves. A
 /// method to which no such rule applies can be called by all.
 struct access_rule {
   /// Services, names in keys and tokens, and `anonymous`, which is everybody else. `*` stands for
-  /// any text. See `rule.hpp` for elements like `ask:iam.Access`.
+  /// any text. See `authorizer_mark` for elements like `ask:iam.Access`.
   std::vector<std::string> callers{};
   std::vector<std::string> methods{}; ///< Empty: all.
 };
@@ -62,9 +62,9 @@ struct routing_rule {
   bool enabled = true;
   bool force = false;
   std::variant<condition, tag_rule, script_rule, app_rule, access_rule> what{};
-  text_place at{}; ///< Of the rule in its file.
+  text_place at{}; ///< The position of the rule in its file.
 
-  /// Of a condition: this share of its calls uses the providers of the right side, and the other
+  /// With a condition: this share of its calls uses the providers of the right side, and the other
   /// calls avoid them. The shares of all rules that apply to a call add up.
   std::optional<std::uint32_t> percent{};
 };

@@ -1,4 +1,4 @@
-/// Finds rules that cannot do what their author wants, from their texts alone.
+/// Lints routing rules: finds those that are unreachable, shadowed or contradictory.
 #pragma once
 
 #include "router/rules/rule.hpp"
@@ -23,7 +23,7 @@ struct rule_finding {
   rule_fault fault{};
   std::string rule;
   text_place at;
-  std::string why; ///< With the remedy.
+  std::string why; ///< Includes the remedy.
 };
 
 /// Returns at most one finding for each enabled rule, in the order of their places. Combinations

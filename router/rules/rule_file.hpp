@@ -26,7 +26,7 @@
 
 namespace troupe::router {
 
-/// @param path Of the file, for messages.
+/// @param path The name of the file, for messages.
 /// Fails with ec::invalid_argument. The text names file, line and column of the first
 /// mistake: "gray.toml:4:14: ...".
 [[nodiscard]] expected<std::vector<routing_rule>> parse_rule_file(

@@ -42,7 +42,7 @@ struct known_provider_names {
   std::vector<std::string> fields; ///< The routable ones.
   std::vector<std::string> tags{}; ///< NAME=VALUE
   std::vector<std::string>
-    other_names{}; ///< Of a server, and of further nodes that use it.
+    other_names{}; ///< Names of a server, and of further nodes that use it.
 };
 
 /// One sentence for each unknown name of an enabled rule, after its place: "4:1: warning: ...".

@@ -1,4 +1,4 @@
-/// The form in which the catalog has the rules. It keeps their meaning between versions of troupe.
+/// The stored form of the routing rules, which keeps their meaning between versions of troupe.
 ///
 /// A text that means the same in both syntaxes is stored as it is. A stored text without a mark
 /// is read in the first syntax, so a release's `host=10.0.0.0/8` stays plain text. Any other text

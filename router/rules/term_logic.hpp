@@ -1,4 +1,4 @@
-/// What follows from the terms of conditions, whatever the call and the provider.
+/// Decides whether the conditions of routing rules imply or exclude each other.
 ///
 /// All answers are safe: `true` is certain, `false` may mean that it is not known.
 #pragma once

@@ -1,4 +1,4 @@
-/// Reads records of types, and describes their fields.
+/// Parses the catalog's records of the Protobuf types that apps store, and describes their fields.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -21,7 +21,7 @@ namespace troupe::router {
 /// Whether `reader` reads each value that `writer` can write, without loss.
 [[nodiscard]] bool reads_all(const v1::FieldForm& reader, const v1::FieldForm& writer);
 
-/// As in a .proto file, without the number: "repeated shop.Item parts".
+/// Formats a field as in a .proto file, without the number: "repeated shop.Item parts".
 [[nodiscard]] std::string declaration_of(
   const v1::FieldForm& form, const v1::StoredField& of, const v1::TypeRecord& in);
 

@@ -1,4 +1,4 @@
-/// Compares the types that a service stores with the records in the catalog.
+/// Schema check: compares the Protobuf types that a service stores with the catalog's records.
 ///
 /// The service is held until its types are in the catalog. So no data is written whose type
 /// the catalog does not know, and of two programs that contradict each other only one starts.
@@ -73,7 +73,7 @@ public:
   void
   check(service_runtime& runtime, std::string service, std::vector<declared_types> all);
 
-  /// The same for code in a server, whose types must not end the node. If they differ, the service
+  /// Like `check`, for a gRPC server, whose types must not end the node. If they differ, the service
   /// stays held and has an alert, until `forget_server`.
   void check_server(service_runtime& runtime, std::string service, declared_types types);
   void forget_server(const std::string& service);

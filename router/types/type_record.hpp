@@ -69,7 +69,7 @@ compare_types(const std::string& stored, const std::string& declared);
 //
 // Both functions fail with ec::not_found if the record lacks the type, and with ec::malformed.
 
-/// For the state of an entity, or a row of a table.
+/// Converts the state of an entity, or a row of a table.
 /// @param record The value of the catalog's entry (`type_record.hpp`).
 [[nodiscard]] expected<std::string>
 state_to_json(const std::string& record, const std::string& bytes);

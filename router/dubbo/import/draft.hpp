@@ -1,4 +1,4 @@
-/// A translation in progress: what the translators of the three kinds of documents share.
+/// Collects the rules, commands and remarks while Dubbo's YAML files are translated for troupe.
 #pragma once
 
 #include "router/dubbo/import/sanitize.hpp"

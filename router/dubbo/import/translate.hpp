@@ -12,7 +12,7 @@
 namespace troupe::dubbo {
 
 struct yaml_file {
-  std::string path; ///< For messages.
+  std::string path; ///< Shown in messages.
   std::string text;
 };
 
@@ -21,13 +21,13 @@ struct import_hints {
   std::map<std::string, std::set<std::string>>
     services{}; ///< By the application that provides them.
   std::map<std::string, std::string>
-    fields{}; ///< Of requests, by the index of an argument.
+    fields{}; ///< Fields of requests, by the index of an argument.
 };
 
 struct translation {
   std::string rules{}; ///< TOML that `rules set` accepts, or empty.
   std::size_t rule_count = 0;
-  std::vector<std::string> commands{}; ///< Of the shell.
+  std::vector<std::string> commands{}; ///< Commands for the shell.
   /// "PATH:LINE: not translated: ...", or "PATH:LINE: note: ..." for what works differently.
   std::vector<std::string> remarks{};
   std::size_t omitted_count = 0; ///< The remarks of the first kind.

@@ -17,9 +17,9 @@ struct yaml_value {
   enum class kind : std::uint8_t { null, text, list, map };
 
   kind what = kind::null;
-  std::size_t line = 1; ///< In a map: of the key.
+  std::size_t line = 1; ///< A map's element has the line of its key.
   std::string text{};   ///< UTF-8 without control characters, except tabs and line ends.
-  std::string key{};    ///< In a map.
+  std::string key{};    ///< Set for the elements of a map.
   std::vector<yaml_value> items{};
 
   [[nodiscard]] bool is_null() const { return what == kind::null; }

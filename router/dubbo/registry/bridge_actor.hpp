@@ -1,4 +1,4 @@
-/// Follows the ZooKeeper tree and troupe's registry, and performs what `bridge.hpp` decides.
+/// Keeps Dubbo's registry (the ZooKeeper tree) and troupe's in step, as `bridge.hpp` decides.
 ///
 /// It watches the tree only with `dubbo.adopt`, and has a steady timer only with
 /// `dubbo.announce`. While the tree cannot be read, the adopted servers stay.

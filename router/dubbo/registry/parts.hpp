@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The part of a node that shares providers between Dubbo's registry and troupe's.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -61,7 +61,8 @@ struct registrations {
   /// Providers that are registered only as instances. Their groups and versions are unknown.
   std::vector<registration> instances{};
   std::vector<registration> consumers{};
-  std::set<std::string> node_addresses{}; ///< Of announcements, which are in no list.
+  std::set<std::string>
+    node_addresses{}; ///< Nodes have announced these; no list has them.
   std::size_t unreadable_count = 0;
   bool has_more = false;
 };

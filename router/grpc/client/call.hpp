@@ -1,4 +1,4 @@
-/// One call of a gRPC server, between its user and its connection.
+/// The gRPC client: one call of a server, and the channel that carries calls.
 ///
 /// A stream keeps what has arrived until its user asks for it, and the server gets its window back
 /// only then. So that input outlives the connection. Not thread-safe.
@@ -33,7 +33,7 @@ protected:
 
 struct grpc_result {
   error why{};
-  /// Of an error: `failed` is the server's answer, and `abandoned` means that nobody knows.
+  /// Classifies an error: `failed` is the server's answer; with `abandoned`, nobody knows.
   outcome failure = outcome::failed;
   std::optional<ending> answer{}; ///< None if the server has sent no status.
 
@@ -136,7 +136,7 @@ public:
   /// closes the connection unless a ping is answered.
   virtual bool suspect() = 0;
 
-  /// Of all that it has ever opened.
+  /// Counts all connections that it has ever opened.
   [[nodiscard]] virtual std::size_t connection_count() const = 0;
 
   /// A connection has failed without a GOAWAY, so the server may have ended.

@@ -1,4 +1,4 @@
-/// Channels over TCP. Use and destroy all of them on the thread of their loop.
+/// Opens gRPC client channels over TCP. Use and destroy them on the thread of their loop.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -19,7 +19,7 @@ namespace troupe::router::grpc {
 struct channel_options {
   std::vector<std::string> networks; ///< To which they may connect.
   std::size_t message_bytes_max = 0;
-  duration silence_max{}; ///< For connecting, and for the answer to a ping.
+  duration silence_max{}; ///< The timeout of connecting, and of a ping.
 };
 
 /// Fails with ec::invalid_config if a network is wrong.

@@ -1,4 +1,4 @@
-/// Checks the `Effects` that a server has returned, and turns them into changes. Pure.
+/// Checks the `Effects` that an entity's method in a gRPC server returns, and turns them into writes.
 #pragma once
 
 #include "router/grpc/entities/entity_code.pb.h"

@@ -53,7 +53,7 @@ struct entity_node {
 
 struct entity_server {
   registry::service_name name;
-  std::string address; ///< For messages.
+  std::string address; ///< Shown in messages.
   std::shared_ptr<const service_description> description;
   /// Is called whenever the actor of the service starts.
   std::function<turn_sender(service_runtime&)> connect;

@@ -1,6 +1,6 @@
 #include "router/grpc/port/call_exchange.hpp"
 
-#include "actors/parts/command.hpp"
+#include "actors/parts/json.hpp"
 #include "registry/entries.hpp"
 #include "router/grpc/port/standard_wire.hpp"
 #include "router/grpc/protocol/framing.hpp"

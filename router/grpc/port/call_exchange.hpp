@@ -1,5 +1,5 @@
-/// One call of a gRPC, Connect or Triple client: reads its request, tasks the call, and writes
-/// what comes back.
+/// One call of a gRPC, Connect or Triple client: reads its request, passes it as a task to the actor
+/// that calls the service, and writes the response.
 ///
 /// A stream gets credit only for messages that have left. A stream of requests is passed on as
 /// bytes, without being read. Each request of reflection waits until the reply before it has left.
@@ -174,10 +174,10 @@ private:
   rpc_response response_;
   std::string unread_; // Waits for a reply of reflection, or for the form.
   request_form form_ = request_form::single;
-  std::uint64_t passed_bytes_ = 0; // Of a stream of requests.
+  std::uint64_t passed_bytes_ = 0; // Counts a stream of requests.
   std::uint64_t uploaded_bytes_ = 0;
   stream_meter meter_;
-  std::uint64_t ticket_ = 0; // Of the task that is under way.
+  std::uint64_t ticket_ = 0; // Identifies the task that is under way.
   bool has_request_ = false;
   bool input_ended_ = false;
   bool owes_credit_ = false;

@@ -1,4 +1,4 @@
-/// Connects the exchanges of gRPC calls, on the node's loop, with the actors that make the calls.
+/// Connects the gRPC requests of the HTTP port, on the node's loop, with the actors that serve them.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -83,8 +83,9 @@ private:
   external_calls_actor describer_;
   duration passed_deadline_{};
   std::map<std::uint64_t, open_task> tasks_; // By ticket.
-  std::set<std::uint64_t> waiting_;          // For a provider, or for a change of health.
-  std::set<std::uint64_t> stalled_;          // Uploads that wait for their link.
+  std::set<std::uint64_t>
+    waiting_; // They wait for a provider, or for a change of health.
+  std::set<std::uint64_t> stalled_; // Uploads that wait for their link.
   std::size_t room_count_ = 0;
   std::size_t keyed_bytes_ = 0;
   time_point next_tick_ = time_point::max();

@@ -1,4 +1,4 @@
-/// The actors that answer tasks.
+/// The interfaces of the actors to which the gRPC port passes its requests.
 #pragma once
 
 #include "router/calls/messages.hpp"
@@ -24,7 +24,7 @@ using worker = caf::typed_actor<
 /// Answers each task with one message, or with a failure.
 using reflection_actor = caf::typed_actor<caf::reacts_to<rpc_task>>;
 
-/// In the locator. All are null until the node has joined its cluster; `reflection` comes last.
+/// Published in the locator. All are null until the node has joined; `reflection` is set last.
 struct workers {
   worker protobuf; ///< On the loop of the port, so that a call wakes no other thread.
   worker json;     ///< On a loop of the app, because translating takes long.

@@ -1,11 +1,11 @@
-/// The part of a node that this folder has.
+/// The parts of a node that serve gRPC clients and use gRPC servers.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router::grpc {
 
-/// Has the actors behind `entrance`.
+/// Has the actors that serve the gRPC requests of the HTTP port.
 [[nodiscard]] parts::part grpc_part();
 
 /// Makes gRPC servers providers.

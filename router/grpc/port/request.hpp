@@ -1,4 +1,4 @@
-/// Reads the head of a call. Triple uses gRPC's form, or Connect's with fields of its own.
+/// Parses the HTTP headers of a gRPC, Connect or Triple call. Triple extends the other two.
 ///
 /// Source: gRPC over HTTP2; the Connect protocol reference.
 #pragma once
@@ -24,7 +24,7 @@ enum class rpc_protocol : std::uint8_t {
 struct rpc_dialect {
   rpc_protocol protocol{};
   content_form form{};
-  std::string_view content_type; ///< Of the response.
+  std::string_view content_type; ///< The type of the response.
 };
 
 /// None unless `x` is `POST /SERVICE/METHOD` with a type of these protocols.

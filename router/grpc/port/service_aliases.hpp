@@ -1,4 +1,4 @@
-/// Further names by which clients of the port can call services. In the locator.
+/// Further names by which gRPC clients can call services, such as Java's. Published in the locator.
 #pragma once
 
 #include <map>

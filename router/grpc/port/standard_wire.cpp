@@ -1,9 +1,8 @@
 #include "router/grpc/port/standard_wire.hpp"
 
 #include "actors/base/encoding.hpp"
-#include "actors/base/saved_text.hpp"
 #include "actors/base/text.hpp"
-#include "actors/parts/command.hpp"
+#include "actors/parts/json.hpp"
 #include "actors/remote/json_wire.hpp"
 #include "router/grpc/protocol/standard.pb.h"
 

@@ -56,7 +56,7 @@ public:
 
 private:
   std::string kept_;
-  std::uint64_t offset_ = 0;  // Of `kept_` in the stream.
+  std::uint64_t offset_ = 0;  // The position of `kept_` in the stream.
   std::size_t sent_ = 0;      // Bytes of `kept_`.
   std::uint32_t attempt_ = 0; // 0: none has been open.
   bool is_complete_ = false;

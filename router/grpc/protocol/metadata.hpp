@@ -31,7 +31,7 @@ namespace troupe::router::grpc {
 /// @pre `name` is in lower case.
 void append_metadata(std::string_view name, std::string_view value, std::string& result);
 
-/// Those of `lines` by which a server may recognise its client: `authorization` and `cookie`.
+/// Returns those of `lines` by which a server may recognise its client: `authorization` and `cookie`.
 [[nodiscard]] std::string credentials_in(std::string_view lines);
 
 /// Whether gRPC allows this field: a name of `a-z0-9_.-`, and printable ASCII.
@@ -39,20 +39,20 @@ void append_metadata(std::string_view name, std::string_view value, std::string&
 
 inline constexpr auto details_field = std::string_view{"grpc-status-details-bin"};
 
-/// In a node's answer to a health check. A node that adopted such a port would call itself.
+/// Marks a node's answer to a health check. A node that adopted such a port would call itself.
 inline constexpr auto troupe_port_line = std::string_view{"troupe-port: true\r\n"};
 
 /// A response without its messages.
 struct ending {
   grpc::status status{};
   std::string head{};     ///< Lines with the app's fields.
-  std::string trailers{}; ///< The same, and `details_field`.
+  std::string trailers{}; ///< Lines with the app's trailers, and `details_field`.
 
   /// Takes any field of a server's response. Drops those that must not be passed on. The caller
   /// limits their size, and notices if `grpc-status` is missing.
   void take(std::string_view name, std::string_view value, bool is_trailer);
 
-  /// For `invocation_result::metadata`. Empty for a success without fields.
+  /// Returns the value of `invocation_result::metadata`. Empty for a success without fields.
   [[nodiscard]] std::string encode() const;
 
   /// Appends `trailers`, and the lines of the status. Cuts a long message.

@@ -31,13 +31,13 @@ enum class grpc_code : std::uint8_t {
   unauthenticated,
 };
 
-/// As Connect spells it: "not_found".
+/// Returns Connect's name of the code, such as "not_found".
 [[nodiscard]] std::string_view to_string(grpc_code x);
 
 /// Reads the field `grpc-status`. What is no code counts as `unknown`.
 [[nodiscard]] grpc_code parse_grpc_code(std::string_view digits);
 
-/// For a response without `grpc-status`. Source: gRPC, "HTTP to gRPC Status Code Mapping".
+/// Maps a response without `grpc-status`. Source: gRPC, "HTTP to gRPC Status Code Mapping".
 [[nodiscard]] grpc_code code_of_http(unsigned status);
 
 struct status {

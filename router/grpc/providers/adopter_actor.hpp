@@ -1,4 +1,4 @@
-/// Adopts gRPC servers: runs a host for each of their services that can take calls.
+/// Adopts external gRPC servers as providers: runs a service host for each healthy service.
 ///
 /// A host whose server has failed or is removed *retires*: it leaves the registry, lets its calls
 /// end, and refuses late ones for a while, so that their callers can go elsewhere.

@@ -1,4 +1,4 @@
-/// Finds out which services of one server can take calls.
+/// Health checks and service discovery for one external gRPC server that this node uses as a provider.
 ///
 /// It checks the server's health in rounds, and learns its services after each new start. Any
 /// answer to a check shows that the server lives, so it needs no health service. Checks are calls:
@@ -78,9 +78,9 @@ private:
   bool has_health_ = false;
   service_descriptions known_;
   std::size_t learnt_at_ = 0;       // The channel's count of connections.
-  std::string mistake_;             // That does not stop all services.
-  std::size_t checked_ = 0;         // Of `known_`, in this round.
-  std::set<std::string> unhealthy_; // In this round.
+  std::string mistake_;             // An error that does not stop all services.
+  std::size_t checked_ = 0;         // How many of `known_` this round has checked.
+  std::set<std::string> unhealthy_; // Found in this round.
   service_descriptions serving_;
   std::string problem_;
 };

@@ -1,4 +1,4 @@
-/// Finds the services of a server: in its descriptors, or by a dialogue with its reflection.
+/// Finds the services of an external gRPC server: in descriptor files, or by server reflection.
 #pragma once
 
 #include "router/calls/description_wire.hpp"
@@ -26,7 +26,7 @@ services_in_descriptors(const server_spec& x);
 /// Checks the content of a file, and stores it without comments and without Protobuf's own files.
 [[nodiscard]] error take_descriptors(const std::string& content, server_spec& to);
 
-/// For `server_spec::idempotent`.
+/// Whether a pattern of `server_spec::idempotent` matches the method.
 [[nodiscard]] bool
 names_method(const std::string& pattern, const google::protobuf::MethodDescriptor& x);
 /// Fails if a name without `*` is no method.

@@ -1,4 +1,4 @@
-/// Leases over HTTP: PUT begins or renews one, and DELETE ends it.
+/// Lets a gRPC server register itself over HTTP: PUT begins or renews its lease, and DELETE ends it.
 #pragma once
 
 #include "actors/access/rights.hpp"

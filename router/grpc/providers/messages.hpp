@@ -1,4 +1,5 @@
-/// The adopter as its users see it. It is in the locator of real nodes that have joined.
+/// The interface of the adopter, which makes external gRPC servers providers. Real nodes publish it in
+/// the locator when they have joined.
 #pragma once
 
 #include "actors/parts/document.hpp"

@@ -1,4 +1,4 @@
-/// Servers as messages, and as the text of a list: one JSON object in each line.
+/// Reads and writes the entries of external gRPC servers: as Protobuf, JSON lines and TOML tables.
 #pragma once
 
 #include "actors/toml/reader.hpp"

@@ -2,7 +2,7 @@
 
 #include "actors/base/address.hpp"
 #include "actors/base/containers.hpp"
-#include "router/balance/algorithms.hpp"
+#include "router/balance/target_set.hpp"
 #include "router/grpc/client/channel_io.hpp"
 #include "router/grpc/providers/spec_wire.hpp"
 

@@ -1,4 +1,4 @@
-/// Decides which servers this node adopts.
+/// Decides which external gRPC servers this node adopts, that is, registers as providers.
 ///
 /// Those of its file and those with a lease are its own. *Shared* servers are known to all nodes,
 /// and two nodes adopt each, chosen by rendezvous hashing. Pure.

@@ -23,7 +23,7 @@ struct read_tree {
   /// Paths in which a whole segment may be `*`.
   std::vector<std::string> patterns;
   duration time_left = std::chrono::seconds{3};
-  std::size_t bytes_max = std::size_t{16} << 20; ///< Of paths and data.
+  std::size_t bytes_max = std::size_t{16} << 20; ///< Limits paths and data.
 };
 
 struct found_znode {

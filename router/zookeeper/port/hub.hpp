@@ -1,4 +1,4 @@
-/// The cores of one node, which its actor and its sockets share. Use it on the node's loop only.
+/// The state machines of the ZooKeeper port, shared by its actor and sockets on the node's loop.
 #pragma once
 
 #include "router/zookeeper/port/server.hpp"

@@ -1,5 +1,5 @@
-/// The actor around the cores of a node. It connects them to other nodes and to the shard, and
-/// serves `tree_client`. It has no timer while nobody needs the tree.
+/// Drives the ZooKeeper leader, follower and server of a node: connects them to other nodes and to the
+/// shard, and serves `tree_client`. It has no timer while nobody needs the tree.
 #pragma once
 
 #include "actors/engine/wake_timer.hpp"

@@ -1,4 +1,4 @@
-/// The part of a node that this folder describes.
+/// The part of a node that has the ZooKeeper port.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -1,4 +1,4 @@
-/// Answers the requests that need no leader: reads, and those about watches.
+/// Answers ZooKeeper's reads from the node's copy of the tree, and keeps the watches of clients.
 #pragma once
 
 #include "router/zookeeper/protocol/requests.hpp"

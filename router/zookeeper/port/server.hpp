@@ -95,8 +95,8 @@ private:
     std::int64_t session = 0;
     duration lease{};
     std::size_t pending_count = 0; // Proposals under way.
-    bool read_waits = false;       // For these proposals.
-    bool is_queued = false;        // In `waiting_`.
+    bool read_waits = false;       // A read waits for these proposals.
+    bool is_queued = false;        // It is in `waiting_`.
     bool is_ending = false;
     bool was_heard = false;
     bool has_new_session = false;
@@ -133,7 +133,7 @@ private:
   tree_reader reader_{watches_};
   std::map<std::int64_t, connection> connections_;
   std::map<std::int64_t, std::int64_t> by_session_;
-  std::deque<std::int64_t> waiting_; // For room in the follower.
+  std::deque<std::int64_t> waiting_; // They wait for room in the follower.
   std::int64_t resumed_ = 0;         // The connection whose turn it is.
   std::int64_t last_id_ = 0;
   std::uint64_t keys_version_ = 0;

@@ -1,4 +1,4 @@
-/// The paths of znodes.
+/// Checks and splits the paths of ZooKeeper's znodes.
 #pragma once
 
 #include <algorithm>

@@ -69,7 +69,7 @@ enum class event_kind : std::int32_t {
   children_changed
 };
 
-/// In the order of the lists of setWatches2.
+/// The values are in the order of the lists of setWatches2.
 enum class watch_kind : std::uint8_t { data, absent, children, persistent, recursive };
 
 enum class create_mode : std::int32_t {
@@ -90,7 +90,7 @@ struct greeting {
 
 struct operation {
   opcode code = opcode::ping;
-  std::string path{}; ///< Of `auth`: the scheme.
+  std::string path{}; ///< `auth` has its scheme here.
   nullable_bytes data{};
   std::int32_t version = -1;
   std::int32_t mode = 0; ///< A `create_mode`, or the type of a watch.
@@ -113,7 +113,7 @@ struct request {
   opcode code = opcode::ping;
   std::vector<operation> operations{}; ///< Exactly one, except in a multi.
   std::optional<opcode> missing{};     ///< An operation that troupe lacks.
-  // Of setWatches:
+  // Only setWatches has these:
   std::int64_t seen_zxid = 0;
   std::vector<std::pair<watch_kind, std::string>> watches{};
 };

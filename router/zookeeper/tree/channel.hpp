@@ -1,4 +1,4 @@
-/// One end of an ordered stream of messages between a follower and the leader.
+/// A reliable, ordered stream of messages between a follower and the leader of the ZooKeeper tree.
 ///
 /// Links may drop packets, and their queues are smaller than a tree. So packets are numbered,
 /// few are under way, and all unacknowledged ones are sent again after a while (go-back-N).
@@ -103,7 +103,7 @@ private:
 
   std::deque<std::string> queue_; // The bytes of unacknowledged packets.
   std::int64_t first_number_ = 0;
-  std::size_t sent_count_ = 0; // Of `queue_`.
+  std::size_t sent_count_ = 0; // Sent packets in `queue_`.
   std::size_t queued_bytes_ = 0;
   time_point progress_at_{};
 

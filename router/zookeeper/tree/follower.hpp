@@ -1,4 +1,4 @@
-/// A node's copy of the tree, and its channel to the leader.
+/// A node's copy of the ZooKeeper tree, and its channel to the leader, which executes all writes.
 ///
 /// The copy has only stored transactions, in their order. An answer arrives after the
 /// transactions that it shows. Without a leader that answers, the follower has no tree.

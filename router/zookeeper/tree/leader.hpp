@@ -1,4 +1,4 @@
-/// Proposals all changes of the tree, stores them, and expires sessions.
+/// The leader of the ZooKeeper tree: serialises all changes, stores them, and expires sessions.
 ///
 /// It runs on the master of the tree's slot, while followers ask for it. It first reads all
 /// rows. Then it works in *rounds*: it executes the waiting proposals in memory, stores their
@@ -85,7 +85,7 @@ private:
     duration uptime{}; // Stands still while the shard or this process does.
     duration swept_at{};
     duration containers_at{};
-    // Of the present round:
+    // The state of the present round:
     time_point began_at{};
     std::int64_t wall_ms = 0;
     std::set<std::string> changed_keys{};

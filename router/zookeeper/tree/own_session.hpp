@@ -1,6 +1,6 @@
-/// The session in which a node keeps its own ephemeral znodes.
+/// The ZooKeeper session in which a node keeps its own ephemeral znodes, such as those for Dubbo.
 ///
-/// It compares the wanted znodes with the follower's tree, and proposals what differs. So it
+/// It compares the wanted znodes with the follower's tree, and proposes what differs. So it
 /// needs no memory of failed or unanswered requests.
 #pragma once
 

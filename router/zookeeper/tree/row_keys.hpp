@@ -1,4 +1,4 @@
-/// Where the rows of the tree are (docs/internals/formats/zookeeper.md).
+/// The slot and keys of the rows that store the ZooKeeper tree (docs/internals/formats/zookeeper.md).
 #pragma once
 
 #include "storage/model/record.hpp"

@@ -1,4 +1,4 @@
-/// Turns a tree into rows and back (docs/internals/formats/zookeeper.md).
+/// Turns the ZooKeeper tree into rows of a shard and back (docs/internals/formats/zookeeper.md).
 #pragma once
 
 #include "router/zookeeper/tree/row_keys.hpp"

@@ -60,8 +60,8 @@ enum class change_kind : std::int32_t {
 
 struct change {
   change_kind kind = change_kind::create;
-  std::string path{};    ///< Of `open_session`: the client.
-  nullable_bytes data{}; ///< Of `open_session`: the password.
+  std::string path{};    ///< `open_session` has the client here.
+  nullable_bytes data{}; ///< `open_session` has the password here.
   std::int64_t session = 0;
   std::int32_t timeout_ms = 0;
 };
@@ -106,9 +106,9 @@ public:
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
-  std::int64_t zxid = 0; ///< Of the last transaction.
+  std::int64_t zxid = 0; ///< The id of the last transaction.
   std::int64_t restored_zxid
-    = 0; ///< Of the last restore, which may have changed any znode.
+    = 0; ///< The id of the last restore, which may have changed any znode.
 
 private:
   znode_map::value_type& find_or_add(std::string_view path);
