@@ -77,8 +77,7 @@ private:
   std::map<std::uint64_t, duration> typical_by_kind_; // Guarded, too.
 };
 
-// Keeps what was measured about targets when their list changes.
-
+/// Keeps what was measured about targets when their list changes.
 /// `Key` identifies a target until it restarts. Afterwards it has another key.
 template <class Key>
 class load_pool {

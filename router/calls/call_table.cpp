@@ -147,10 +147,8 @@ void call_table::attempt(
   if (!routes_)
     return;
   auto& x = *calls_.find(number);
-  if (const auto why = begin(x)) {
-    end(number, why, now, out);
-    return;
-  }
+  if (const auto why = begin(x))
+    return end(number, why, now, out);
   if (routes_->entity_field() != 0)
     prepare_entity_call(number, x);
   if (x.request.passed && x.request.passed->uploads)
@@ -529,10 +527,9 @@ error call_table::hide_failure(pending& x, expected<std::string>& result) const 
 void call_table::send_to_several(
   std::uint64_t number, cluster_mode mode, choice first, time_point now, output& out) {
   const auto call = calls_.find(number)->request;
-  if (mode == cluster_mode::mergeable && call.form == content_form::json) {
-    end(number, fail(ec::invalid_argument, "replies in JSON cannot be merged"), now, out);
-    return;
-  }
+  if (mode == cluster_mode::mergeable && call.form == content_form::json)
+    return end(
+      number, fail(ec::invalid_argument, "replies in JSON cannot be merged"), now, out);
   auto chosen = choose_several(*calls_.find(number), mode, std::move(first), now);
   auto parts = std::vector<std::uint64_t>{};
   for (auto& each : chosen) {

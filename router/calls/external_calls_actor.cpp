@@ -32,16 +32,16 @@ bool is_silence(const error& x) {
   return x == ec::unreachable || x == ec::deadline_exceeded;
 }
 
-/// Turns the content of `order` into Protobuf.
+/// Turns the content of `outgoing` into Protobuf.
 error from_json(
   const description_ptr& description, const google::protobuf::MethodDescriptor& method,
-  call_request& order) {
-  auto content = description->request_from_json(method, order.content);
+  call_request& outgoing) {
+  auto content = description->request_from_json(method, outgoing.content);
   if (!content)
     return content.error();
-  order.content = std::move(*content);
-  order.form = content_form::protobuf;
-  order.idempotent = order.idempotent || is_idempotent(method);
+  outgoing.content = std::move(*content);
+  outgoing.form = content_form::protobuf;
+  outgoing.idempotent = outgoing.idempotent || is_idempotent(method);
   return {};
 }
 
@@ -58,6 +58,16 @@ duration limited_deadline(
   duration wish, std::optional<duration> usual, const call_config& config) {
   return std::min(
     wish, std::max<duration>(usual.value_or(config.deadline), config.deadline_max));
+}
+
+template <class T>
+auto delivering(caf::typed_response_promise<T> promise) {
+  return [promise](expected<T> x) mutable {
+    if (x)
+      promise.deliver(std::move(*x));
+    else
+      promise.deliver(std::move(x.error()));
+  };
 }
 
 /// A call that has begun.
@@ -123,10 +133,8 @@ call_ended with_json_reply(
           end = std::move(end)](expected<call_answer> answer) {
     if (answer) {
       auto json = description->reply_to_json(*method, answer->content);
-      if (!json) {
-        end(std::move(json.error()));
-        return;
-      }
+      if (!json)
+        return end(std::move(json.error()));
       answer->content = std::move(*json);
     }
     end(std::move(answer));
@@ -184,32 +192,33 @@ void external_calls_state::call(
       "method", begun->what.method, "why", why);
     end(why);
   };
-  const auto translate = [this, begun, end, refuse,
-                          request](const expected<description_ptr>& found) {
-    auto order = request();
-    const auto& call = begun->what;
-    // If nobody can be reached, the call may still be stored as it is.
-    if (!found && !is_silence(found.error()))
-      return refuse(found.error());
-    const auto description = found ? *found : nullptr;
-    if (!description) { // The provider translates.
-      send(call.service, call.key, std::move(order), end);
-      return;
-    }
-    const auto method = description->find(call.method);
-    if (
-      const auto why = method ? from_json(description, **method, order) : method.error())
-      return refuse(why);
-    if ((*method)->server_streaming() && !order.id) {
-      order.deadline = order.deadline.value_or(environment_->calls.deadline);
-      return collect_stream(
-        *calls_, to_string(*registry::parse_service_name(call.service)), std::move(order),
-        description, **method, end);
-    }
-    send(
-      call.service, call.key, std::move(order),
-      with_json_reply(description, *method, end));
-  };
+  const auto translate
+    = [this, begun, end, refuse, request](const expected<description_ptr>& found) {
+        auto outgoing = request();
+        const auto& call = begun->what;
+        // If nobody can be reached, the call may still be stored as it is.
+        if (!found && !is_silence(found.error()))
+          return refuse(found.error());
+        const auto description = found ? *found : nullptr;
+        if (!description) { // The provider translates.
+          send(call.service, call.key, std::move(outgoing), end);
+          return;
+        }
+        const auto method = description->find(call.method);
+        if (
+          const auto why
+          = method ? from_json(description, **method, outgoing) : method.error())
+          return refuse(why);
+        if ((*method)->server_streaming() && !outgoing.id) {
+          outgoing.deadline = outgoing.deadline.value_or(environment_->calls.deadline);
+          return collect_stream(
+            *calls_, to_string(*registry::parse_service_name(call.service)),
+            std::move(outgoing), description, **method, end);
+        }
+        send(
+          call.service, call.key, std::move(outgoing),
+          with_json_reply(description, *method, end));
+      };
   describe(what.service, request(), translate);
 }
 
@@ -237,10 +246,8 @@ void external_calls_state::describe(
     return;
   }
   const auto parsed = registry::parse_service_name(service);
-  if (!parsed) {
-    done(parsed.error());
-    return;
-  }
+  if (!parsed)
+    return done(parsed.error());
   how.method = describe_method;
   how.content.clear();
   how.form = content_form::protobuf;
@@ -254,10 +261,8 @@ void external_calls_state::describe(
       auto what = description_ptr{};
       if (answer && !answer->content.empty()) {
         auto read = service_description::read(interface_name, answer->content);
-        if (!read) {
-          done(std::move(read.error()));
-          return;
-        }
+        if (!read)
+          return done(std::move(read.error()));
         what = std::move(*read);
       } else if (
         !answer && answer.error() != ec::not_found) { // Earlier versions have none.
@@ -311,12 +316,7 @@ caf::result<std::string> external_calls_state::explain(const explain_call& x) {
     }
     calls_->explain(
       service, {.method = x.method, .content = *content, .attachments = x.attachments},
-      x.caller, [promise](expected<std::string> text) mutable {
-        if (text)
-          promise.deliver(std::move(*text));
-        else
-          promise.deliver(std::move(text.error()));
-      });
+      x.caller, delivering(promise));
   };
   if (x.json.empty()) {
     tell(std::string{});
@@ -389,12 +389,7 @@ external_calls_actor::behavior_type make_external_calls(
       auto promise = self->make_response_promise<description_ptr>();
       state->describe(
         x.service, {.deadline = x.deadline, .attachments = x.attachments},
-        [promise](expected<description_ptr> found) mutable {
-          if (found)
-            promise.deliver(std::move(*found));
-          else
-            promise.deliver(std::move(found.error()));
-        });
+        delivering(promise));
       return promise;
     },
     [state](const cancel_external_call& x) { state->cancel(x.ticket); },

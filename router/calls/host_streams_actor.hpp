@@ -22,11 +22,10 @@
 
 namespace troupe::router {
 
-// The provider's end of one stream. It asks the method for a message whenever the reader has
-// room for one (stream_window.hpp), so it keeps at most one.
-//
-// Not thread-safe. Create it with `std::make_shared`: it may end within its own functions.
-
+/// The provider's end of one stream. It asks the method for a message whenever the reader has
+/// room for one (stream_window.hpp), so it keeps at most one.
+///
+/// Not thread-safe. Create it with `std::make_shared`: it may end within its own functions.
 class stream_sender : public std::enable_shared_from_this<stream_sender> {
 public:
   struct outlet {

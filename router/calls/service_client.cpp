@@ -172,10 +172,8 @@ void service_client::explain(
   const std::string& service, const call_request& call, const std::string& caller,
   std::function<void(expected<std::string>)> done) {
   auto* found = find(service, environment_->context->clock->now());
-  if (found == nullptr) {
-    done(fail(ec::busy, "this client calls too many services already"));
-    return;
-  }
+  if (found == nullptr)
+    return done(fail(ec::busy, "this client calls too many services already"));
   found->last_call = environment_->context->clock->now();
   const auto tell = [this, found, call, caller, done = std::move(done)] {
     const auto& routes = found->routes->choices;
@@ -196,23 +194,22 @@ void service_client::explain(
 }
 
 void service_client::cancel(const call_id& x) {
-  const auto caller = callers_.find(x.caller);
-  if (caller == callers_.end())
+  auto* service = find(x.caller);
+  if (service == nullptr)
     return;
   const auto now = environment_->context->clock->now();
   auto out = empty_output();
-  auto& service = *caller->second;
-  service.calls.cancel(x.number, now, *out);
-  perform(service, std::move(out), now);
+  service->calls.cancel(x.number, now, *out);
+  perform(*service, std::move(out), now);
 }
 
 void service_client::credit(const call_id& x, std::uint64_t consumed) {
-  const auto caller = callers_.find(x.caller);
-  if (caller == callers_.end())
+  auto* service = find(x.caller);
+  if (service == nullptr)
     return;
   auto out = empty_output();
-  caller->second->calls.credit(x.number, consumed, *out);
-  perform(*caller->second, std::move(out), environment_->context->clock->now());
+  service->calls.credit(x.number, consumed, *out);
+  perform(*service, std::move(out), environment_->context->clock->now());
 }
 
 bool service_client::upload(upload_part x) {

@@ -61,10 +61,6 @@ const void* mark_of_this_thread() {
   return &mark;
 }
 
-invocation_result refusal(const invocation& x, outcome how, ec code, std::string why) {
-  return {x.id, x.attempt, how, {}, code, std::move(why)};
-}
-
 // A slave must show all that the services of a node have written to tables or read from them.
 // Only the node's client knows that, and only if it has made those reads. A scan may list a table.
 bool needs_client_of_node(const data_read_request& x) {
@@ -205,16 +201,18 @@ void service_host_state::resume() {
     offer();
 }
 
+rows_answered service_host_state::in_turn(rows_answered done) {
+  return [this, done = std::move(done)](const expected<data_reply>& found) {
+    take([&] { done(found); });
+  };
+}
+
 void service_host_state::read(data_read_request x, rows_answered done) {
   if (held_ && x.shard != storage::catalog_shard)
     return try_later(*this, &service_runtime::read, std::move(x), std::move(done));
   if (data_ && !needs_client_of_node(x))
     return data_->read(std::move(x), std::move(done));
-  ask_data(
-    self_, environment_->data, std::move(x),
-    [this, done = std::move(done)](const expected<data_reply>& found) {
-      take([&] { done(found); });
-    });
+  ask_data(self_, environment_->data, std::move(x), in_turn(std::move(done)));
 }
 
 void service_host_state::write(data_write_request x, rows_answered done) {
@@ -222,11 +220,7 @@ void service_host_state::write(data_write_request x, rows_answered done) {
     return try_later(*this, &service_runtime::write, std::move(x), std::move(done));
   if (data_)
     return data_->write(std::move(x), std::move(done));
-  ask_data(
-    self_, environment_->data, std::move(x),
-    [this, done = std::move(done)](const expected<data_reply>& found) {
-      take([&] { done(found); });
-    });
+  ask_data(self_, environment_->data, std::move(x), in_turn(std::move(done)));
 }
 
 void service_host_state::report_progress(const call_id& x, const std::string& metadata) {
@@ -263,20 +257,17 @@ void service_host_state::offer() {
   if (held_ || is_leaving || offered_with_rules_ == knows || !(knows || rules_are_late_))
     return;
   offered_with_rules_ = knows;
-  register_provider(instance_);
+  register_provider();
 }
 
-void service_host_state::register_provider(std::uint32_t instance) {
-  auto methods = std::vector<std::string>{};
-  for (const auto& method : service_.methods)
-    methods.push_back(method.name);
+void service_host_state::register_provider() {
   const auto& here = service_.server ? service_.server->side : environment_->calls->here;
   entry_ = {
     .service = service_.name,
     .node = environment_->node,
     .incarnation = environment_->incarnation,
-    .actor = host_name(service_.name, instance),
-    .methods = std::move(methods),
+    .actor = host_name(service_.name, instance_),
+    .methods = {},
     .weight = service_.weight,
     .started = registry::wall_time{std::chrono::duration_cast<std::chrono::milliseconds>(
       context().clock->wall_time().time_since_epoch())},
@@ -294,6 +285,7 @@ void service_host_state::register_provider(std::uint32_t instance) {
   if (!service_.server)
     add_java_name(service_.name.interface_name, entry_.tags);
   for (const auto& method : service_.methods) {
+    entry_.methods.push_back(method.name);
     if (method.idempotent)
       entry_.idempotent_methods.push_back(method.name);
     if (method.open)
@@ -334,8 +326,9 @@ void service_host_state::serve(invocation& x, time_point at) {
   x.arrived.taken_at = at;
   const auto* method = find_method(service_, x.method);
   if (method == nullptr) {
-    auto result = refusal(
-      x, outcome::failed, ec::not_found, name_ + " has no method '" + x.method + "'");
+    auto result = invocation_result{
+      x.id, x.attempt,     outcome::failed,
+      {},   ec::not_found, name_ + " has no method '" + x.method + "'"};
     log_end(x.trace, x.method, {}, result, at);
     reply(reply_target_of(x), std::move(result));
     return;
@@ -476,18 +469,11 @@ void service_host_state::execute(
                      number](expected<std::string> answer, answer_notes notes) {
       if (entrance->running_in.load(std::memory_order_relaxed) == mark_of_this_thread())
         answered(number, std::move(answer), std::move(notes));
-      else if (answer)
-        caf::anon_send(
-          self,
-          call_finished{
-            number, std::move(*answer), {}, notes.failure, std::move(notes.metadata)});
       else
         caf::anon_send(
           self, call_finished{
-                  number,
-                  {},
-                  std::move(answer.error()),
-                  notes.failure,
+                  number, answer ? std::move(*answer) : std::string{},
+                  answer ? error{} : std::move(answer.error()), notes.failure,
                   std::move(notes.metadata)});
     });
   // A handler of an app that throws fails its call, not the host of all others.

@@ -164,7 +164,9 @@ private:
   [[nodiscard]] const actors::actor_context& context() const {
     return *environment_->calls->context;
   }
-  void register_provider(std::uint32_t instance);
+  /// Wraps `done`, which runs code of the service, in `take`.
+  [[nodiscard]] rows_answered in_turn(rows_answered done);
+  void register_provider();
   void await_rules();
   /// Registers the provider, if it is time for that.
   void offer();

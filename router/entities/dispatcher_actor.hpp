@@ -37,8 +37,7 @@
 
 namespace troupe::router {
 
-// The alerts of one kind that an actor reports, one for each service.
-
+/// The alerts of one kind that an actor reports, one for each service.
 /// They end with the object. Not thread-safe.
 class service_alerts {
 public:

@@ -16,8 +16,7 @@
 
 namespace troupe::router {
 
-// What the error of an attempt to deliver a message means for the next attempt.
-
+/// What the error of an attempt to deliver a message means for the next attempt.
 enum class delivery_error : std::uint8_t {
   silent,    ///< The receiver is down, or has not answered in time.
   temporary, ///< The receiver is busy or stops.

@@ -50,9 +50,7 @@ void change_row(
   const row_tools& by, const std::string& name, const job_change& change,
   const std::function<void(expected<job>)>& done);
 
-// What people and services do to jobs.
-//
-// Each function returns the changed job. They fail with ec::not_found if there is none.
+// Each change below returns the changed job. They fail with ec::not_found if there is none.
 
 /// Accepts any text in UTF-8 of up to 64 KiB, so that a name can contain the key of an entity.
 [[nodiscard]] error check_name(const std::string& x);

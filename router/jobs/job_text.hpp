@@ -34,7 +34,7 @@ read_time(std::string_view text, wall_point now, time_zones& zones, job_spec& to
 /// Leaves only scheme, host and port of each URL in `text`. People put tokens into all other parts.
 [[nodiscard]] std::string without_url_tokens(std::string_view text);
 
-/// Reads the shell command `jobs add`.
+/// The arguments of the shell command `jobs add`.
 struct typed_job {
   std::string name;
   std::string time; ///< See `read_time`.

@@ -234,10 +234,8 @@ void running_job::try_again(
       end(x, run_outcome::unknown, std::move(text), at);
     return;
   }
-  if (x.failures > what_.order.retries) {
-    end(x, run_outcome::failed, std::move(text), at);
-    return;
-  }
+  if (x.failures > what_.order.retries)
+    return end(x, run_outcome::failed, std::move(text), at);
   pause(x, at);
   x.servers_down = 0;
   x.what.text = std::move(text);

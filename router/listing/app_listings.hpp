@@ -35,11 +35,10 @@ rows_listing(const entity_name& of, std::string_view family, std::string_view pr
 
 [[nodiscard]] app_listing table_listing(std::string_view table, std::string_view prefix);
 
-// The method that lists the keys of a service of entities.
-//
-// It is a call like any other. So all typed clients can make it, and rights and rules apply.
-// The host of the service refuses outsiders whom no rule admits to it.
-
+/// The method that lists the keys of a service of entities.
+///
+/// It is a call like any other. So all typed clients can make it, and rights and rules apply.
+/// The host of the service refuses outsiders whom no rule admits to it.
 /// Its request is a `v1::EntityKeysRequest`. No method in a .proto file can have this name.
 inline constexpr auto keys_method = std::string_view{"troupe.keys"};
 

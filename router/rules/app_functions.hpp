@@ -16,8 +16,6 @@
 
 namespace troupe::router {
 
-/// Cluster modes of apps: functions that say what to do when an attempt of a call has failed.
-/// The setting `cluster` names them like troupe's own.
 struct failed_attempt {
   const error& why;
   std::uint32_t attempts = 0; ///< Includes this one.
@@ -31,6 +29,7 @@ enum class next_step : std::uint8_t {
   reply_empty,
 };
 
+/// A cluster mode decides what to do when an attempt has failed. The setting `cluster` names it.
 /// Called from several threads at once, and perhaps twice for the same attempt. Must not block.
 using app_mode = std::function<next_step(const failed_attempt&)>;
 
@@ -44,9 +43,7 @@ void add_cluster_mode(const std::string& name, app_mode decide);
 /// Null if there is none.
 [[nodiscard]] std::shared_ptr<const app_mode> find_app_mode(std::string_view name);
 
-// Types of rules that apps have added: functions that decide about one provider.
-
-/// What such a rule sees.
+/// The input of an app's routing rule, which decides about one provider.
 struct app_rule_call {
   const call_info& call;
   const call_side& caller;
@@ -67,8 +64,6 @@ void add_rule_type(const std::string& name, app_rule_type keeps);
   const app_rule& what, const call_info& call, const call_side& caller,
   const std::vector<route_provider>& providers);
 
-/// Filters of apps: functions that look at each call of a service before it is executed, and can
-/// refuse it. The setting `filters` of a service or method names them.
 struct filtered_call {
   std::string_view service;
   std::string_view method;
@@ -77,6 +72,7 @@ struct filtered_call {
   const std::map<std::string, std::string, std::less<>>& attachments;
 };
 
+/// A filter sees each call before it is executed. The setting `filters` names it.
 /// Returns why the call is refused; none: it is executed. Called from several threads at once.
 /// Must not block.
 using call_filter = std::function<error(const filtered_call&)>;

@@ -23,8 +23,7 @@
 
 namespace troupe::router {
 
-// What a call does when an attempt fails, and whether it goes to several providers.
-
+/// What a call does when an attempt fails, and whether it goes to several providers.
 enum class cluster_mode : std::uint8_t {
   /// Try other providers, up to `retry_count` times.
   failover,

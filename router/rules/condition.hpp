@@ -39,8 +39,6 @@
 
 namespace troupe::router {
 
-// Values of conditions that stand for many texts: networks and ranges of numbers.
-
 class network_set;
 
 /// Reads `10.0.0.0/8`, `fd00::/8` or a single address. Returns null for anything else.

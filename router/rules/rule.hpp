@@ -96,11 +96,10 @@ rules_for(const std::string& service, std::vector<routing_rule> all);
   const routing_rule& x, const call_side& provider, const call_side& caller,
   const attached_texts* attached = nullptr);
 
-// Services that decide who may call others.
-//
-// The list `callers` of an access rule can have elements like `ask:iam.Access`. They stand for
-// all whom the service `iam.Access` admits.
-
+/// Services that decide who may call others.
+///
+/// The list `callers` of an access rule can have elements like `ask:iam.Access`. They stand for
+/// all whom the service `iam.Access` admits.
 inline constexpr auto authorizer_mark = std::string_view{"ask:"};
 
 /// The method that a provider calls.

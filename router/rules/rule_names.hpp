@@ -33,8 +33,6 @@ using name_mistake = std::optional<std::string>;
 /// @param what "a node"
 [[nodiscard]] name_mistake word_mistake(std::string_view text, std::string_view what);
 
-/// Finds names in rules that no running provider has. They may be misspelled, or belong to a
-/// program that is not deployed yet, so they are no mistakes.
 struct known_provider_names {
   std::string service; ///< group/interface:version
   std::string node;
@@ -45,6 +43,8 @@ struct known_provider_names {
     other_names{}; ///< Names of a server, and of further nodes that use it.
 };
 
+/// Finds names in rules that no running provider has. They may be misspelled, or belong to a
+/// program that is not deployed yet, so they are no mistakes.
 /// One sentence for each unknown name of an enabled rule, after its place: "4:1: warning: ...".
 [[nodiscard]] std::vector<std::string> unknown_names(
   const std::vector<routing_rule>& rules, const std::vector<known_provider_names>& known);

@@ -20,7 +20,7 @@
 
 namespace troupe::router::grpc {
 
-/// Reads the options of troupe/options.proto from a service that the program was not compiled for.
+/// The options of troupe/options.proto in a service that the program was not compiled for.
 struct entity_options {
   std::string key;   ///< The name of a field. Empty: the service is no entity.
   std::string state; ///< The name of a type. May be empty.

@@ -25,12 +25,12 @@
 
 namespace troupe::router::grpc {
 
-/// Writes the messages and the end of a call in the protocol of its client.
 struct rpc_message {
   std::string_view bytes;
   bool is_gzip = false;
 };
 
+/// Writes the messages and the end of a call in the protocol of its client.
 class rpc_response {
 public:
   /// @param may_compress Messages may come in gzip.

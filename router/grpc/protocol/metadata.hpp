@@ -63,8 +63,7 @@ struct ending {
 /// @param metadata of the answer; that of `why` counts if it is an error.
 [[nodiscard]] ending ending_of(const error& why, std::string_view metadata = {});
 
-// The field `grpc-timeout`: up to eight digits and a unit, such as `250m`.
-
+/// The field `grpc-timeout`: up to eight digits and a unit, such as `250m`.
 /// None if `text` is not valid. Longer times than a year count as a year.
 [[nodiscard]] std::optional<duration> parse_grpc_timeout(std::string_view text);
 

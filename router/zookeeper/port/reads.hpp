@@ -15,8 +15,6 @@
 
 namespace troupe::zookeeper {
 
-// The watches of all connections of a node.
-
 /// A set of `watch_kind`.
 using watch_mask = unsigned;
 
@@ -24,6 +22,7 @@ using watch_mask = unsigned;
   return 1U << static_cast<unsigned>(x == watch_kind::absent ? watch_kind::data : x);
 }
 
+/// The watches of all connections of a node.
 class watch_table {
 public:
   /// One connection may use a quarter of the bytes.
