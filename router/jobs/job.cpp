@@ -91,24 +91,24 @@ void turn_back(job& x, const schedule& when, wall_point now) {
   const auto from = std::chrono::floor<std::chrono::milliseconds>(now);
   x.last = std::min<wall_point>(x.last, from);
   x.queued_until = std::min<wall_point>(x.queued_until, from);
-  if (!x.order.cron.empty()) {
+  if (!x.spec.cron.empty()) {
     x.next = when.next_after(from);
     return;
   }
-  const auto shifts_phase = (from - x.order.at) % x.order.every != duration::zero();
-  x.order.at = shifts_phase ? from : from - std::chrono::milliseconds{2};
-  x.last = std::min(x.last, x.order.at);
-  x.next = x.order.at + x.order.every;
+  const auto shifts_phase = (from - x.spec.at) % x.spec.every != duration::zero();
+  x.spec.at = shifts_phase ? from : from - std::chrono::milliseconds{2};
+  x.last = std::min(x.last, x.spec.at);
+  x.next = x.spec.at + x.spec.every;
 }
 
 std::vector<wall_point> next_starts(
   std::string_view name, const job& x, std::size_t count_max, time_zones& zones) {
   auto result = std::vector<wall_point>{};
-  const auto when = schedule_of(x.order, zones);
+  const auto when = schedule_of(x.spec, zones);
   if (!when || x.paused)
     return result;
   for (auto due = x.next; due && result.size() < count_max; due = when->next_after(*due))
-    result.push_back(*due + delay_of(name, x.order));
+    result.push_back(*due + delay_of(name, x.spec));
   return result;
 }
 

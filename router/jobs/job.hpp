@@ -98,7 +98,7 @@ struct job_run {
 };
 
 struct job {
-  job_spec order{};
+  job_spec spec{};
   std::optional<wall_point> next{}; ///< Due time of the next run.
   wall_point last{};                ///< Due time of the last run; no earlier one begins.
   bool paused = false;

@@ -194,13 +194,13 @@ expected<changed_job> order_job(
     return wrong("an interval must be at least 1 s");
   if (what.every >= duration_max)
     return wrong("an interval must be shorter than " + to_text(duration_max));
-  if (present && repeats_as_before(present->order, what))
+  if (present && repeats_as_before(present->spec, what))
     return changed_job{std::move(*present)};
   const auto when = schedule_of(what, zones);
   if (!when)
     return when.error();
   auto result = std::move(present).value_or(job{});
-  result.order = what;
+  result.spec = what;
   result.paused = false;
   result.next = when->next_after(std::max(now, result.last));
   if (!result.next)
@@ -212,7 +212,7 @@ expected<changed_job> order_job_late(
   const job_spec& what, std::optional<job> present, wall_point now, time_zones& zones) {
   if (!what.cron.empty() || what.every != duration::zero())
     return order_job(what, std::move(present), true, now, zones);
-  if (present && present->order == what)
+  if (present && present->spec == what)
     return changed_job{std::move(*present)};
   const auto before = wall_point{what.at - 1ms};
   if (present)
@@ -247,7 +247,7 @@ expected<changed_job> resume(std::optional<job> x, wall_point now, time_zones& z
   if (!x)
     return none();
   if (std::exchange(x->paused, false)) {
-    const auto when = schedule_of(x->order, zones);
+    const auto when = schedule_of(x->spec, zones);
     if (!when)
       return when.error();
     x->next = when->next_after(std::max(now, x->last));

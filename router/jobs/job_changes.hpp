@@ -66,7 +66,7 @@ void change_row(
   time_zones& zones);
 
 /// Like `order_job`, for a request that was made earlier and may come twice. A single time that is
-/// over is due at once, and a job that has this order already stays as it is.
+/// over is due at once, and a job that has this spec already stays as it is.
 [[nodiscard]] expected<changed_job> order_job_late(
   const job_spec& what, std::optional<job> present, wall_point now, time_zones& zones);
 

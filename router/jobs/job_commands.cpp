@@ -126,7 +126,7 @@ error run_add(
   auto query = v1::OrderJob{};
   query.set_name(typed->name);
   query.set_time(typed->time);
-  query.set_order(encode(job{.order = typed->order}));
+  query.set_order(encode(job{.spec = typed->spec}));
   query.set_replace(typed->may_replace);
   query.set_author(x.user);
   return router::ask_and_show(

@@ -299,9 +299,9 @@ expected<typed_job> read_job(const parts::invocation& typed) {
   if (words.size() < 4)
     return fail(ec::invalid_argument, std::string{usage});
   auto result = typed_job{words[1], words[2], {}, typed.has_flag("--replace")};
-  if (auto why = read_flags(typed, result.order))
+  if (auto why = read_flags(typed, result.spec))
     return why;
-  if (auto why = read_action({words.begin() + 3, words.end()}, result.order))
+  if (auto why = read_action({words.begin() + 3, words.end()}, result.spec))
     return why;
   return result;
 }

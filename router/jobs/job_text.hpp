@@ -38,7 +38,7 @@ read_time(std::string_view text, wall_point now, time_zones& zones, job_spec& to
 struct typed_job {
   std::string name;
   std::string time; ///< See `read_time`.
-  job_spec order;
+  job_spec spec;
   bool may_replace = false;
 };
 

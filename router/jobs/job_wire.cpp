@@ -100,7 +100,7 @@ bool runs_from_wire(const Runs& in, std::vector<job_run>& out) {
 
 std::string encode(const job& x) {
   auto result = v1::StoredJob{};
-  to_wire(x.order, result);
+  to_wire(x.spec, result);
   result.set_next_ms(x.next ? to_ms(*x.next) : 0);
   result.set_last_ms(to_ms(x.last));
   result.set_paused(x.paused);
@@ -121,7 +121,7 @@ std::optional<job> decode_job(std::string_view bytes) {
   auto result = job{};
   if (
     !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))
-    || !from_wire(from, result.order) || !runs_from_wire(from.running(), result.running)
+    || !from_wire(from, result.spec) || !runs_from_wire(from.running(), result.running)
     || !runs_from_wire(from.history(), result.history))
     return std::nullopt;
   if (from.next_ms() != 0)

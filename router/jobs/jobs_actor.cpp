@@ -58,14 +58,14 @@ router::attachments run_attachment(const std::string& name, const job_run& run) 
 
 /// The row of a message that the dispatcher delivers exactly once.
 storage::effect
-message_of(const std::string& name, const job_run& run, const job_spec& order) {
+message_of(const std::string& name, const job_run& run, const job_spec& spec) {
   const auto what = router::outgoing_message{
-    .service = order.service,
-    .method = order.method,
-    .content = order.content,
+    .service = spec.service,
+    .method = spec.method,
+    .content = spec.content,
     .attachments = run_attachment(name, run),
     .form
-    = order.is_protobuf ? router::content_form::protobuf : router::content_form::json,
+    = spec.is_protobuf ? router::content_form::protobuf : router::content_form::json,
     .time_ms = storage::to_wall_ms(run.began)};
   return {
     router::job_message_mark + run_id(name, run.due, run.attempt),
@@ -151,8 +151,8 @@ void jobs_state::on(const storage::outbox_owned& x) {
     master.vacancy = std::max(now().now - *vacant, duration::zero());
   shards_.emplace(
     x.shard,
-    owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& order) {
-                                                  return schedule_of(order, zones_);
+    owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& spec) {
+                                                  return schedule_of(spec, zones_);
                                                 }}});
   shards_.at(x.shard).timers = std::make_shared<shard_timers>(shard_timers::tools{
     rows_, metrics_->timer_lateness, [this] { return now(); }, [this] { plan_tick(); }});
@@ -284,7 +284,7 @@ void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
   what.shard = shard;
   for (const auto& run : x.messages)
     std::get<storage::conditional_write>(what.what).effects.push_back(
-      message_of(x.name, run, *x.order));
+      message_of(x.name, run, *x.spec));
   rows_.write(
     std::move(what), [report = report_to(shard),
                       which = x.name](const expected<router::data_reply>& reply) {
@@ -307,24 +307,24 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
   };
   // A refusal before the method says nothing about earlier requests, so the id must stay.
   const auto done = [answer, to = router::outgoing_message{
-                               x.order->service, x.order->method}](const error& why) {
+                               x.spec->service, x.spec->method}](const error& why) {
     const auto is_missing = why && !to.service.empty()
                             && kind_of_error(why, to) == router::delivery_error::missing;
     answer(is_missing ? request_result::not_executed : result_of(why), why);
   };
-  if (x.order->action != job_action::call)
+  if (x.spec->action != job_action::call)
     return ask_server(x, done);
   if (!x.run.is_late)
     return ask_service(x, done);
-  const auto limit = x.order->timeout;
+  const auto limit = x.spec->timeout;
   self_
     ->request(
       environment_->calls, limit + timeout,
-      router::describe_service{x.order->service, run_attachment(x.name, x.run), limit})
+      router::describe_service{x.spec->service, run_attachment(x.name, x.run), limit})
     .then(
-      [this, x, order = *x.order, answer, done](const router::description_ptr& found) {
+      [this, x, spec = *x.spec, answer, done](const router::description_ptr& found) {
         if (found && router::grpc::is_entity_service(found->service()))
-          ask_service({x.name, x.run, &order}, done);
+          ask_service({x.name, x.run, &spec}, done);
         else
           answer(request_result::too_late, {});
       },
@@ -333,13 +333,13 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
 
 void jobs_state::ask_service(
   const shard_jobs::request& x, const std::function<void(const error&)>& done) {
-  const auto limit = x.order->timeout;
+  const auto limit = x.spec->timeout;
   auto call = router::external_call{
-    .service = x.order->service,
-    .method = x.order->method,
-    .content = x.order->content,
+    .service = x.spec->service,
+    .method = x.spec->method,
+    .content = x.spec->content,
     .form
-    = x.order->is_protobuf ? router::content_form::protobuf : router::content_form::json,
+    = x.spec->is_protobuf ? router::content_form::protobuf : router::content_form::json,
     .key = "job " + run_id(x.name, x.run.due, x.run.attempt),
     .deadline = limit,
     .attachments = run_attachment(x.name, x.run)};
@@ -355,7 +355,7 @@ void jobs_state::ask_service(
 
 void jobs_state::ask_server(
   const shard_jobs::request& x, std::function<void(const error&)> done) {
-  const auto& urls = x.order->urls;
+  const auto& urls = x.spec->urls;
   const auto to = router::webhook_url::parse(urls.at(x.run.server % urls.size()));
   const auto number = ++last_web_request_;
   auto& entry = web_requests_[number];
@@ -373,10 +373,10 @@ void jobs_state::ask_server(
     entry.what = std::make_unique<router::webhook_post>(
       *environment_->sockets, *to,
       router::webhook_request{
-        .method = x.order->action == job_action::get ? "GET" : "POST",
-        .json = x.order->content,
+        .method = x.spec->action == job_action::get ? "GET" : "POST",
+        .json = x.spec->content,
         .id = run_id(x.name, x.run.due, x.run.attempt)},
-      x.order->timeout, answer);
+      x.spec->timeout, answer);
 }
 
 void jobs_state::on(const web_answer& x) {

@@ -94,21 +94,21 @@ std::vector<actors::child_spec> children(parts::environment& in) {
 // -- rpcs
 
 double late_seconds(const std::string& name, const job& of, const job_run& x) {
-  return std::max(to_seconds(x.began - x.due - delay_of(name, of.order)), 0.0);
+  return std::max(to_seconds(x.began - x.due - delay_of(name, of.spec)), 0.0);
 }
 
 v1::JobRow row_of(const std::string& name, const job& x) {
   auto result = v1::JobRow{};
   result.set_name(name);
-  result.set_when(time_text(x.order));
-  result.set_what(action_text(x.order));
+  result.set_when(time_text(x.spec));
+  result.set_what(action_text(x.spec));
   result.set_state(
     !x.running.empty() ? "running"
     : x.paused         ? "paused"
     : is_finished(x)   ? "finished"
                        : "waiting");
   if (x.next && !x.paused)
-    result.set_next(iso_time(*x.next + delay_of(name, x.order)));
+    result.set_next(iso_time(*x.next + delay_of(name, x.spec)));
   // Runs that were left out say nothing about the job.
   if (const auto* last = last_run(x)) {
     result.set_last_outcome(std::string{to_string(last->outcome)});
@@ -124,10 +124,10 @@ void hide_tokens(v1::JobRow& x) {
 }
 
 job without_tokens(job x) {
-  for (auto& url : x.order.urls)
+  for (auto& url : x.spec.urls)
     url = without_url_tokens(url);
-  if (!x.order.content.empty() && !x.order.is_protobuf)
-    x.order.content = "***";
+  if (!x.spec.content.empty() && !x.spec.is_protobuf)
+    x.spec.content = "***";
   for (auto& run : x.history)
     run.text = without_url_tokens(run.text);
   return x;
@@ -244,7 +244,7 @@ void history(
         *reply.add_runs() = run_row(name, job, run, true);
       for (auto run = job.history.rbegin(); run != job.history.rend(); ++run)
         *reply.add_runs() = run_row(name, job, *run, false);
-      *reply.mutable_order() = words_of(job.order);
+      *reply.mutable_order() = words_of(job.spec);
       for (const auto start : found.next_starts)
         reply.add_next_starts(iso_time(start));
       to(std::move(reply));
@@ -287,9 +287,9 @@ missing_provider(const job_spec& x, const registry::v1::ServicesQuery::Reply& al
 }
 
 parts::answer<v1::OrderJob> with_warning(
-  const parts::rpc_context& in, const job_spec& order,
+  const parts::rpc_context& in, const job_spec& spec,
   const parts::answer<v1::OrderJob>& to) {
-  if (order.service.empty())
+  if (spec.service.empty())
     return to;
   return parts::answer<v1::OrderJob>{[=](expected<v1::OrderJob::Reply> x) {
     if (!x)
@@ -299,26 +299,25 @@ parts::answer<v1::OrderJob> with_warning(
       [=, reply = std::move(*x)](
         const expected<registry::v1::ServicesQuery::Reply>& all) mutable {
         if (all)
-          reply.mutable_job()->set_warning(missing_provider(order, *all));
+          reply.mutable_job()->set_warning(missing_provider(spec, *all));
         to(std::move(reply));
       });
   }};
 }
 
-void order(
+void add_job(
   const parts::rpc_context& in, const v1::OrderJob& x,
   const parts::answer<v1::OrderJob>& to) {
   const auto what = decode_job(x.order());
   if (!what)
     return to.fail(fail(ec::malformed, "the order does not parse"));
-  if (const auto why = check(x.name(), what->order))
+  if (const auto why = check(x.name(), what->spec))
     return to.fail(why);
-  const auto answer = with_warning(in, what->order, to);
-  const auto change_to
-    = [order = what->order, time = x.time(), may_replace = x.replace()](
-        std::optional<job> present, wall_point now,
-        time_zones& zones) -> expected<changed_job> {
-    auto timed = order;
+  const auto answer = with_warning(in, what->spec, to);
+  const auto change_to = [spec = what->spec, time = x.time(), may_replace = x.replace()](
+                           std::optional<job> present, wall_point now,
+                           time_zones& zones) -> expected<changed_job> {
+    auto timed = spec;
     if (auto why = read_time(time, now, zones, timed))
       return why;
     return order_job(timed, std::move(present), may_replace, now, zones);
@@ -351,7 +350,7 @@ std::vector<parts::rpc> job_rpcs() {
     parts::for_viewers(parts::answering(list_own)),
     parts::for_viewers(parts::answering(list_failing)),
     parts::for_viewers(parts::answering(history)),
-    parts::answering(order),
+    parts::answering(add_job),
     parts::answering(change_state)};
 }
 

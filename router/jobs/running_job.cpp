@@ -24,7 +24,7 @@ std::optional<wall_point> next_start_of(std::string_view name, const job& x) {
     return wall_point::min();
   if (x.paused || x.removed || !x.next)
     return std::nullopt;
-  return *x.next + delay_of(name, x.order);
+  return *x.next + delay_of(name, x.spec);
 }
 
 /// Lets a run continue at the next server.
@@ -44,7 +44,7 @@ running_job::running_job(
   std::string name, const mastership& master, job what, std::uint64_t version,
   schedule when)
     : name_{std::move(name)}, master_{master}, what_{std::move(what)}, version_{version},
-      when_{std::move(when)}, delay_{delay_of(name_, what_.order)} {}
+      when_{std::move(when)}, delay_{delay_of(name_, what_.spec)} {}
 
 running_job::output running_job::start(moment at) {
   auto out = output{};
@@ -66,8 +66,8 @@ running_job::output running_job::written(std::uint64_t version, moment at) {
   auto done = *std::exchange(writing_, std::nullopt);
   what_ = std::move(done.what);
   version_ = version;
-  if (what_.order.cron.empty() && what_.order.every > duration::zero())
-    when_ = schedule::every(what_.order.every, what_.order.at); // See `turn_back`.
+  if (what_.spec.cron.empty() && what_.spec.every > duration::zero())
+    when_ = schedule::every(what_.spec.every, what_.spec.at); // See `turn_back`.
   auto out = output{};
   out.finished = std::move(done.finished);
   compare_runs(at, out);
@@ -95,7 +95,7 @@ running_job::fetched(job what, std::uint64_t version, schedule when, moment at) 
   what_ = std::move(what);
   version_ = version;
   when_ = std::move(when);
-  delay_ = delay_of(name_, what_.order);
+  delay_ = delay_of(name_, what_.spec);
   return start(at);
 }
 
@@ -138,9 +138,9 @@ void running_job::adopt(const job_run& x, moment at, output& out) {
     = master_.vacancy.value_or(std::max(at.wall - x.began, duration::zero()));
   run.first_sent -= silence;
   run.may_have_run = true;
-  if (what_.order.on_crash == crash_rule::skip)
+  if (what_.spec.on_crash == crash_rule::skip)
     end(run, run_outcome::unknown, "its node has ended", at);
-  else if (silence > what_.order.retention && what_.order.action != job_action::call)
+  else if (silence > what_.spec.retention && what_.spec.action != job_action::call)
     end(
       run, run_outcome::unknown,
       "its node has ended, and the target may not recognise a repeat any more", at);
@@ -154,7 +154,7 @@ void running_job::ask(live_run& x, moment at, output& out) const {
   x.now = phase::asking;
   x.again_at = time_point::max();
   out.requests.emplace_back(x.what).is_late
-    = x.may_have_run && at.now - x.first_sent > what_.order.retention;
+    = x.may_have_run && at.now - x.first_sent > what_.spec.retention;
 }
 
 /// Goes on with what was written.
@@ -187,8 +187,8 @@ void running_job::end(live_run& x, run_outcome how, std::string why, moment at) 
 
 /// Whether the target can still recognise a request that it may have executed.
 bool running_job::may_repeat(const live_run& x, moment at) const {
-  return what_.order.on_crash == crash_rule::repeat && x.failures <= what_.order.retries
-         && (what_.order.action == job_action::call || at.now + pause_after(x.failures) - x.first_sent <= what_.order.retention);
+  return what_.spec.on_crash == crash_rule::repeat && x.failures <= what_.spec.retries
+         && (what_.spec.action == job_action::call || at.now + pause_after(x.failures) - x.first_sent <= what_.spec.retention);
 }
 
 running_job::output running_job::answered(
@@ -206,7 +206,7 @@ running_job::output running_job::answered(
       x, run_outcome::unknown,
       "it has had no answer, and the target may not recognise a repeat any more", at);
   else if (
-    what == request_result::not_executed && x.servers_down + 1 < what_.order.urls.size())
+    what == request_result::not_executed && x.servers_down + 1 < what_.spec.urls.size())
     try_next_server(x, at);
   else
     try_again(x, what, std::move(text), at);
@@ -219,7 +219,7 @@ void running_job::try_next_server(live_run& x, moment at) const {
   ++x.servers_down;
   x.now = phase::pausing;
   x.again_at = at.now;
-  x.next = at_next_server(x.what, what_.order);
+  x.next = at_next_server(x.what, what_.spec);
 }
 
 /// Repeats the run after a pause, or ends it.
@@ -234,13 +234,13 @@ void running_job::try_again(
       end(x, run_outcome::unknown, std::move(text), at);
     return;
   }
-  if (x.failures > what_.order.retries)
+  if (x.failures > what_.spec.retries)
     return end(x, run_outcome::failed, std::move(text), at);
   pause(x, at);
   x.servers_down = 0;
   x.what.text = std::move(text);
-  if (what == request_result::failed || what_.order.urls.size() > 1)
-    x.next = at_next_server(x.what, what_.order);
+  if (what == request_result::failed || what_.spec.urls.size() > 1)
+    x.next = at_next_server(x.what, what_.spec);
   if (what == request_result::failed) // The target would only repeat its answer.
     ++x.next->attempt;
 }
@@ -311,7 +311,7 @@ void running_job::take_overlapping(changes& to, wall_point since, moment at) con
   const auto others_wait = since - delay_ <= to.what.queued_until;
   if (!is_due || (*next + delay_ <= since && !others_wait))
     return;
-  if (what_.order.overlap != overlap_rule::skip) {
+  if (what_.spec.overlap != overlap_rule::skip) {
     to.what.queued_until = std::chrono::ceil<std::chrono::milliseconds>(at.wall - delay_);
     return;
   }
@@ -323,19 +323,18 @@ void running_job::take_overlapping(changes& to, wall_point since, moment at) con
 }
 
 bool running_job::has_room(const job& x) const {
-  return x.running.size()
-         < (x.order.overlap == overlap_rule::allow ? overlapping_max : 1);
+  return x.running.size() < (x.spec.overlap == overlap_rule::allow ? overlapping_max : 1);
 }
 
 void running_job::begin_runs(
   changes& to, std::vector<job_run>& messages, moment at) const {
   auto& x = to.what;
   const auto begin = [&](wall_point due) {
-    const auto servers = std::max<std::size_t>(x.order.urls.size(), 1);
+    const auto servers = std::max<std::size_t>(x.spec.urls.size(), 1);
     auto run = job_run{.due = due, .began = at.wall, .ended = at.wall};
     run.master = master_.id;
     run.server = static_cast<std::uint32_t>(x.started++ % servers);
-    if (x.order.action != job_action::message) {
+    if (x.spec.action != job_action::message) {
       x.running.push_back(std::move(run));
       return;
     }
@@ -355,8 +354,7 @@ void running_job::begin_runs(
     }
     if (x.paused || !x.next || *x.next + delay_ > at.wall)
       return;
-    const auto missed
-      = *x.next <= x.queued_until ? missed_runs::fire_now : x.order.missed;
+    const auto missed = *x.next <= x.queued_until ? missed_runs::fire_now : x.spec.missed;
     const auto step
       = step_at(when_, *x.next, at.wall - delay_, missed, master_.config->missed_after);
     x.next = step.next;

@@ -77,7 +77,7 @@ void shard_jobs::take(jobs::iterator to, job_row x, moment at, output& out) {
 
 std::optional<schedule>
 shard_jobs::schedule_for(const std::string& name, const job& x, output& out) const {
-  auto result = schedules_(x.order);
+  auto result = schedules_(x.spec);
   if (result)
     return std::move(*result);
   out.errors.emplace_back(name, std::move(result.error()));
@@ -87,9 +87,9 @@ shard_jobs::schedule_for(const std::string& name, const job& x, output& out) con
 // -- running
 
 bool shard_jobs::is_ahead_at(const job& x, moment at) const {
-  if (!x.next || (x.order.cron.empty() && x.order.every == duration::zero()))
+  if (!x.next || (x.spec.cron.empty() && x.spec.every == duration::zero()))
     return false;
-  const auto when = schedules_(x.order);
+  const auto when = schedules_(x.spec);
   return when && is_ahead(x, *when, at.wall);
 }
 
@@ -151,7 +151,7 @@ shard_jobs::write shard_jobs::write_of(
   if (is_finished(what.what))
     result.expires = at.wall + master_.config->finished_retention;
   result.messages = std::move(what.messages);
-  result.order = &x.what().order;
+  result.spec = &x.what().spec;
   return result;
 }
 
@@ -164,10 +164,10 @@ void shard_jobs::perform(
   if (from.fetch)
     out.fetches.push_back(name);
   for (auto& run : from.requests)
-    out.requests.push_back({name, std::move(run), &job.what().order});
+    out.requests.push_back({name, std::move(run), &job.what().spec});
   for (const auto& [run, is_news] : from.finished)
     out.finished.push_back(
-      {name, run, run.began - run.due - delay_of(name, job.what().order), is_news});
+      {name, run, run.began - run.due - delay_of(name, job.what().spec), is_news});
   judge(name, job.what());
   entry.version = job.version();
   note(x, job.is_busy(), job.wake_at());

@@ -31,13 +31,13 @@ public:
     std::string bytes;
     std::optional<wall_point> expires{};
     std::vector<job_run> messages{}; ///< To be stored in the same write.
-    const job_spec* order = nullptr; ///< Valid until the next event.
+    const job_spec* spec = nullptr;  ///< Valid until the next event.
   };
 
   struct request {
     std::string name;
     job_run run;
-    const job_spec* order = nullptr; ///< Valid until the next event.
+    const job_spec* spec = nullptr; ///< Valid until the next event.
   };
 
   struct finished_run {

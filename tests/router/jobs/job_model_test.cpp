@@ -27,14 +27,14 @@ constexpr auto midnight
 
 job each_minute(crash_rule on_crash) {
   auto result = job{};
-  result.order.cron = "* * * * *";
-  result.order.missed = missed_runs::fire_now;
-  result.order.service = "test.Counter";
-  result.order.method = "Add";
-  result.order.retries = 1'000;
-  result.order.retention = 1h;
-  result.order.overlap = overlap_rule::queue; // An attempt may take longer than a minute.
-  result.order.on_crash = on_crash;
+  result.spec.cron = "* * * * *";
+  result.spec.missed = missed_runs::fire_now;
+  result.spec.service = "test.Counter";
+  result.spec.method = "Add";
+  result.spec.retries = 1'000;
+  result.spec.retention = 1h;
+  result.spec.overlap = overlap_rule::queue; // An attempt may take longer than a minute.
+  result.spec.on_crash = on_crash;
   result.next = midnight;
   return result;
 }

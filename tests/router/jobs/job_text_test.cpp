@@ -72,15 +72,15 @@ TEST_CASE("job_words: what was typed becomes an order") {
     {{"--retries", "0"}, {"--timeout", "5 s"}, {"--on-crash", "skip"}});
   REQUIRE(x);
   CHECK(x->name == "beat");
-  CHECK(x->order.method == "Greet");
-  CHECK(x->order.retries == 0);
-  CHECK(x->order.timeout == 5s);
-  CHECK(x->order.on_crash == crash_rule::skip);
+  CHECK(x->spec.method == "Greet");
+  CHECK(x->spec.retries == 0);
+  CHECK(x->spec.timeout == 5s);
+  CHECK(x->spec.on_crash == crash_rule::skip);
   const auto web
     = typed({"add", "web", "@daily", "post", "http://a/", "http://b/", "{}"});
   REQUIRE(web);
-  CHECK(web->order.urls.size() == 2);
-  CHECK(web->order.content == "{}");
+  CHECK(web->spec.urls.size() == 2);
+  CHECK(web->spec.content == "{}");
   CHECK(
     sentence_of(typed({"add", "a", "*", "*", "*", "*", "*", "get", "http://a/"}).error())
     == "write the time in quotes, as in 'jobs add NAME \"0 6 * * *\" call ...'");
@@ -123,7 +123,7 @@ TEST_CASE("job_words: what is shown of a job adds the same one") {
   const auto again = typed(words, {flags.begin(), flags.end()});
   REQUIRE(again);
   auto zones = time_zones{};
-  auto timed = again->order;
+  auto timed = again->spec;
   REQUIRE_FALSE(read_time(again->time, midday, zones, timed));
   CHECK(timed == x);
   CHECK(flag_values(job_spec{}).empty());
@@ -132,35 +132,35 @@ TEST_CASE("job_words: what is shown of a job adds the same one") {
 }
 
 TEST_CASE("job_changes: jobs are checked before they are stored") {
-  auto order = job_spec{};
-  order.service = "demo.Greeter";
-  order.method = "Greet";
-  CHECK_FALSE(check("beat", order));
+  auto spec = job_spec{};
+  spec.service = "demo.Greeter";
+  spec.method = "Greet";
+  CHECK_FALSE(check("beat", spec));
   for (const auto* name : {"two words", "release-\n/\xc3\xa4"})
-    CHECK_FALSE(check(name, order));
-  CHECK_FALSE(check(std::string(1'000, 'x'), order));
-  CHECK(check(std::string(70'000, 'x'), order));
-  CHECK(check("no text \xff", order));
-  CHECK(check("", order));
-  order.method.clear();
-  CHECK(check("beat", order));
-  order.action = job_action::get;
-  CHECK(check("beat", order));
-  order.urls = {"http://127.0.0.1/"};
-  CHECK_FALSE(check("two words", order));
-  CHECK(check("beat\r\nField: x", order));
-  order.urls = {"ftp://a/"};
-  CHECK(check("beat", order));
+    CHECK_FALSE(check(name, spec));
+  CHECK_FALSE(check(std::string(1'000, 'x'), spec));
+  CHECK(check(std::string(70'000, 'x'), spec));
+  CHECK(check("no text \xff", spec));
+  CHECK(check("", spec));
+  spec.method.clear();
+  CHECK(check("beat", spec));
+  spec.action = job_action::get;
+  CHECK(check("beat", spec));
+  spec.urls = {"http://127.0.0.1/"};
+  CHECK_FALSE(check("two words", spec));
+  CHECK(check("beat\r\nField: x", spec));
+  spec.urls = {"ftp://a/"};
+  CHECK(check("beat", spec));
 }
 
 TEST_CASE("job_changes: a job is ordered, paused, resumed and removed") {
-  auto order = job_spec{};
-  order.cron = "* * * * *";
-  auto x = ordered(order);
+  auto spec = job_spec{};
+  spec.cron = "* * * * *";
+  auto x = ordered(spec);
   REQUIRE(x);
   CHECK(x->what.next == midday + 1min);
-  CHECK(ordered(order, x->what).error() == ec::already_exists);
-  CHECK(ordered(order, x->what, true)->what == x->what);
+  CHECK(ordered(spec, x->what).error() == ec::already_exists);
+  CHECK(ordered(spec, x->what, true)->what == x->what);
   x = pause(x->what);
   CHECK(x->what.paused);
   auto zones = time_zones{};
@@ -172,9 +172,9 @@ TEST_CASE("job_changes: a job is ordered, paused, resumed and removed") {
   CHECK(x->what.asked[0] != midday);
   CHECK(remove(x->what, midday)->what.removed);
   CHECK(pause(std::nullopt).error() == ec::not_found);
-  order.cron.clear();
-  order.at = midday - 1s;
-  CHECK(ordered(order).error() == ec::invalid_argument);
-  order.every = 10ms;
-  CHECK(ordered(order).error() == ec::invalid_argument);
+  spec.cron.clear();
+  spec.at = midday - 1s;
+  CHECK(ordered(spec).error() == ec::invalid_argument);
+  spec.every = 10ms;
+  CHECK(ordered(spec).error() == ec::invalid_argument);
 }

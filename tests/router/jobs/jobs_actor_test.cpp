@@ -32,7 +32,7 @@ struct stored_jobs {
     }
     const auto name = std::string{from.key.empty() ? "a" : "b"};
     auto what = jobs::job{};
-    what.order.cron = "0 0 1 1 *";
+    what.spec.cron = "0 0 1 1 *";
     what.next = wall_point{std::chrono::hours{24 * 365 * 200}};
     auto page
       = storage::outbox_page{{{{}, router::job_mark + name, encode(what), 1}}, {}};

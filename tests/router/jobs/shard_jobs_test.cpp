@@ -19,7 +19,7 @@ constexpr auto noon = wall_point{
   std::chrono::sys_days{std::chrono::year{2024} / 1 / 1}.time_since_epoch() + 12h};
 
 struct jobs_fixture {
-  jobs_fixture() { order.cron = "* * * * *"; }
+  jobs_fixture() { spec.cron = "* * * * *"; }
 
   void start(std::optional<duration> vacancy = 0s, std::uint64_t master = 7) {
     jobs.emplace(mastership{&config, master, vacancy}, [this](const job_spec& x) {
@@ -32,7 +32,7 @@ struct jobs_fixture {
     start();
     out = jobs->read({row}, at);
   }
-  void add() { add(job{.order = order, .next = noon}); }
+  void add() { add(job{.spec = spec, .next = noon}); }
 
   void pass(duration time) {
     at.now += time;
@@ -65,7 +65,7 @@ struct jobs_fixture {
     return *result;
   }
 
-  job_spec order;
+  job_spec spec;
   jobs_config config;
   time_zones zones;
   std::optional<shard_jobs> jobs;
@@ -119,8 +119,8 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a web server gets no late repeat") {
-  order.action = job_action::post;
-  order.urls = {"http://a/"};
+  spec.action = job_action::post;
+  spec.urls = {"http://a/"};
   add();
   confirm();
   start(3min, 8);
@@ -132,7 +132,7 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a web server gets no late repeat") 
 
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: an answer with an error makes a new request") {
-  order.retries = 1;
+  spec.retries = 1;
   add();
   confirm();
   answer(asked(), request_result::failed);
@@ -147,7 +147,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: a new attempt waits until the shard answers again") {
-  order.overlap = overlap_rule::allow;
+  spec.overlap = overlap_rule::allow;
   add();
   confirm();
   const auto first = asked();
@@ -176,9 +176,9 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a request without an answer keeps i
 }
 
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: another server is asked if one is down") {
-  order.action = job_action::get;
-  order.urls = {"http://a/", "http://b/"};
-  order.retries = 0;
+  spec.action = job_action::get;
+  spec.urls = {"http://a/", "http://b/"};
+  spec.retries = 0;
   add();
   confirm();
   auto run = asked();
@@ -198,7 +198,7 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: another server is asked if one is d
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: overlapping runs are skipped, wait or start") {
   const auto overlap = [&](overlap_rule how) {
-    order.overlap = how;
+    spec.overlap = how;
     add();
     confirm();
     const auto first = asked();
@@ -233,7 +233,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: a job that fails is news once, and again when it works") {
-  order.retries = 0;
+  spec.retries = 0;
   add();
   confirm();
   const auto run = [&](request_result what) {
@@ -255,7 +255,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: a failing job that is paused raises no alert") {
-  auto what = job{.order = order, .next = noon + 1min, .history = {{noon}}};
+  auto what = job{.spec = spec, .next = noon + 1min, .history = {{noon}}};
   what.history[0].outcome = run_outcome::failed;
   add(what);
   CHECK(jobs->failing().size() == 1);
@@ -265,7 +265,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a message needs one write") {
-  order.action = job_action::message;
+  spec.action = job_action::message;
   add();
   REQUIRE(out.writes.size() == 1);
   CHECK(out.writes[0].messages.size() == 1);
@@ -276,8 +276,8 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a message needs one write") {
 
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: a job for a single time expires, and leaves the memory") {
-  order.cron.clear();
-  order.at = noon;
+  spec.cron.clear();
+  spec.at = noon;
   add();
   confirm();
   const auto begun = row;
@@ -312,7 +312,7 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: a change by somebody else is read a
 }
 
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: no run begins before the last one") {
-  add(job{.order = order, .next = noon - 1min, .last = noon});
+  add(job{.spec = spec, .next = noon - 1min, .last = noon});
   confirm();
   CHECK(out.requests.empty());
   CHECK(stored().next == noon + 1min);
@@ -323,7 +323,7 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: only some jobs run at the same time
   start();
   auto all = std::vector<job_row>{};
   for (const auto* name : {"a", "b", "c"})
-    all.push_back({name, encode(job{.order = order, .next = noon}), 1});
+    all.push_back({name, encode(job{.spec = spec, .next = noon}), 1});
   out = jobs->read(all, at);
   CHECK(out.writes.size() == 2);
   out = jobs->written("a", 2, at);
@@ -335,32 +335,32 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: only some jobs run at the same time
 }
 
 TEST_CASE("job: spreading moves each job by its own delay") {
-  auto order = job_spec{};
-  CHECK(delay_of("a", order) == 0s);
-  order.spread = 10min;
-  CHECK(delay_of("a", order) < 10min);
-  CHECK(delay_of("a", order) != delay_of("b", order));
+  auto spec = job_spec{};
+  CHECK(delay_of("a", spec) == 0s);
+  spec.spread = 10min;
+  CHECK(delay_of("a", spec) < 10min);
+  CHECK(delay_of("a", spec) != delay_of("b", spec));
 }
 
 TEST_CASE("job: everything is stored") {
   auto x = job{};
-  x.order.cron = "0 6 * * *";
-  x.order.zone = "Europe/Berlin";
-  x.order.every = 5s;
-  x.order.at = noon;
-  x.order.missed = missed_runs::skip;
-  x.order.spread = 1min;
-  x.order.action = job_action::post;
-  x.order.service = "a.B";
-  x.order.method = "C";
-  x.order.urls = {"http://a/"};
-  x.order.content = "{}";
-  x.order.is_protobuf = true;
-  x.order.timeout = 3s;
-  x.order.retries = 9;
-  x.order.overlap = overlap_rule::queue;
-  x.order.on_crash = crash_rule::skip;
-  x.order.retention = 4s;
+  x.spec.cron = "0 6 * * *";
+  x.spec.zone = "Europe/Berlin";
+  x.spec.every = 5s;
+  x.spec.at = noon;
+  x.spec.missed = missed_runs::skip;
+  x.spec.spread = 1min;
+  x.spec.action = job_action::post;
+  x.spec.service = "a.B";
+  x.spec.method = "C";
+  x.spec.urls = {"http://a/"};
+  x.spec.content = "{}";
+  x.spec.is_protobuf = true;
+  x.spec.timeout = 3s;
+  x.spec.retries = 9;
+  x.spec.overlap = overlap_rule::queue;
+  x.spec.on_crash = crash_rule::skip;
+  x.spec.retention = 4s;
   x.next = noon;
   x.last = noon - 1s;
   x.paused = x.removed = true;
@@ -376,10 +376,10 @@ TEST_CASE("job: everything is stored") {
 
 TEST_CASE_FIXTURE(
   jobs_fixture, "shard_jobs: an interval is never due later than one interval from now") {
-  order.cron.clear();
-  order.every = 10s;
-  order.at = noon;
-  const auto ahead = job{.order = order, .next = noon + 24h + 10s, .last = noon + 24h};
+  spec.cron.clear();
+  spec.every = 10s;
+  spec.at = noon;
+  const auto ahead = job{.spec = spec, .next = noon + 24h + 10s, .last = noon + 24h};
   SUBCASE("a master with a wrong clock has stored it") { add(ahead); }
   SUBCASE("the own clock is put back") {
     at.wall += 24h;
@@ -400,7 +400,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: an expression comes back from the future") {
-  add(job{.order = order, .next = noon + 24h + 1min, .last = noon + 24h});
+  add(job{.spec = spec, .next = noon + 24h + 1min, .last = noon + 24h});
   confirm();
   CHECK(stored().next == noon + 1min);
   pass(1min);
@@ -411,8 +411,8 @@ TEST_CASE_FIXTURE(jobs_fixture, "shard_jobs: an expression comes back from the f
 TEST_CASE_FIXTURE(
   jobs_fixture,
   "shard_jobs: a time of the day is not repeated after a small correction") {
-  order.cron = "0 14 * * *";
-  add(job{.order = order, .next = noon + 26h, .last = noon + 2h});
+  spec.cron = "0 14 * * *";
+  add(job{.spec = spec, .next = noon + 26h, .last = noon + 2h});
   CHECK(out.writes.empty());
   CHECK(jobs->wait(at) == 26h);
 }
