@@ -17,7 +17,13 @@ namespace troupe::router {
 
 namespace {
 
-// Finds the cheapest target. Balancers that compare targets differ in what they call cheap.
+/// Estimates in ns what a request to target `i` will take. A target of twice the average weight is
+/// taken to answer two requests at a time.
+double expected_response_time(const target_set& from, std::size_t i, time_point now) {
+  const auto& load = *from[i].load;
+  const auto each = static_cast<double>(load.response_time(now).count());
+  return each * (1 + load.active() / from.relative_weight(i));
+}
 
 /// Returns the target for which `cost` is lowest. Targets whose costs are higher by no more
 /// than the share `equal_within` are equal: one of them is drawn, in proportion to the
@@ -111,14 +117,6 @@ bool has_taken_over(const target& target, const pick_request& x) {
 bool is_at(const std::string& name, std::string_view place) {
   return !place.empty() && name.starts_with(place)
          && (name.size() == place.size() || name[place.size()] == '#' || name[place.size()] == ':');
-}
-
-/// Estimates in ns what a request to target `i` will take. A target of twice the average weight is
-/// taken to answer two requests at a time.
-double expected_response_time(const target_set& from, std::size_t i, time_point now) {
-  const auto& load = *from[i].load;
-  const auto each = static_cast<double>(load.response_time(now).count());
-  return each * (1 + load.active() / from.relative_weight(i));
 }
 
 } // namespace

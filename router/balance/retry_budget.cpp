@@ -46,7 +46,7 @@ const std::vector<config_key>& retry_budget_config::keys() {
 retry_budget::retry_budget(retry_budget_config config)
     : config_{config}, earned_each_{static_cast<std::int64_t>(config.ratio * one_retry)},
       saved_max_{config.saved_max * one_retry} {
-  TROUPE_ASSERT(!config_.validate());
+  TROUPE_ASSERT(!validate_config(config_));
 }
 
 // Once the savings are full, callers only read them.

@@ -30,7 +30,7 @@ duration::rep typical_of(std::vector<duration::rep>& times) {
 
 target_group::target_group(balance_config balancing, health_config health)
     : balancing_{balancing}, health_{health} {
-  TROUPE_ASSERT(!balancing_.validate() && !health_.validate());
+  TROUPE_ASSERT(!validate_config(balancing_) && !health_.validate());
 }
 
 void target_group::members_are(std::vector<std::weak_ptr<target_load>> all) {
