@@ -104,8 +104,9 @@ expected<balancer> find_balancer(std::string_view name) {
   if (aliased != balancers.end())
     return aliased->pick;
   return fail(
-    ec::invalid_config, "there is no balancer '" + std::string{name} + "'; use one of "
-                          + join(balancers, ", ", [](const auto& x) { return x.name; }));
+    ec::invalid_config,
+    "there is no balancer '" + std::string{name} + "'; use one of "
+      + troupe::join(balancers, ", ", [](const auto& x) { return x.name; }));
 }
 
 std::string_view name_in_routes(std::string_view name) {

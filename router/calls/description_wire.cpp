@@ -64,7 +64,7 @@ std::vector<std::string> field_names(const Descriptor& x) {
 std::string unknown_field(const Descriptor& in, const std::string& name) {
   const auto known = field_names(in);
   return in.full_name() + " has no field '" + name + "'; "
-         + (known.empty() ? "it has none" : "it has: " + join(known, ", "));
+         + (known.empty() ? "it has none" : "it has: " + troupe::join(known, ", "));
 }
 
 const protobuf::FieldDescriptor*
@@ -230,7 +230,7 @@ service_description::find(const std::string& method) const {
   return fail(
     ec::not_found,
     service_->full_name() + " has no method '" + method + "'; "
-      + (guess.empty() ? "it has: " + join(known, ", ") : "did you mean '" + guess + "'?"));
+      + (guess.empty() ? "it has: " + troupe::join(known, ", ") : "did you mean '" + guess + "'?"));
 }
 
 expected<std::string> service_description::request_from_json(

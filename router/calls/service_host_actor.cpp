@@ -127,7 +127,7 @@ void service_host_state::start(
   access_.emplace(host_access::tools{
     *this, service_, environment->calls->here.node, environment->authorizers,
     environment->awaits_rules, std::bind_front(&service_host_state::defer, this)});
-  streams_->emplace(host_streams::tools{
+  streams_.emplace(host_streams::tools{
     self_->ctrl(), *this, sender, running_,
     [this](const reply_target& to, invocation_result&& x) { reply(to, std::move(x)); },
     std::bind_front(&service_host_state::answered, this)});

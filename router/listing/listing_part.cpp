@@ -281,7 +281,7 @@ std::string stored_json_of(const v1::StoredValue& x) {
 /// One line for each value. Long values are cut in the text.
 parts::shown view_page(const v1::StoredQuery::Reply& x, std::string when_empty) {
   auto text = parts::empty_table(std::move(when_empty));
-  const auto items = join(x.items(), ",", stored_json_of);
+  const auto items = troupe::join(x.items(), ",", stored_json_of);
   for (const auto& item : x.items())
     text.add(
       {{"KEY", is_unicode(item.key())
@@ -345,7 +345,7 @@ parts::shown view_stored_names(const v1::TypesQuery::Reply& x, const parts::invo
     add(name, "entity", "stored");
   for (const auto& name : stored_names<true>(x, {}))
     add(name, "table", "table");
-  return {"[" + join(json, ",") + "]", std::move(text)};
+  return {"[" + troupe::join(json, ",") + "]", std::move(text)};
 }
 
 // -- values

@@ -103,7 +103,7 @@ error apply(const std::string& name, std::string_view value, call_settings& to) 
   return fail(
     ec::invalid_argument,
     "there is no setting '" + name + "'; "
-      + (guess.empty() ? "use one of " + join(names, ", ") : "did you mean '" + guess + "'?"));
+      + (guess.empty() ? "use one of " + troupe::join(names, ", ") : "did you mean '" + guess + "'?"));
 }
 
 /// Returns `value` in the form that nodes of all versions read: "1.5s" becomes "1500ms".

@@ -221,7 +221,7 @@ private:
     for (const auto& x : key_forms)
       if (known_on(x, where))
         names.emplace_back(x.text);
-    const auto list = join(names, ", ", [](const std::string& x) {
+    const auto list = troupe::join(names, ", ", [](const std::string& x) {
       return x.ends_with('.') ? x + "NAME" : x;
     });
     if (word.empty())

@@ -120,7 +120,7 @@ parts::shown view_types(const v1::TypesQuery::Reply& x) {
       {{"NAME", row.name()},
        {"PART", row.rows().empty() ? row.part() : row.part() + " " + row.rows()},
        {"MESSAGE", row.message()},
-       {"FIELDS", join(row.fields(), "; ")}});
+       {"FIELDS", troupe::join(row.fields(), "; ")}});
   return {parts::to_json_array(x.types()), std::move(text)};
 }
 

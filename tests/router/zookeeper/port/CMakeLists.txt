@@ -5,5 +5,5 @@ troupe_fuzzer(zookeeper_fuzz.cpp
   router/zookeeper/protocol/jute.cpp router/zookeeper/protocol/path.cpp
   router/zookeeper/protocol/requests.cpp router/zookeeper/tree/rows.cpp
   router/zookeeper/tree/writes.cpp router/zookeeper/tree/znodes.cpp
-  router/zookeeper/port/server.cpp router/zookeeper/port/watches.cpp
+  router/zookeeper/port/server.cpp router/zookeeper/port/reads.cpp
   DEPS troupe::router_zookeeper_port)
