@@ -1,7 +1,6 @@
 #include "router/balance/retry_budget.hpp"
 
 #include "actors/base/assert.hpp"
-#include "actors/base/config.hpp"
 
 #include <chrono>
 
@@ -44,12 +43,10 @@ const std::vector<config_key>& retry_budget_config::keys() {
   return result;
 }
 
-error retry_budget_config::validate() const { return check_ranges(keys(), *this); }
-
 retry_budget::retry_budget(retry_budget_config config)
     : config_{config}, earned_each_{static_cast<std::int64_t>(config.ratio * one_retry)},
       saved_max_{config.saved_max * one_retry} {
-  TROUPE_ASSERT(!config_.validate());
+  TROUPE_ASSERT(!validate_config(config_));
 }
 
 // Once the savings are full, callers only read them.

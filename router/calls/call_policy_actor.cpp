@@ -1,7 +1,7 @@
 #include "router/calls/call_policy_actor.hpp"
 
-#include "router/calls/call_documents.hpp"
-#include "router/data/ask_data.hpp"
+#include "router/calls/policy_texts.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/documents/authored_text.hpp"
 #include "router/rules/choose.hpp"
@@ -93,19 +93,11 @@ void call_policy_state::read_catalog() {
         catalog_unread();
     });
   for (const auto document : policy_documents)
-    router::ask_data(
-      self_, in_.catalog,
-      router::read_catalog(
-        storage::catalog_get{std::string{document}}, policy_read_deadline),
-      [all, document](const expected<data_reply>& x) {
-        if (const auto reply = catalog_reply_of(x)) {
-          auto& entry = all->state[std::string{document}];
-          entry.from = policy_texts::source::catalog;
-          if (!reply->entries.empty()) {
-            entry.version = reply->entries[0].version;
-            entry.text = reply->entries[0].value;
-          }
-        }
+    catalog_access{self_, in_.catalog, policy_read_deadline}.get(
+      std::string{document}, [all, document](const expected<storage::catalog_entry>& x) {
+        if (x)
+          all->state[std::string{document}]
+            = {x->version, x->value, policy_texts::source::catalog};
         all->one_less();
       });
 }
@@ -117,7 +109,7 @@ void call_policy_state::catalog_read(const entries& found) {
         in_.context->log.error(
           "a text in the catalog cannot be used", "name", document, "why", wrong);
   in_.texts->set_known();
-  in_.troubles->end(rules_unknown, in_.node);
+  in_.alerts->end(rules_unknown, in_.node);
   publish();
   store({});
 }
@@ -125,7 +117,7 @@ void call_policy_state::catalog_read(const entries& found) {
 void call_policy_state::catalog_unread() {
   auto& clock = *in_.context->clock;
   if (!in_.texts->are_known() && clock.now() - started_ >= policy_read_deadline)
-    in_.troubles->raise({rules_unknown, in_.node, without_rules(in_.node), true});
+    in_.alerts->raise({rules_unknown, in_.node, without_rules(in_.node), true});
   clock.after(self_, policy_read_pause, caf::get_atom_v);
 }
 
@@ -181,9 +173,9 @@ error call_policy_state::use_rules(const std::string& stored) {
   policy_.rules = std::move(loaded->rules);
   const auto subject = std::string{rules_document.name};
   if (loaded->outdated.empty())
-    in_.troubles->end(rules_outdated, subject);
+    in_.alerts->end(rules_outdated, subject);
   else
-    in_.troubles->raise(
+    in_.alerts->raise(
       {rules_outdated, subject,
        fmt::format(
          "the rules for calls keep the meaning that an earlier version gave them, and may "

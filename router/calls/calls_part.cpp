@@ -2,22 +2,28 @@
 #include "actors/base/text_gate.hpp"
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/home.hpp"
+#include "actors/parts/on_demand.hpp"
 #include "actors/parts/rights_of.hpp"
-#include "actors/parts/view.hpp"
 #include "cluster/founding/identity_store.hpp"
 #include "cluster/link/link_config.hpp"
+#include "cluster/membership/ask_member_actor.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "registry/admin.pb.h"
 #include "router/calls/admin.pb.h"
 #include "router/calls/call_wire.hpp"
+#include "router/calls/command_views.hpp"
+#include "router/calls/config.hpp"
 #include "router/calls/description_wire.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/calls/outside_attachments.hpp"
 #include "router/calls/parts.hpp"
-#include "router/calls/routing_config.hpp"
+#include "router/calls/stream_admin.pb.h"
+#include "router/calls/stream_relay_actor.hpp"
 
+#include <algorithm>
 #include <chrono>
-#include <sstream>
+#include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -30,7 +36,7 @@ using parts::tone;
 /// This node, as rules see it.
 call_side side_of(const parts::environment& in) {
   return {
-    in.locator->get<cluster::stored_identity>().name.value(),
+    in.get<cluster::stored_identity>().name.value(),
     in.config_of<cluster::link_config>().advertise.host, "",
     in.config_of<routing_config>().tag_map()};
 }
@@ -41,9 +47,9 @@ struct call_tools {
       : for_router{
         .context = &in.context,
         .directory = in.names,
-        .links = in.locator->get<cluster::links_actor>(),
-        .registry = in.locator->get<registry::registry_actor>(),
-        .self = in.locator->get<cluster::stored_identity>().id,
+        .links = in.get<cluster::links_actor>(),
+        .registry = in.get<registry::registry_actor>(),
+        .self = in.get<cluster::stored_identity>().id,
         .calls = in.config_of<call_config>().settings(),
         .balancing = in.config_of<balance_config>(),
         .health = in.config_of<health_config>(),
@@ -54,7 +60,7 @@ struct call_tools {
           .router = {},
           .calls = in.config_of<call_config>(),
           .here = side_of(in),
-          .data = in.locator->get<const snapshot_cell*>(),
+          .data = in.get<const snapshot_cell*>(),
           .names = in.names} {
   }
 
@@ -76,16 +82,13 @@ std::vector<actors::child_spec> calls_children(parts::environment& in) {
     in.locator->put(static_cast<const service_client_environment*>(&tools->for_clients));
     return actors::child_handle{tools->for_clients.router};
   };
-  const auto start_external
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto external = [&in] {
     // Translating a large JSON text takes long, and the node must not wait for it.
-    const auto calls = actors::spawn_at(
-      actors::home_for_app(in.loops), engine, make_external_calls,
-      in.locator->get<const service_client_environment*>(), "", in.random.fork());
-    in.locator->put(calls);
-    return actors::child_handle{calls};
+    return actors::spawn_at(
+      actors::home_for_app(in.loops), *in.engine, make_external_calls,
+      in.get<const service_client_environment*>(), "", in.random.fork());
   };
-  return {{"service-router", start_router}, {"external-calls", start_external}};
+  return {{"service-router", start_router}, in.child("external-calls", external)};
 }
 
 std::string type_of(const google::protobuf::FieldDescriptor& x) {
@@ -125,18 +128,6 @@ v1::DescribeQuery::Reply rows_of(const service_description& x) {
   return result;
 }
 
-/// The actor that calls services for `in`. Null before the node has joined its cluster.
-external_calls_actor calls_of(const parts::rpc_context& in) {
-  return in.node->locator->get<external_calls_actor>();
-}
-
-error not_joined() {
-  return fail(
-    ec::wrong_state,
-    "this node has not joined its cluster yet; try again when its status "
-    "is ready");
-}
-
 /// Sends `x`, and passes the answer to `done`.
 template <class Query>
 void call_for(
@@ -145,10 +136,7 @@ void call_for(
   if (auto wrong = check_outside_attachments(x.attachments))
     return to.fail(wrong);
   x.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
-  if (const auto calls = calls_of(in))
-    in.self->request(calls, in.deadline, std::move(x)).then(std::move(done), to.failed());
-  else
-    to.fail(not_joined());
+  in.request<external_calls_actor>(to, std::move(x), std::move(done));
 }
 
 /// Returns the end of an error message for a service without providers, else nothing.
@@ -209,7 +197,7 @@ void call(
       auto reply = v1::CallCommand::Reply{};
       reply.set_json(answer.content);
       reply.set_attempts(answer.attempts);
-      reply.set_took_seconds(std::chrono::duration<double>{answer.took}.count());
+      reply.set_took_seconds(to_seconds(answer.took));
       reply.set_trace(trace);
       reply.set_stored(answer.stored);
       to(std::move(reply));
@@ -220,15 +208,11 @@ void invoke(
   const parts::rpc_context& in, const v1::InvokeCommand& x,
   const parts::answer<v1::InvokeCommand>& to) {
   auto what = protobuf_call_of(x);
-  if (!cluster::uuid_from_wire(x.ticket(), what.ticket)) {
-    to.fail(fail(ec::malformed, "a ticket has 16 bytes"));
-    return;
-  }
+  if (!cluster::uuid_from_wire(x.ticket(), what.ticket))
+    return to.fail(fail(ec::malformed, "a ticket has 16 bytes"));
   call_for(in, std::move(what), to, [to](const external_answer& answer) {
-    if (answer.why) {
-      to.fail(answer.why);
-      return;
-    }
+    if (answer.why)
+      return to.fail(answer.why);
     auto reply = v1::InvokeCommand::Reply{};
     reply.set_reply(answer.content);
     to(std::move(reply));
@@ -239,7 +223,7 @@ void cancel(
   const parts::rpc_context& in, const v1::CancelCommand& x,
   const parts::answer<v1::CancelCommand>& to) {
   auto ticket = uuid{};
-  if (const auto calls = calls_of(in);
+  if (const auto calls = in.get<external_calls_actor>();
       calls && cluster::uuid_from_wire(x.ticket(), ticket))
     in.self->send(calls, cancel_external_call{ticket});
   to({});
@@ -248,11 +232,9 @@ void cancel(
 void describe(
   const parts::rpc_context& in, const v1::DescribeQuery& x,
   const parts::answer<v1::DescribeQuery>& to) {
-  const auto calls = calls_of(in);
-  if (!calls) {
-    to.fail(not_joined());
+  const auto calls = in.need<external_calls_actor>(to);
+  if (!calls)
     return;
-  }
   in.self->request(calls, in.deadline, describe_service{x.service()})
     .then(
       [to, service = x.service()](const description_ptr& found) {
@@ -311,10 +293,7 @@ view_call(const v1::CallCommand::Reply& x, const parts::invocation&) {
     return why;
   if (!parts::is_json(x.json()))
     return fail(ec::malformed, "the service's reply is not JSON");
-  auto text = parts::text_table{{{}}, {}, {}};
-  auto lines = std::istringstream{parts::indented_json(x.json())};
-  for (auto line = std::string{}; std::getline(lines, line);)
-    text.rows.push_back({{line}});
+  auto text = table_of_lines(parts::indented_json(x.json()));
   if (x.stored())
     text.rows.push_back({{stored_note}});
   const auto tries
@@ -357,6 +336,114 @@ std::vector<parts::rpc> call_rpcs() {
     parts::for_viewers(parts::using_services(parts::answering(describe)))};
 }
 
+using explained = parts::answer<v1::ExplainQuery>;
+
+void explain_here(
+  const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
+  in.request<external_calls_actor>(
+    to,
+    explain_call{
+      x.service(),
+      x.method(),
+      x.caller(),
+      x.json(),
+      {x.attachments().begin(), x.attachments().end()}},
+    [to](std::string& text) {
+      auto reply = v1::ExplainQuery::Reply{};
+      reply.set_text(std::move(text));
+      to(std::move(reply));
+    });
+}
+
+void explain(
+  const parts::rpc_context& in, const v1::ExplainQuery& x, const explained& to) {
+  if (x.from().empty())
+    return explain_here(in, x, to);
+  auto query = x;
+  query.clear_from();
+  cluster::ask_member(in, x.from(), query, to);
+}
+
+constexpr auto caller_flag = std::string_view{"--caller"};
+constexpr auto from_flag = std::string_view{"--from"};
+constexpr auto explain_attach_flag = std::string_view{"--attach"};
+
+expected<v1::ExplainQuery> ask_explain(const parts::invocation& typed) {
+  auto result = v1::ExplainQuery{};
+  result.set_service(typed.arguments[0]);
+  result.set_method(typed.arguments[1]);
+  if (typed.arguments.size() > 2)
+    result.set_json(typed.arguments[2]);
+  result.set_caller(typed.value_of(caller_flag));
+  result.set_from(typed.value_of(from_flag));
+  if (typed.has_flag(explain_attach_flag)) {
+    // Nothing is called, so the reserved names are allowed: rules can read them.
+    const auto attached = parse_attachments(typed.value_of(explain_attach_flag));
+    if (!attached)
+      return attached.error();
+    result.mutable_attachments()->insert(attached->begin(), attached->end());
+  }
+  return result;
+}
+
+parts::shown view_explain(const v1::ExplainQuery::Reply& x, const parts::invocation&) {
+  return {parts::to_json(x), table_of_lines(x.text())};
+}
+
+// So that it can be added to a time point.
+constexpr auto stream_deadline_max = duration{std::chrono::years{10}};
+
+/// Returns why no stream can be used with this ticket.
+error read_stream_ticket(
+  const parts::rpc_context& in, const std::string& bytes, uuid& result) {
+  if (!cluster::uuid_from_wire(bytes, result) || result.nil())
+    return fail(ec::malformed, "the ticket of a stream has 16 random bytes");
+  parts::demand(*in.node->locator, "streams");
+  if (!in.get<stream_relay_actor>() || !in.get<external_calls_actor>())
+    return parts::not_joined();
+  return {};
+}
+
+void open_stream_for(
+  const parts::rpc_context& in, const v1::OpenStreamCommand& x,
+  const parts::answer<v1::OpenStreamCommand>& to) {
+  auto what = protobuf_call_of(x);
+  what.who = {{}, in.who, parts::rights_of(in.who, in.node->locator)};
+  if (what.deadline)
+    what.deadline = std::min(*what.deadline, stream_deadline_max);
+  auto wrong = read_stream_ticket(in, x.ticket(), what.ticket);
+  if (!wrong)
+    wrong = check_outside_attachments(what.attachments);
+  if (!wrong && what.deadline)
+    wrong = check_outside_deadline(*what.deadline);
+  if (wrong)
+    return to.fail(wrong);
+  in.request<stream_relay_actor>(
+    to, open_relayed{in.get<external_calls_actor>(), std::move(what)},
+    [to](caf::ok_atom) { to({}); });
+}
+
+void read_stream_for(
+  const parts::rpc_context& in, const v1::ReadStreamCommand& x,
+  const parts::answer<v1::ReadStreamCommand>& to) {
+  auto wanted = read_relayed{{}, x.consumed(), x.only_credit()};
+  if (const auto wrong = read_stream_ticket(in, x.ticket(), wanted.ticket))
+    return to.fail(wrong);
+  in.request<stream_relay_actor>(to, wanted, [to](relayed_messages& got) {
+    auto reply = v1::ReadStreamCommand::Reply{};
+    for (auto& message : got.messages)
+      reply.add_messages(std::move(message));
+    reply.set_ended(got.ended);
+    to(std::move(reply));
+  });
+}
+
+std::vector<actors::child_spec> stream_children(parts::environment& in) {
+  parts::start_on_demand(*in.locator, "streams");
+  return {in.child(
+    "stream-relay", [&in] { return spawn_stream_relay(*in.engine, &in.context); })};
+}
+
 } // namespace
 
 parts::part calls_part() {
@@ -390,6 +477,41 @@ parts::part calls_part() {
         .parameters = {{"SERVICE", "service", true}},
         .about = "list the methods of a service, and the fields of their messages",
         .run = parts::showing(ask_describe, view_describe)}},
+  };
+}
+
+parts::part explain_part() {
+  return {
+    .name = "explain",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .rpcs = {parts::for_viewers(parts::answering(explain))},
+    .commands
+    = {{.name = "explain",
+        .parameters
+        = {{"SERVICE", "service", true}, {"METHOD", "", true}, {"JSON"}},
+        .flags = {{caller_flag, "SERVICE"}, {from_flag, "NODE"}, {explain_attach_flag, "NAME=VALUE"}},
+        .about = "show how a node chooses a provider for a call",
+        .details
+        = "Lists the providers, what each rule does, who is left out because it fails, the "
+          "settings of the method, and the choice.\n"
+          "JSON has the request's fields, which rules may use. --caller names the service "
+          "that calls; without it, the call comes from outside of the cluster. --from names "
+          "the node that calls; without it, this is the connected one. --attach tenant=acme,lane=gray "
+          "gives the call attachments.",
+        .run = parts::showing(ask_explain, view_explain)}},
+  };
+}
+
+parts::part streams_part() {
+  return {
+    .name = "streams",
+    .stage = parts::part_stage::member,
+    .needs = {"router"},
+    .restarts_with = {"router"},
+    .children = stream_children,
+    .rpcs
+    = {parts::using_services(parts::answering(open_stream_for)), parts::using_services(parts::answering(read_stream_for))},
   };
 }
 

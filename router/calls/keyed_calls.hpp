@@ -1,4 +1,4 @@
-/// Makes a provider execute a call with a key at most once, however often it arrives.
+/// Idempotency keys: a provider executes a call with a key at most once, however often it arrives.
 ///
 /// Only callers that choose the ids of their calls repeat a call that may have been executed.
 /// Their results are kept for `retention`. When the results take too much memory, the oldest
@@ -9,18 +9,38 @@
 /// Pure. Not thread-safe; each provider owns one. Cost: O(log calls).
 #pragma once
 
+#include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
+#include "router/balance/target_set.hpp"
 #include "router/calls/call.hpp"
-#include "router/calls/service_host_config.hpp"
+#include "router/calls/config.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace troupe::router {
+
+/// Tells an entity which row repeats a call (router/entities/message_marks.hpp). It begins with
+/// the caller of the call's id. If that caller stores the call after a failure, '@' and the time
+/// of the attempt follow, in milliseconds since 1970.
+inline constexpr auto sender_attachment = std::string_view{"entity sender"};
+
+/// A caller that was held up for longer beyond the deadline of such a call does not store it,
+/// because the entity no longer expects that.
+inline constexpr auto store_delay_max = duration{std::chrono::minutes{1}};
+
+/// All nodes derive the same id from a key.
+[[nodiscard]] inline call_id
+id_for(const std::string& service, const std::string& method, const std::string& key) {
+  auto random = random_source{hash_of(service + '\n' + method + '\n' + key)};
+  return {caller_id{random.draw_uuid()}, 1};
+}
 
 /// Whether a client outside of the cluster has chosen the key of the call. The keys of stored
 /// messages and of jobs identify their call by themselves.
@@ -46,7 +66,7 @@ public:
 
   struct known_call {
     keyed_calls::verdict verdict = verdict::unknown;
-    std::optional<invocation_result> result{}; ///< Of a finished call.
+    std::optional<invocation_result> result{}; ///< Set if the call has finished.
   };
 
   explicit keyed_calls(const service_host_config& config)
@@ -55,7 +75,7 @@ public:
 
   [[nodiscard]] known_call find(const call_id& x) const;
 
-  /// The same. If the first call had another request, the result is `key_reused`.
+  /// Also compares the request. If the first call had another one, the result is `key_reused`.
   [[nodiscard]] known_call find(const invocation& x) const;
 
   /// Whether no further call can be remembered.
@@ -99,9 +119,10 @@ private:
   std::size_t bytes_max_;
   duration retention_;
   std::map<call_id, std::optional<invocation_result>> calls_; // None: it is running.
-  std::map<call_id, first_request> requests_; // Of the calls with the key of a client.
+  std::map<call_id, first_request> requests_; // Has the calls with a client's key.
   std::deque<finished_call> finished_;        // The oldest first.
-  std::size_t deleted_count_ = 0; // Of the oldest calls, which have no result any more.
+  std::size_t deleted_count_
+    = 0; // Counts the oldest calls, which have no result any more.
   std::size_t bytes_ = 0;
 };
 

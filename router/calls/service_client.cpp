@@ -1,12 +1,12 @@
 #include "router/calls/service_client.hpp"
 
-#include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/remote/remote.hpp"
 #include "router/calls/batcher_actor.hpp"
-#include "router/calls/call_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/calls/stream_window.hpp"
 #include "router/data/entity_master.hpp"
-#include "router/rules/authorizer.hpp"
+#include "router/rules/rule.hpp"
 #include "storage/model/record.hpp"
 
 #include <algorithm>
@@ -96,8 +96,7 @@ service_client::find(const std::string& service, time_point now) {
 }
 
 service_client::called_service* service_client::find(const caller_id& x) {
-  const auto found = callers_.find(x);
-  return found != callers_.end() ? found->second : nullptr;
+  return find_or(callers_, x);
 }
 
 void service_client::find_entities(call_table& with) const {
@@ -173,10 +172,8 @@ void service_client::explain(
   const std::string& service, const call_request& call, const std::string& caller,
   std::function<void(expected<std::string>)> done) {
   auto* found = find(service, environment_->context->clock->now());
-  if (found == nullptr) {
-    done(fail(ec::busy, "this client calls too many services already"));
-    return;
-  }
+  if (found == nullptr)
+    return done(fail(ec::busy, "this client calls too many services already"));
   found->last_call = environment_->context->clock->now();
   const auto tell = [this, found, call, caller, done = std::move(done)] {
     const auto& routes = found->routes->choices;
@@ -197,23 +194,22 @@ void service_client::explain(
 }
 
 void service_client::cancel(const call_id& x) {
-  const auto caller = callers_.find(x.caller);
-  if (caller == callers_.end())
+  auto* service = find(x.caller);
+  if (service == nullptr)
     return;
   const auto now = environment_->context->clock->now();
   auto out = empty_output();
-  auto& service = *caller->second;
-  service.calls.cancel(x.number, now, *out);
-  perform(service, std::move(out), now);
+  service->calls.cancel(x.number, now, *out);
+  perform(*service, std::move(out), now);
 }
 
 void service_client::credit(const call_id& x, std::uint64_t consumed) {
-  const auto caller = callers_.find(x.caller);
-  if (caller == callers_.end())
+  auto* service = find(x.caller);
+  if (service == nullptr)
     return;
   auto out = empty_output();
-  caller->second->calls.credit(x.number, consumed, *out);
-  perform(*caller->second, std::move(out), environment_->context->clock->now());
+  service->calls.credit(x.number, consumed, *out);
+  perform(*service, std::move(out), environment_->context->clock->now());
 }
 
 bool service_client::upload(upload_part x) {
@@ -363,9 +359,9 @@ void service_client::send(
       caf::anon_send(caf::actor_cast<callee>(service.routes->references[i]), x.what);
   for (auto& [provider, what] : out.sends) {
     if (what.keyed)
-      if (const auto mark = what.attachments.find(sender_attachment);
-          mark != what.attachments.end() && mark->second.ends_with('@'))
-        mark->second += std::to_string(
+      if (auto* mark = find_or_null(what.attachments, sender_attachment);
+          mark != nullptr && mark->ends_with('@'))
+        *mark += std::to_string(
           storage::to_wall_ms(environment_->context->clock->wall_time()));
     sender_->send(service.routes->references[provider], std::move(what), now);
   }

@@ -1,9 +1,11 @@
 #include "router/entities/dispatcher_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
-#include "router/calls/call_key.hpp"
+#include "router/calls/keyed_calls.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
@@ -72,7 +74,7 @@ void dispatcher_state::start(
     metrics.make_gauge(
       "troupe_router_outbox_oldest_message_seconds",
       "For how long the oldest of these messages has waited on this node.")});
-  overdue_.emplace(environment->troubles, "messages_waiting");
+  overdue_.emplace(environment->alerts, "messages_waiting");
   self_->send(
     environment->shards,
     storage::subscribe_outbox{caf::actor_cast<storage::outbox_listener>(self_)});
@@ -83,9 +85,9 @@ void dispatcher_state::start(
 std::function<void(const dispatcher_state::event&)>
 dispatcher_state::reporter(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
-    const auto found = shards_.find(shard);
-    if (found != shards_.end() && found->second.mastership == mastership)
-      perform(shard, what(*found->second.queue, now()));
+    auto* found = find_or_null(shards_, shard);
+    if (found != nullptr && found->mastership == mastership)
+      perform(shard, what(*found->queue, now()));
   };
 }
 
@@ -94,8 +96,8 @@ void dispatcher_state::on(const storage::outbox_owned& x) {
     if (listener)
       self_->send(listener, x);
   if (x.slots_now) {
-    if (const auto found = shards_.find(x.shard); found != shards_.end())
-      perform(x.shard, found->second.queue->slots_moved(*x.slots_now, x.arrived, now()));
+    if (auto* found = find_or_null(shards_, x.shard))
+      perform(x.shard, found->queue->slots_moved(*x.slots_now, x.arrived, now()));
     return;
   }
   shards_.erase(x.shard);
@@ -119,9 +121,9 @@ void dispatcher_state::on(storage::outbox_grew& x) {
       of_jobs.added.push_back(each);
     else if (each.key.starts_with(failed_mark))
       set_aside.added.push_back(each);
-  const auto found = shards_.find(x.shard);
-  if (auto messages = messages_of(x.added); found != shards_.end() && !messages.empty())
-    perform(x.shard, found->second.queue->added(std::move(messages), now()));
+  auto* found = find_or_null(shards_, x.shard);
+  if (auto messages = messages_of(x.added); found != nullptr && !messages.empty())
+    perform(x.shard, found->queue->added(std::move(messages), now()));
   if (jobs_ && !of_jobs.added.empty())
     self_->send(jobs_, std::move(of_jobs));
   if (failed_ && !set_aside.added.empty())
@@ -199,10 +201,10 @@ void dispatcher_state::check_ages() {
       if (x.age >= limit)
         texts[service] = fmt::format(
           "messages for {} have waited for more than {}{}{}; 'outbox' lists them",
-          service, parts::readable_seconds(std::chrono::duration<double>{limit}.count()),
+          service, parts::readable_seconds(to_seconds(limit)),
           x.last_error.empty() ? "" : ": ", parts::printable(x.last_error));
     }
-  metrics_->oldest.set(std::chrono::duration<double>{longest}.count());
+  metrics_->oldest.set(to_seconds(longest));
   overdue_->show(texts);
 }
 
@@ -225,13 +227,11 @@ void dispatcher_state::perform(shard_id shard, outbox_queue::output out) {
   if (out.read)
     read(shard, *out.read);
   if (out.subscriptions)
-    read_subscriptions(
-      {}, std::make_shared<catalog_entries>(),
-      [report = reporter(shard)](const expected<subscriptions>& all) {
-        report([&](outbox_queue& queue, time_point at) {
-          return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
-        });
+    read_subscriptions([report = reporter(shard)](const expected<subscriptions>& all) {
+      report([&](outbox_queue& queue, time_point at) {
+        return queue.subscriptions_read(all ? std::optional{*all} : std::nullopt, at);
       });
+    });
   count_messages();
   plan_tick();
 }
@@ -365,26 +365,16 @@ void dispatcher_state::read(shard_id shard, const outbox_reading::page& what) {
       });
 }
 
-void dispatcher_state::read_subscriptions(
-  const std::string& from, const std::shared_ptr<catalog_entries>& known,
-  const subscriptions_receiver& done) {
-  ask_data(
-    self_, environment_->data,
-    read_catalog(
-      storage::catalog_list{std::string{subscription_prefix}, from, 0},
-      environment_->config.deadline),
-    [this, known, done](const expected<data_reply>& reply) {
-      const auto found = catalog_reply_of(reply);
-      if (!found) {
-        done(found.error());
-        return;
-      }
-      for (const auto& x : found->entries)
-        known->emplace(x.key, x.value);
-      if (found->more)
-        read_subscriptions(found->entries.back().key + "!", known, done);
-      else
-        done(subscriptions_in(*known));
+void dispatcher_state::read_subscriptions(const subscriptions_receiver& done) {
+  catalog_access{self_, environment_->data, environment_->config.deadline}.list(
+    std::string{subscription_prefix},
+    [done](const expected<catalog_access::entries>& found) {
+      if (!found)
+        return done(found.error());
+      auto entries = std::map<std::string, std::string>{};
+      for (const auto& x : *found)
+        entries.emplace(x.key, x.value);
+      done(subscriptions_in(entries));
     });
 }
 
@@ -403,14 +393,12 @@ outbox_list dispatcher_state::on(const list_outbox& x) const {
 
 caf::result<subscription_list> dispatcher_state::on(const list_subscriptions&) {
   auto promise = self_->make_response_promise<subscription_list>();
-  read_subscriptions(
-    {}, std::make_shared<catalog_entries>(),
-    [promise](expected<subscriptions> x) mutable {
-      if (x)
-        promise.deliver(subscription_list{std::move(*x)});
-      else
-        promise.deliver(std::move(x.error()));
-    });
+  read_subscriptions([promise](expected<subscriptions> x) mutable {
+    if (x)
+      promise.deliver(subscription_list{std::move(*x)});
+    else
+      promise.deliver(std::move(x.error()));
+  });
   return promise;
 }
 

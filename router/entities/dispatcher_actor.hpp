@@ -2,7 +2,7 @@
 /// the master. `outbox_queue` decides when and to whom.
 ///
 /// The outbox also has the rows of jobs, timers and failed messages (`outbox_keys.hpp`). The
-/// courier passes them on to the actors that take care of them.
+/// dispatcher passes them on to the actors that take care of them.
 ///
 /// It also stores calls of this node that have failed, if `cluster_mode::failback` says
 /// so. Then they are messages like others, and the master of their shard repeats them.
@@ -13,13 +13,13 @@
 
 #include "actors/engine/behavior.hpp"
 #include "actors/engine/wake_timer.hpp"
+#include "actors/parts/alerts.hpp"
 #include "router/calls/external_calls_actor.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/data/rows_answered.hpp"
-#include "router/entities/outbox_config.hpp"
+#include "router/entities/config.hpp"
 #include "router/entities/outbox_keys.hpp"
 #include "router/entities/outbox_queue.hpp"
-#include "router/entities/service_alerts.hpp"
 #include "storage/shards/messages.hpp"
 
 #include <cstdint>
@@ -28,6 +28,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -36,13 +37,42 @@
 
 namespace troupe::router {
 
+/// The alerts of one kind that an actor reports, one for each service.
+/// They end with the object. Not thread-safe.
+class service_alerts {
+public:
+  service_alerts(std::shared_ptr<parts::alerts> to, std::string condition)
+      : to_{std::move(to)}, condition_{std::move(condition)} {}
+  service_alerts(const service_alerts&) = delete;
+  service_alerts& operator=(const service_alerts&) = delete;
+  ~service_alerts() {
+    for (const auto& [service, text] : texts_)
+      to_->end(condition_, service);
+  }
+
+  /// Raises these, and ends all others.
+  void show(const std::map<std::string, std::string>& texts) {
+    for (const auto& [service, text] : texts_)
+      if (!texts.contains(service))
+        to_->end(condition_, service);
+    for (const auto& [service, text] : texts)
+      to_->raise({condition_, service, text});
+    texts_ = texts;
+  }
+
+private:
+  std::shared_ptr<parts::alerts> to_;
+  std::string condition_;
+  std::map<std::string, std::string> texts_;
+};
+
 /// Asks for the messages that wait on this node.
 struct list_outbox {
   std::size_t count_max = 0;
 };
 
 struct outbox_list {
-  std::size_t count = 0; ///< Of all messages in the memory.
+  std::size_t count = 0; ///< Counts all messages in the memory.
   std::vector<outbox_queue::status> messages;
 };
 
@@ -74,7 +104,7 @@ struct subscribe_jobs {
   storage::outbox_listener listener; ///< Replaces the one before.
 };
 
-/// The same for the messages that were set aside.
+/// Asks for the rows of failed messages (dead letters).
 struct subscribe_failed {
   storage::outbox_listener listener;
 };
@@ -91,13 +121,13 @@ using dispatcher_actor = caf::typed_actor<
   // Private: the actor's own timer.
   caf::reacts_to<caf::tick_atom, std::uint64_t>>;
 
-/// What the courier needs of its node. Outlives it.
+/// What the dispatcher needs of its node. Outlives it.
 struct dispatcher_environment {
   const service_client_environment* calls = nullptr;
   data_client_actor data;
   storage::shards_actor shards;
   outbox_config config;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
 };
 
 class dispatcher_state {
@@ -131,7 +161,6 @@ private:
     gauge& waiting;
     gauge& oldest;
   };
-  using catalog_entries = std::map<std::string, std::string>;
   using subscriptions_receiver = std::function<void(expected<subscriptions>)>;
   using event = std::function<outbox_queue::output(outbox_queue&, time_point now)>;
 
@@ -149,10 +178,7 @@ private:
   remove(shard_id shard, const outbox_queue::place& x, storage::conditional_write how);
   void split(shard_id shard, outbox_queue::split x);
   void read(shard_id shard, const outbox_reading::page& what);
-  /// Reads them from the catalog, beginning with the key `from`.
-  void read_subscriptions(
-    const std::string& from, const std::shared_ptr<catalog_entries>& known,
-    const subscriptions_receiver& done);
+  void read_subscriptions(const subscriptions_receiver& done);
   [[nodiscard]] external_calls_actor caller_for(const std::string& service);
   void count_messages();
   void check_ages();

@@ -13,9 +13,17 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
+
+/// A method of each service of entities. Its request is the key of one, or empty for all; its
+/// reply is a `v1::OwnEntitiesQuery::Reply`. No method in a .proto file can have this name.
+inline constexpr auto entities_method = std::string_view{"troupe.entities"};
+
+/// More are counted, and not listed.
+inline constexpr auto listed_entities_max = std::size_t{1'000};
 
 struct entity_method {
   std::string name;
@@ -35,7 +43,7 @@ struct entity_method {
 struct entity_turn {
   active_entity& in;
   call_id id;
-  std::size_t method = 0; ///< Its index.
+  std::size_t method = 0; ///< The index in `entity_host::methods`.
   std::string timer{};    ///< The one that the method ends; empty if there is none.
 };
 
@@ -61,7 +69,7 @@ public:
   /// All references outlive the host.
   struct tools {
     timer_terms terms;
-    std::string key_name; ///< Of the field `terms.key_field`, a text in all requests.
+    std::string key_name; ///< Names the field `terms.key_field`, a text in all requests.
     std::vector<entity_method> methods;
     entity_config config;
     sip_key secret; ///< Random.
@@ -73,7 +81,7 @@ public:
   entity_host(const entity_host&) = delete;
   entity_host& operator=(const entity_host&) = delete;
 
-  /// Those of the app, and then `entity_timer_method`.
+  /// Returns the methods of the app, and then `entity_timer_method`.
   [[nodiscard]] const std::vector<entity_method>& methods() const {
     return with_.methods;
   }

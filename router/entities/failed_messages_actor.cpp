@@ -1,5 +1,6 @@
 #include "router/entities/failed_messages_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/parts/readable.hpp"
 #include "cluster/model/uuid_wire.hpp"
 #include "router/data/ask_data.hpp"
@@ -53,8 +54,8 @@ void failed_messages_state::start(
   kept_ = &metrics.make_gauge(
     "troupe_router_outbox_failed_messages",
     "Messages that were set aside and are still kept.");
-  unhandled_.emplace(environment->troubles, "messages_failed");
-  handled_.emplace(environment->troubles, "messages_compensated");
+  unhandled_.emplace(environment->alerts, "messages_failed");
+  handled_.emplace(environment->alerts, "messages_compensated");
 }
 
 // -- reading
@@ -83,11 +84,11 @@ void failed_messages_state::read_page(
   if (x->shards.empty())
     return x->done({});
   const auto& [shard, reader] = x->shards.back();
-  auto question = storage::read_outbox{shard, from, failed_page_count, failed_page_bytes};
-  question.kept_rows = true;
+  auto query = storage::read_outbox{shard, from, failed_page_count, failed_page_bytes};
+  query.kept_rows = true;
   if (const auto in = slot_of_message(x->id))
-    question.from.in = question.last = *in;
-  self_->request(reader, failed_page_deadline, std::move(question))
+    query.from.in = query.last = *in;
+  self_->request(reader, failed_page_deadline, std::move(query))
     .then(
       [this, x](storage::outbox_page& page) {
         auto rows = failed_in(page.rows);
@@ -126,10 +127,10 @@ void failed_messages_state::on(const storage::outbox_owned& x) {
 }
 
 void failed_messages_state::on(storage::outbox_grew& x) {
-  const auto found = shards_.find(x.shard);
-  if (found == shards_.end())
+  auto* found = find_or_null(shards_, x.shard);
+  if (found == nullptr)
     return;
-  auto& shard = found->second;
+  auto& shard = *found;
   for (const auto& row : failed_in(x.added)) {
     shard.services[row.what.service].add(row.what);
     if (shard.counting && row.where < shard.counting->passed)
@@ -152,14 +153,14 @@ void failed_messages_state::count_again(shard_id shard) {
     go_on(true);
   };
   const auto done = [this, shard, made](const error& why) {
-    const auto found = shards_.find(shard);
-    if (found == shards_.end() || found->second.counting != made)
+    auto* found = find_or_null(shards_, shard);
+    if (found == nullptr || found->counting != made)
       return;
-    found->second.counting.reset();
+    found->counting.reset();
     if (why)
-      found->second.count_at = clock().now() + count_delay;
+      found->count_at = clock().now() + count_delay;
     else
-      found->second.services = std::move(made->so_far);
+      found->services = std::move(made->so_far);
     show();
   };
   read_page(std::make_shared<walk>(walk{{{shard, owned.reader}}, {}, visit, done}), {});

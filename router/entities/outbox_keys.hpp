@@ -8,8 +8,13 @@
 ///     "t" ...     a timer of an entity that is not due yet
 #pragma once
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/ids.hpp"
+
+#include <compare>
 #include <cstddef>
-#include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
 
 namespace troupe::router {
@@ -27,11 +32,24 @@ inline constexpr auto timer_mark = 't';
   const auto slash = key.find('/');
   if (!key.starts_with('e') || slash == std::string_view::npos)
     return {};
-  auto size = std::size_t{0};
-  for (const auto byte : key.substr(slash + 1, size_bytes))
-    size = size << 8 | static_cast<std::uint8_t>(byte);
+  const auto size = load_big_endian(key.substr(slash + 1, size_bytes));
   const auto end = slash + 1 + size_bytes + size;
   return end <= key.size() ? key.substr(0, end) : std::string_view{};
 }
+
+/// The row of a message.
+struct message_place {
+  slot in;
+  std::string key;
+
+  friend auto operator<=>(const message_place&, const message_place&) = default;
+};
+
+/// A short name, because the bytes of a key cannot be typed: 4 hex digits of the slot, and 8 of
+/// a checksum of the key.
+[[nodiscard]] std::string message_id(slot in, std::string_view key);
+
+/// Returns none if `id` is no result of `message_id`.
+[[nodiscard]] std::optional<slot> slot_of_message(std::string_view id);
 
 } // namespace troupe::router

@@ -1,21 +1,114 @@
+#include "actors/base/encoding.hpp"
+#include "actors/parts/command.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/readable.hpp"
+#include "cluster/model/uuid_wire.hpp"
+#include "router/calls/command_views.hpp"
 #include "router/entities/admin.pb.h"
 #include "router/entities/failed_messages_actor.hpp"
-#include "router/entities/message_details_wire.hpp"
 #include "router/entities/node_rows_actor.hpp"
+#include "router/entities/outbox_keys.hpp"
+#include "router/entities/outgoing_message.hpp"
 #include "router/entities/parts.hpp"
+#include "router/entities/subscription.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
+#include <google/protobuf/descriptor.h>
+#include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/util/json_util.h>
 
 namespace troupe::router {
 
 namespace {
+
+// Shows a stored message to people.
+
+const google::protobuf::Descriptor* request_type_of(
+  const outgoing_message& x, const google::protobuf::DescriptorPool& types) {
+  if (!x.event.empty())
+    return types.FindMessageTypeByName(x.event);
+  const auto* method = types.FindMethodByName(
+    fmt::format("{}.{}", interface_of_service(x.service), x.method));
+  return method == nullptr ? nullptr : method->input_type();
+}
+
+/// Empty if the message has none.
+std::string failure_method_of(const outgoing_message& x) {
+  return x.on_failure ? fmt::format("{}.{}", x.on_failure->service, x.on_failure->method)
+                      : "";
+}
+
+/// Fills in what the row has, except `content`. `key` is that of the waiting message.
+v1::MessageDetails details_of(std::string_view key, const outgoing_message& x) {
+  auto result = v1::MessageDetails{};
+  result.set_to(receiver_of(x));
+  result.set_from(x.from);
+  if (const auto sender = entity_of_row(key); !sender.empty())
+    result.set_from_key(
+      std::string{sender.substr(sender.find('/') + 1 + sizeof(std::uint32_t))});
+  if (auto trace = uuid{}; cluster::uuid_from_wire(x.trace, trace) && !trace.nil())
+    result.set_trace(to_string(trace));
+  result.set_failure_method(failure_method_of(x));
+  result.set_content_hex(to_hex(x.content));
+  for (const auto& [name, value] : x.attachments) {
+    auto& row = *result.add_attachments();
+    row.set_name(name);
+    row.set_value(value);
+  }
+  return result;
+}
+
+/// Returns the content as JSON, or an empty text if `types` lacks its type.
+std::string content_as_json(
+  const outgoing_message& x, const google::protobuf::DescriptorPool& types) {
+  if (x.form == content_form::json)
+    return x.content.empty() ? "{}" : parts::is_json(x.content) ? x.content : "";
+  const auto* type = request_type_of(x, types);
+  if (type == nullptr)
+    return {};
+  auto factory = google::protobuf::DynamicMessageFactory{};
+  const auto request
+    = std::unique_ptr<google::protobuf::Message>{factory.GetPrototype(type)->New()};
+  auto options = google::protobuf::util::JsonPrintOptions{};
+  options.preserve_proto_field_names = true;
+  auto result = std::string{};
+  const auto is_whole
+    = request->ParseFromString(x.content)
+      && google::protobuf::util::MessageToJsonString(*request, &result, options).ok();
+  return is_whole ? result : "";
+}
+
+parts::shown view_message(const v1::MessageDetails& x) {
+  auto text = parts::text_table{{{}, {}}, {}, {}};
+  const auto add = [&text](std::string name, std::string value) {
+    if (!value.empty())
+      text.rows.push_back({{std::move(name), parts::tone::faint}, {std::move(value)}});
+  };
+  add("id", x.id());
+  add("state", x.state());
+  add("to", x.to());
+  add(
+    "from", x.has_from_key() ? fmt::format("{} '{}'", x.from(), x.from_key()) : x.from());
+  add("node", x.node());
+  add("trace", x.trace());
+  add("age", parts::readable_seconds(x.age_seconds()));
+  add("failures", std::to_string(x.failures()));
+  add("code", x.code());
+  add("why", x.why());
+  add("failure method", x.failure_method());
+  add("content", x.content().empty() ? "hex " + x.content_hex() : x.content());
+  for (const auto& each : x.attachments())
+    add("attached", fmt::format("{} = {}", each.name(), each.value()));
+  return {parts::to_json(x), std::move(text)};
+}
 
 constexpr auto listed_messages_max = std::size_t{1'000};
 
@@ -24,18 +117,6 @@ constexpr auto failed_deadline = duration{std::chrono::seconds{4}};
 constexpr auto description_wait_max = duration{std::chrono::seconds{1}};
 
 constexpr auto messages_in = [](auto& reply) { return reply.mutable_messages(); };
-
-/// Passes `request` to an actor of this node, and its answer to `done`.
-template <class Actor, class Request, class Query, class Done>
-void ask_own(
-  const parts::rpc_context& in, Request request, const parts::answer<Query>& to,
-  Done done) {
-  if (const auto actor = in.node->locator->get<Actor>())
-    in.self->request(actor, in.deadline, std::move(request))
-      .then(std::move(done), to.failed());
-  else
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-}
 
 double seconds_since_failure(const parts::rpc_context& in, const message_failure& x) {
   const auto now_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
@@ -64,15 +145,15 @@ void outbox(
 void own_outbox(
   const parts::rpc_context& in, const v1::OwnOutboxQuery&,
   const parts::answer<v1::OwnOutboxQuery>& to) {
-  ask_own<dispatcher_actor>(
-    in, list_outbox{listed_messages_max}, to, [to](const outbox_list& x) {
+  in.request<dispatcher_actor>(
+    to, list_outbox{listed_messages_max}, [to](const outbox_list& x) {
       auto reply = v1::OwnOutboxQuery::Reply{};
       reply.set_count(x.count);
       for (const auto& each : x.messages) {
         auto& row = *reply.add_messages();
         row.set_id(each.id);
         row.set_to(each.to);
-        row.set_age_seconds(std::chrono::duration<double>{each.age}.count());
+        row.set_age_seconds(to_seconds(each.age));
         row.set_failures(each.failures);
         row.set_last_error(each.last_error);
       }
@@ -85,10 +166,10 @@ void drop_message(
   const parts::answer<v1::DropMessage>& to) {
   const auto dropped = std::make_shared<bool>(false);
   const auto silent = std::make_shared<std::string>();
-  auto question = v1::DropOwnMessage{};
-  question.set_id(x.id());
+  auto query = v1::DropOwnMessage{};
+  query.set_id(x.id());
   cluster::ask_all<v1::DropOwnMessage>(
-    in, question, failed_deadline,
+    in, query, failed_deadline,
     [dropped,
      silent](const std::string& node, const expected<v1::DropOwnMessage::Reply>& y) {
       *dropped = *dropped || y;
@@ -110,13 +191,13 @@ void drop_own_message(
   const parts::answer<v1::DropOwnMessage>& to) {
   if (x.id().empty()) // That would mean all failed ones.
     return to.fail(no_such_message({}, {}));
-  ask_own<failed_messages_actor>(
-    in, change_failed{x.id(), false}, to, [in, to, id = x.id()](const failed_changed& y) {
+  in.request<failed_messages_actor>(
+    to, change_failed{x.id(), false}, [in, to, id = x.id()](const failed_changed& y) {
       if (y.count > 0)
         to({});
       else
-        ask_own<dispatcher_actor>(
-          in, drop_from_outbox{id}, to, [to](caf::ok_atom) { to({}); });
+        in.request<dispatcher_actor>(
+          to, drop_from_outbox{id}, [to](caf::ok_atom) { to({}); });
     });
 }
 
@@ -131,8 +212,8 @@ void failed_messages(
 void own_failed_messages(
   const parts::rpc_context& in, const v1::OwnFailedMessagesQuery&,
   const parts::answer<v1::OwnFailedMessagesQuery>& to) {
-  ask_own<failed_messages_actor>(
-    in, list_failed{{}, listed_messages_max}, to, [in, to](const failed_list& x) {
+  in.request<failed_messages_actor>(
+    to, list_failed{{}, listed_messages_max}, [in, to](const failed_list& x) {
       auto reply = v1::OwnFailedMessagesQuery::Reply{};
       reply.set_count(x.count);
       for (const auto& each : x.newest) {
@@ -153,11 +234,11 @@ void change_failed_messages(
   const parts::rpc_context& in, const v1::ChangeFailedMessages& x,
   const parts::answer<v1::ChangeFailedMessages>& to) {
   const auto all = std::make_shared<v1::ChangeFailedMessages::Reply>();
-  auto question = v1::ChangeOwnFailedMessages{};
-  question.set_id(x.id());
-  question.set_retry(x.retry());
+  auto query = v1::ChangeOwnFailedMessages{};
+  query.set_id(x.id());
+  query.set_retry(x.retry());
   cluster::ask_all<v1::ChangeOwnFailedMessages>(
-    in, question, failed_deadline,
+    in, query, failed_deadline,
     [all](
       const std::string& node, const expected<v1::ChangeOwnFailedMessages::Reply>& y) {
       if (!y)
@@ -191,8 +272,8 @@ void change_failed_messages(
 void change_own_failed_messages(
   const parts::rpc_context& in, const v1::ChangeOwnFailedMessages& x,
   const parts::answer<v1::ChangeOwnFailedMessages>& to) {
-  ask_own<failed_messages_actor>(
-    in, change_failed{x.id(), x.retry()}, to, [to](const failed_changed& y) {
+  in.request<failed_messages_actor>(
+    to, change_failed{x.id(), x.retry()}, [to](const failed_changed& y) {
       auto reply = v1::ChangeOwnFailedMessages::Reply{};
       reply.set_count(y.count);
       reply.set_more(y.more);
@@ -207,10 +288,10 @@ void show_message(
   const parts::answer<v1::MessageQuery>& to) {
   const auto found = std::make_shared<v1::MessageQuery::Reply>();
   const auto silent = std::make_shared<std::string>();
-  auto question = v1::OwnMessageQuery{};
-  question.set_id(x.id());
+  auto query = v1::OwnMessageQuery{};
+  query.set_id(x.id());
   cluster::ask_all<v1::OwnMessageQuery>(
-    in, question, failed_deadline,
+    in, query, failed_deadline,
     [found,
      silent](const std::string& node, const expected<v1::OwnMessageQuery::Reply>& y) {
       if (y) {
@@ -240,7 +321,7 @@ void answer_with_content(
   };
   const auto content
     = content_as_json(what, *google::protobuf::DescriptorPool::generated_pool());
-  const auto calls = in.node->locator->get<external_calls_actor>();
+  const auto calls = in.get<external_calls_actor>();
   if (!content.empty() || !calls)
     return answer(content);
   const auto service = provider_of({what.service, what.method}).service;
@@ -255,13 +336,13 @@ void answer_with_content(
 void show_waiting_message(
   const parts::rpc_context& in, const std::string& id,
   const parts::answer<v1::OwnMessageQuery>& to) {
-  ask_own<dispatcher_actor>(
-    in, show_in_outbox{id}, to, [in, to](const waiting_message& x) {
+  in.request<dispatcher_actor>(
+    to, show_in_outbox{id}, [in, to](const waiting_message& x) {
       const auto what = unwrapped_timer(x.what).value_or(x.what);
       auto details = details_of(x.key, what);
       details.set_id(x.status.id);
       details.set_state("waiting");
-      details.set_age_seconds(std::chrono::duration<double>{x.status.age}.count());
+      details.set_age_seconds(to_seconds(x.status.age));
       details.set_failures(x.status.failures);
       details.set_why(x.status.last_error);
       answer_with_content(in, what, details, to);
@@ -273,8 +354,8 @@ void show_own_message(
   const parts::answer<v1::OwnMessageQuery>& to) {
   if (x.id().empty())
     return to.fail(no_such_message({}, {}));
-  ask_own<failed_messages_actor>(
-    in, list_failed{x.id()}, to, [in, to, id = x.id()](const failed_list& found) {
+  in.request<failed_messages_actor>(
+    to, list_failed{x.id()}, [in, to, id = x.id()](const failed_list& found) {
       if (found.newest.empty())
         return show_waiting_message(in, id, to);
       const auto& row = found.newest.front();
@@ -294,18 +375,15 @@ void show_own_message(
 // -- the command
 
 parts::shown view_outbox(const v1::OutboxQuery::Reply& x) {
-  auto text = parts::text_table{
-    {{"ID"}, {"TO"}, {"NODE"}, {"AGE", true}, {"FAILURES", true}, {"LAST ERROR"}},
-    {},
-    "no message waits"};
+  auto text = parts::empty_table("no message waits");
   for (const auto& row : x.messages())
-    text.rows.push_back(
-      {{row.id()},
-       {row.to()},
-       {row.node()},
-       {parts::readable_seconds(row.age_seconds())},
-       {std::to_string(row.failures())},
-       {row.last_error(), parts::tone::warning}});
+    text.add(
+      {{"ID", row.id()},
+       {"TO", row.to()},
+       {"NODE", row.node()},
+       {">AGE", parts::readable_seconds(row.age_seconds())},
+       {"FAILURES", row.failures()},
+       {"LAST ERROR", row.last_error(), parts::tone::warning}});
   add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.messages()), std::move(text)};
 }
@@ -314,31 +392,27 @@ parts::shown view_failed(v1::FailedMessagesQuery::Reply x) {
   std::stable_sort(
     x.mutable_messages()->begin(), x.mutable_messages()->end(),
     [](const auto& a, const auto& b) { return a.age_seconds() < b.age_seconds(); });
-  auto text = parts::text_table{
-    {{"ID"}, {"TO"}, {"FROM"}, {"AGE", true}, {"FAILURE METHOD"}, {"CODE"}, {"WHY"}},
-    {},
-    "no message has failed"};
+  auto text = parts::empty_table("no message has failed");
   for (const auto& row : x.messages())
-    text.rows.push_back(
-      {{row.id()},
-       {row.to()},
-       {row.from()},
-       {parts::readable_seconds(row.age_seconds())},
-       {row.failure_method()},
-       {row.code(), parts::tone::warning},
-       {row.why()}});
+    text.add(
+      {{"ID", row.id()},
+       {"TO", row.to()},
+       {"FROM", row.from()},
+       {">AGE", parts::readable_seconds(row.age_seconds())},
+       {"FAILURE METHOD", row.failure_method()},
+       {"CODE", row.code(), parts::tone::warning},
+       {"WHY", row.why()}});
   add_node_notes(x.count(), x.silent_nodes(), text);
   return {parts::to_json_array(x.messages()), std::move(text)};
 }
 
 parts::shown view_one_change(const std::string& done, const std::string& id) {
-  return {parts::json_text(id), {{{}}, {{{fmt::format("{} {}", done, id)}}}, {}}};
+  return {parts::json_text(id), parts::one_line(fmt::format("{} {}", done, id))};
 }
 
 parts::shown
 view_changes(const std::string& done, const v1::ChangeFailedMessages::Reply& x) {
-  auto text = parts::text_table{
-    {{}}, {{{fmt::format("failed messages {}: {}", done, x.count())}}}, {}};
+  auto text = parts::one_line(fmt::format("failed messages {}: {}", done, x.count()));
   if (x.more())
     text.rows.push_back(
       {{"there may be more; repeat the command", parts::tone::warning}});
@@ -349,15 +423,8 @@ view_changes(const std::string& done, const v1::ChangeFailedMessages::Reply& x) 
 error run_outbox(
   const parts::rpc_context& in, const parts::invocation& x,
   const parts::receiver<parts::shown>& done) {
-  const auto ask = [&](const auto& question, auto view) {
-    in.ask(question, [done, view](const auto& y) {
-      if (y)
-        done(view(*y));
-      else
-        done(y.error());
-    });
-    return error{};
-  };
+  const auto ask
+    = [&](const auto& query, auto view) { return ask_and_show(in, query, done, view); };
   const auto action = x.first_argument();
   const auto id = x.arguments.size() > 1 ? x.arguments[1] : "";
   if (x.arguments.empty())
@@ -370,24 +437,24 @@ error run_outbox(
       "write 'outbox', 'outbox failed', 'outbox show ID', 'outbox retry ID', "
       "'outbox retry all', 'outbox drop ID' or 'outbox drop failed'");
   if (action == "show") {
-    auto question = v1::MessageQuery{};
-    question.set_id(id);
-    return ask(question, [](const auto& y) { return view_message(y.message()); });
+    auto query = v1::MessageQuery{};
+    query.set_id(id);
+    return ask(query, [](const auto& y) { return view_message(y.message()); });
   }
   if (action == "drop" && id != "failed") {
-    auto question = v1::DropMessage{};
-    question.set_id(id);
-    question.set_author(x.user);
-    return ask(question, [id](const auto&) { return view_one_change("dropped", id); });
+    auto query = v1::DropMessage{};
+    query.set_id(id);
+    query.set_author(x.user);
+    return ask(query, [id](const auto&) { return view_one_change("dropped", id); });
   }
-  auto question = v1::ChangeFailedMessages{};
-  question.set_retry(action == "retry");
-  question.set_author(x.user);
-  if (question.retry() && id != "all") {
-    question.set_id(id);
-    return ask(question, [id](const auto&) { return view_one_change("retried", id); });
+  auto query = v1::ChangeFailedMessages{};
+  query.set_retry(action == "retry");
+  query.set_author(x.user);
+  if (query.retry() && id != "all") {
+    query.set_id(id);
+    return ask(query, [id](const auto&) { return view_one_change("retried", id); });
   }
-  return ask(question, [retry = question.retry()](const auto& y) {
+  return ask(query, [retry = query.retry()](const auto& y) {
     return view_changes(retry ? "retried" : "dropped", y);
   });
 }

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <limits>
 
 namespace troupe::jobs {
 
@@ -11,14 +10,12 @@ namespace {
 
 using std::chrono::milliseconds;
 
-std::uint64_t to_ms(duration x) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<milliseconds>(x).count());
-}
+std::uint64_t to_ms(duration x) { return static_cast<std::uint64_t>(to_milliseconds(x)); }
 std::uint64_t to_ms(wall_point x) { return to_ms(x.time_since_epoch()); }
 
 /// Damaged rows must not cause an overflow.
 duration from_ms(std::uint64_t x) {
-  constexpr auto high = std::chrono::duration_cast<milliseconds>(duration::max()).count();
+  constexpr auto high = to_milliseconds(duration::max());
   return milliseconds{
     static_cast<std::int64_t>(std::min(x, static_cast<std::uint64_t>(high)))};
 }
@@ -103,7 +100,7 @@ bool runs_from_wire(const Runs& in, std::vector<job_run>& out) {
 
 std::string encode(const job& x) {
   auto result = v1::StoredJob{};
-  to_wire(x.order, result);
+  to_wire(x.spec, result);
   result.set_next_ms(x.next ? to_ms(*x.next) : 0);
   result.set_last_ms(to_ms(x.last));
   result.set_paused(x.paused);
@@ -124,7 +121,7 @@ std::optional<job> decode_job(std::string_view bytes) {
   auto result = job{};
   if (
     !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))
-    || !from_wire(from, result.order) || !runs_from_wire(from.running(), result.running)
+    || !from_wire(from, result.spec) || !runs_from_wire(from.running(), result.running)
     || !runs_from_wire(from.history(), result.history))
     return std::nullopt;
   if (from.next_ms() != 0)

@@ -1,12 +1,13 @@
 #include "router/jobs/jobs_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/calls/call_errors.hpp"
 #include "router/data/ask_data.hpp"
-#include "router/entities/delivery_errors.hpp"
 #include "router/entities/entity_rows.hpp"
+#include "router/entities/failed_messages.hpp"
 #include "router/entities/message_marks.hpp"
 #include "router/entities/outgoing_message.hpp"
-#include "router/grpc/entities/service_options_wire.hpp"
+#include "router/grpc/entities/schema_wire.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
@@ -30,7 +31,7 @@ constexpr auto sleep_max = duration{10s};
 // How many of its next starts a job shows.
 constexpr auto next_starts_max = std::size_t{5};
 
-// Further questions are answered at once.
+// Further rpcs are answered at once.
 constexpr auto waiting_lists_max = std::size_t{64};
 
 // Jobs that this node reads at once when it becomes the master.
@@ -55,16 +56,16 @@ router::attachments run_attachment(const std::string& name, const job_run& run) 
   return {{"job-run", run_id(name, run.due, 1)}};
 }
 
-/// The row of a message that the courier delivers exactly once.
+/// The row of a message that the dispatcher delivers exactly once.
 storage::effect
-message_of(const std::string& name, const job_run& run, const job_spec& order) {
+message_of(const std::string& name, const job_run& run, const job_spec& spec) {
   const auto what = router::outgoing_message{
-    .service = order.service,
-    .method = order.method,
-    .content = order.content,
+    .service = spec.service,
+    .method = spec.method,
+    .content = spec.content,
     .attachments = run_attachment(name, run),
     .form
-    = order.is_protobuf ? router::content_form::protobuf : router::content_form::json,
+    = spec.is_protobuf ? router::content_form::protobuf : router::content_form::json,
     .time_ms = storage::to_wall_ms(run.began)};
   return {
     router::job_message_mark + run_id(name, run.due, run.attempt),
@@ -135,7 +136,7 @@ void jobs_state::on(const storage::outbox_owned& x) {
     shards_.at(x.shard).jobs.keep_only([&](const std::string& job_name) {
       return is_in(*x.slots_now, storage::key_slot(job_name));
     });
-    shards_.at(x.shard).timers.keep_only(
+    shards_.at(x.shard).timers->queue().keep_only(
       [&](slot in) { return is_in(*x.slots_now, in); });
     return;
   }
@@ -145,14 +146,16 @@ void jobs_state::on(const storage::outbox_owned& x) {
   if (!x.owned)
     return;
   auto master = mastership{&environment_->config, (*random_)(), {}};
-  const auto vacant = vacant_since_.find(x.shard);
-  if (vacant != vacant_since_.end() && vacant->second != time_point::min())
-    master.vacancy = std::max(now().now - vacant->second, duration::zero());
+  const auto* vacant = find_or_null(vacant_since_, x.shard);
+  if (vacant != nullptr && *vacant != time_point::min())
+    master.vacancy = std::max(now().now - *vacant, duration::zero());
   shards_.emplace(
     x.shard,
-    owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& order) {
-                                                  return schedule_of(order, zones_);
+    owned_shard{master.id, x.reader, shard_jobs{master, [this](const job_spec& spec) {
+                                                  return schedule_of(spec, zones_);
                                                 }}});
+  shards_.at(x.shard).timers = std::make_shared<shard_timers>(shard_timers::tools{
+    rows_, metrics_->timer_lateness, [this] { return now(); }, [this] { plan_tick(); }});
   shards_.at(x.shard).jobs.hold(is_held_);
   read_page(x.shard, {});
 }
@@ -178,24 +181,23 @@ void jobs_state::read_page(shard_id shard, const storage::outbox_place& from) {
           find_timers(shard, x.rows);
           return jobs.read(jobs_of(x.rows), at);
         });
-        const auto found = shards_.find(shard);
-        if (found == shards_.end() || found->second.mastership != mastership)
+        auto* found = find_or_null(shards_, shard);
+        if (found == nullptr || found->mastership != mastership)
           return;
-        found->second.is_read = !x.next;
+        found->is_read = !x.next;
         if (x.next)
           read_page(shard, *x.next);
         else
           answer_lists();
       },
       [this, shard, mastership, from](const error& why) {
-        const auto found = shards_.find(shard);
-        if (found == shards_.end() || found->second.mastership != mastership)
+        auto* found = find_or_null(shards_, shard);
+        if (found == nullptr || found->mastership != mastership)
           return;
         environment_->context->log.warn(
           "jobs cannot be read; it is tried again", "shard", shard, "why", why);
-        found->second.unread = from;
-        found->second.read_again_at
-          = now().now + duration{environment_->config.retry_after};
+        found->unread = from;
+        found->read_again_at = now().now + duration{environment_->config.retry_after};
         plan_tick();
       });
 }
@@ -208,12 +210,20 @@ void jobs_state::on(storage::outbox_grew& x) {
     [&](shard_jobs& jobs, moment at) { return jobs.changed(jobs_of(x.added), at); });
 }
 
+void jobs_state::find_timers(
+  shard_id shard, const std::vector<storage::outbox_row>& rows) {
+  auto& queue = shards_.at(shard).timers->queue();
+  for (const auto& x : rows)
+    if (x.key.starts_with(router::timer_mark))
+      queue.found(x.in, x.key);
+}
+
 jobs_state::reporter jobs_state::report_to(shard_id shard) {
   return [this, shard, mastership = shards_.at(shard).mastership](const event& what) {
-    const auto found = shards_.find(shard);
-    if (found == shards_.end() || found->second.mastership != mastership)
+    auto* found = find_or_null(shards_, shard);
+    if (found == nullptr || found->mastership != mastership)
       return;
-    perform(shard, what(found->second.jobs, now()));
+    perform(shard, what(found->jobs, now()));
     plan_tick();
   };
 }
@@ -227,7 +237,7 @@ void jobs_state::tick(std::uint64_t number) {
       read_page(shard, *std::exchange(x.unread, std::nullopt));
     }
     perform(shard, x.jobs.tick(now()));
-    perform(shard, x.timers.tick(now().now, now().wall));
+    x.timers->tick(now());
   }
   answer_lists();
   plan_tick();
@@ -243,7 +253,7 @@ void jobs_state::plan_tick() {
     plan(x.read_again_at);
     if (const auto wait = x.jobs.wait(now()))
       plan(now().now + std::min(*wait, sleep_max));
-    if (const auto wait = x.timers.wait(now().now, now().wall))
+    if (const auto wait = x.timers->queue().wait(now().now, now().wall))
       plan(now().now + std::min(*wait, sleep_max));
   }
 }
@@ -265,7 +275,7 @@ void jobs_state::perform(shard_id shard, const shard_jobs::output& out) {
     request(shard, x);
   for (const auto& x : out.finished)
     tell(x);
-  for (const auto& [which, why] : out.troubles)
+  for (const auto& [which, why] : out.errors)
     environment_->context->log.error("a job cannot run", "job", which, "why", why);
 }
 
@@ -274,7 +284,7 @@ void jobs_state::write(shard_id shard, const shard_jobs::write& x) {
   what.shard = shard;
   for (const auto& run : x.messages)
     std::get<storage::conditional_write>(what.what).effects.push_back(
-      message_of(x.name, run, *x.order));
+      message_of(x.name, run, *x.spec));
   rows_.write(
     std::move(what), [report = report_to(shard),
                       which = x.name](const expected<router::data_reply>& reply) {
@@ -297,24 +307,24 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
   };
   // A refusal before the method says nothing about earlier requests, so the id must stay.
   const auto done = [answer, to = router::outgoing_message{
-                               x.order->service, x.order->method}](const error& why) {
+                               x.spec->service, x.spec->method}](const error& why) {
     const auto is_missing = why && !to.service.empty()
                             && kind_of_error(why, to) == router::delivery_error::missing;
     answer(is_missing ? request_result::not_executed : result_of(why), why);
   };
-  if (x.order->action != job_action::call)
+  if (x.spec->action != job_action::call)
     return ask_server(x, done);
   if (!x.run.is_late)
     return ask_service(x, done);
-  const auto limit = x.order->timeout;
+  const auto limit = x.spec->timeout;
   self_
     ->request(
       environment_->calls, limit + timeout,
-      router::describe_service{x.order->service, run_attachment(x.name, x.run), limit})
+      router::describe_service{x.spec->service, run_attachment(x.name, x.run), limit})
     .then(
-      [this, x, order = *x.order, answer, done](const router::description_ptr& found) {
+      [this, x, spec = *x.spec, answer, done](const router::description_ptr& found) {
         if (found && router::grpc::is_entity_service(found->service()))
-          ask_service({x.name, x.run, &order}, done);
+          ask_service({x.name, x.run, &spec}, done);
         else
           answer(request_result::too_late, {});
       },
@@ -323,13 +333,13 @@ void jobs_state::request(shard_id shard, const shard_jobs::request& x) {
 
 void jobs_state::ask_service(
   const shard_jobs::request& x, const std::function<void(const error&)>& done) {
-  const auto limit = x.order->timeout;
+  const auto limit = x.spec->timeout;
   auto call = router::external_call{
-    .service = x.order->service,
-    .method = x.order->method,
-    .content = x.order->content,
+    .service = x.spec->service,
+    .method = x.spec->method,
+    .content = x.spec->content,
     .form
-    = x.order->is_protobuf ? router::content_form::protobuf : router::content_form::json,
+    = x.spec->is_protobuf ? router::content_form::protobuf : router::content_form::json,
     .key = "job " + run_id(x.name, x.run.due, x.run.attempt),
     .deadline = limit,
     .attachments = run_attachment(x.name, x.run)};
@@ -345,7 +355,7 @@ void jobs_state::ask_service(
 
 void jobs_state::ask_server(
   const shard_jobs::request& x, std::function<void(const error&)> done) {
-  const auto& urls = x.order->urls;
+  const auto& urls = x.spec->urls;
   const auto to = router::webhook_url::parse(urls.at(x.run.server % urls.size()));
   const auto number = ++last_web_request_;
   auto& entry = web_requests_[number];
@@ -363,10 +373,10 @@ void jobs_state::ask_server(
     entry.what = std::make_unique<router::webhook_post>(
       *environment_->sockets, *to,
       router::webhook_request{
-        .method = x.order->action == job_action::get ? "GET" : "POST",
-        .json = x.order->content,
+        .method = x.spec->action == job_action::get ? "GET" : "POST",
+        .json = x.spec->content,
         .id = run_id(x.name, x.run.due, x.run.attempt)},
-      x.order->timeout, answer);
+      x.spec->timeout, answer);
 }
 
 void jobs_state::on(const web_answer& x) {

@@ -12,11 +12,11 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/data/data_router_actor.hpp"
 #include "router/entities/dispatcher_actor.hpp"
-#include "router/entities/timer_queue.hpp"
 #include "router/http/webhook_io.hpp"
-#include "router/jobs/job_rows.hpp"
+#include "router/jobs/job_changes.hpp"
 #include "router/jobs/jobs_config.hpp"
 #include "router/jobs/shard_jobs.hpp"
+#include "router/jobs/shard_timers.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -62,7 +62,7 @@ struct list_jobs {
 };
 
 struct job_list {
-  std::size_t count = 0; ///< Of all jobs.
+  std::size_t count = 0; ///< Counts all jobs.
   std::vector<std::pair<std::string, job>> jobs;
   /// Shards without a master, and those of this node whose jobs it has not read yet.
   std::set<shard_id> missing;
@@ -74,7 +74,7 @@ struct list_failing_jobs {
 };
 
 struct failing_jobs {
-  std::size_t count = 0;                                 ///< Of all of them.
+  std::size_t count = 0;                                 ///< Counts all failing jobs.
   std::vector<std::pair<std::string, std::string>> jobs; ///< Names and reasons.
 };
 
@@ -85,7 +85,7 @@ struct web_answer {
 };
 
 using jobs_actor = caf::typed_actor<
-  // From the courier; see `storage::outbox_listener`.
+  // From the dispatcher; see `storage::outbox_listener`.
   caf::reacts_to<storage::outbox_owned>, caf::reacts_to<storage::outbox_grew>,
   // From the data router.
   caf::reacts_to<router::data_changed>,
@@ -139,7 +139,7 @@ private:
     /// Where to go on reading the jobs, after an attempt that has failed.
     std::optional<storage::outbox_place> unread{};
     time_point read_again_at = time_point::max();
-    router::timer_queue timers{};
+    std::shared_ptr<shard_timers> timers{};
     bool is_read = false;
   };
   struct waiting_list {
@@ -174,15 +174,7 @@ private:
   [[nodiscard]] std::set<shard_id> missing_shards() const;
   void answer_lists();
 
-  // In timers_actor.cpp.
-  using timer_event
-    = std::function<router::timer_queue::output(router::timer_queue&, moment)>;
-  using timer_reporter = std::function<void(const timer_event&)>;
-  [[nodiscard]] timer_reporter report_to_timers(shard_id shard);
   void find_timers(shard_id shard, const std::vector<storage::outbox_row>& rows);
-  void perform(shard_id shard, router::timer_queue::output out);
-  void read_timers(shard_id shard, const router::timer_queue::scan& x);
-  void fire_timers(shard_id shard, router::timer_queue::write x);
 
   void plan_tick();
   [[nodiscard]] moment now() const;

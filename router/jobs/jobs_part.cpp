@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/iso_time.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/engine/asio_loop.hpp"
@@ -10,9 +11,7 @@
 #include "router/data/entry_kinds.hpp"
 #include "router/documents/documents_actor.hpp"
 #include "router/jobs/job_changes.hpp"
-#include "router/jobs/job_commands.hpp"
 #include "router/jobs/job_text.hpp"
-#include "router/jobs/job_words.hpp"
 #include "router/jobs/jobs.pb.h"
 #include "router/jobs/jobs_actor.hpp"
 #include "router/jobs/parts.hpp"
@@ -61,11 +60,11 @@ struct jobs_tools {
   explicit jobs_tools(const parts::environment& in)
       : environment{
         .context = &in.context,
-        .self = in.locator->get<cluster::stored_identity>().id,
-        .dispatcher = in.locator->get<router::dispatcher_actor>(),
-        .router = in.locator->get<router::data_router_actor>(),
-        .data = in.locator->get<router::data_client_actor>(),
-        .calls = in.locator->get<router::external_calls_actor>(),
+        .self = in.get<cluster::stored_identity>().id,
+        .dispatcher = in.get<router::dispatcher_actor>(),
+        .router = in.get<router::data_router_actor>(),
+        .data = in.get<router::data_client_actor>(),
+        .calls = in.get<router::external_calls_actor>(),
         .config = in.config_of<jobs_config>(),
         .sockets = in.loops != nullptr ? &in.loops->of_node().sockets() : nullptr,
         .note =
@@ -85,35 +84,31 @@ struct jobs_tools {
 };
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
+  const auto start = [&in] {
     const auto* tools = in.make<jobs_tools>(in);
-    const auto jobs = engine.spawn(make_jobs, &tools->environment, in.random.fork());
-    in.locator->put(jobs);
-    return actors::child_handle{jobs};
+    return in.engine->spawn(make_jobs, &tools->environment, in.random.fork());
   };
-  return {{"jobs", start}};
+  return {in.child("jobs", start)};
 }
 
-// -- questions
-
-double seconds_of(duration x) { return std::chrono::duration<double>{x}.count(); }
+// -- rpcs
 
 double late_seconds(const std::string& name, const job& of, const job_run& x) {
-  return std::max(seconds_of(x.began - x.due - delay_of(name, of.order)), 0.0);
+  return std::max(to_seconds(x.began - x.due - delay_of(name, of.spec)), 0.0);
 }
 
 v1::JobRow row_of(const std::string& name, const job& x) {
   auto result = v1::JobRow{};
   result.set_name(name);
-  result.set_when(time_text(x.order));
-  result.set_what(action_text(x.order));
+  result.set_when(time_text(x.spec));
+  result.set_what(action_text(x.spec));
   result.set_state(
     !x.running.empty() ? "running"
     : x.paused         ? "paused"
     : is_finished(x)   ? "finished"
                        : "waiting");
   if (x.next && !x.paused)
-    result.set_next(iso_time(*x.next + delay_of(name, x.order)));
+    result.set_next(iso_time(*x.next + delay_of(name, x.spec)));
   // Runs that were left out say nothing about the job.
   if (const auto* last = last_run(x)) {
     result.set_last_outcome(std::string{to_string(last->outcome)});
@@ -129,31 +124,21 @@ void hide_tokens(v1::JobRow& x) {
 }
 
 job without_tokens(job x) {
-  for (auto& url : x.order.urls)
+  for (auto& url : x.spec.urls)
     url = without_url_tokens(url);
-  if (!x.order.content.empty() && !x.order.is_protobuf)
-    x.order.content = "***";
+  if (!x.spec.content.empty() && !x.spec.is_protobuf)
+    x.spec.content = "***";
   for (auto& run : x.history)
     run.text = without_url_tokens(run.text);
   return x;
 }
 
-/// Sends `x` to the actor of this node, and passes the answer to `done`.
-template <class Query, class Request, class Done>
-void ask_actor(
-  const parts::rpc_context& in, Request x, const parts::answer<Query>& to, Done done) {
-  if (const auto jobs = in.node->locator->get<jobs_actor>())
-    in.self->request(jobs, in.deadline, std::move(x)).then(std::move(done), to.failed());
-  else
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-}
-
 void list_own(
   const parts::rpc_context& in, const v1::OwnJobsQuery& x,
   const parts::answer<v1::OwnJobsQuery>& to) {
-  const auto question
+  const auto query
     = list_jobs{x.part(), listed_max, x.may_wait() ? reading_timeout : duration::zero()};
-  ask_actor(in, question, to, [to, hides = in.is_viewer](const job_list& found) {
+  in.request<jobs_actor>(to, query, [to, hides = in.is_viewer](const job_list& found) {
     auto reply = v1::OwnJobsQuery::Reply{};
     reply.set_count(found.count);
     for (const auto& [name, each] : found.jobs)
@@ -167,12 +152,12 @@ void list_own(
 void list(
   const parts::rpc_context& in, const v1::JobsQuery& x,
   const parts::answer<v1::JobsQuery>& to) {
-  auto question = v1::OwnJobsQuery{};
-  question.set_part(x.part());
-  question.set_may_wait(x.may_wait());
+  auto query = v1::OwnJobsQuery{};
+  query.set_part(x.part());
+  query.set_may_wait(x.may_wait());
   const auto all = std::make_shared<v1::JobsQuery::Reply>();
   cluster::ask_all<v1::OwnJobsQuery>(
-    in, question, peer_deadline,
+    in, query, peer_deadline,
     [all,
      hides = in.is_viewer](const std::string& node, expected<v1::OwnJobsQuery::Reply> y) {
       if (!y) {
@@ -202,16 +187,17 @@ void list(
 void list_failing(
   const parts::rpc_context& in, const parts::v1::JobFailuresQuery&,
   const parts::answer<parts::v1::JobFailuresQuery>& to) {
-  ask_actor(in, list_failing_jobs{failing_max}, to, [to](const failing_jobs& found) {
-    auto reply = parts::v1::JobFailuresQuery::Reply{};
-    reply.set_count(found.count);
-    for (const auto& [name, why] : found.jobs) {
-      auto& row = *reply.add_jobs();
-      row.set_name(name);
-      row.set_why(without_url_tokens(why));
-    }
-    to(std::move(reply));
-  });
+  in.request<jobs_actor>(
+    to, list_failing_jobs{failing_max}, [to](const failing_jobs& found) {
+      auto reply = parts::v1::JobFailuresQuery::Reply{};
+      reply.set_count(found.count);
+      for (const auto& [name, why] : found.jobs) {
+        auto& row = *reply.add_jobs();
+        row.set_name(name);
+        row.set_why(without_url_tokens(why));
+      }
+      to(std::move(reply));
+    });
 }
 
 v1::RunRow run_row(const std::string& name, const job& of, const job_run& x, bool runs) {
@@ -220,7 +206,7 @@ v1::RunRow run_row(const std::string& name, const job& of, const job_run& x, boo
   result.set_outcome(runs ? "running" : std::string{to_string(x.outcome)});
   result.set_late_seconds(late_seconds(name, of, x));
   if (!runs)
-    result.set_took_seconds(std::max(seconds_of(x.ended - x.began), 0.0));
+    result.set_took_seconds(std::max(to_seconds(x.ended - x.began), 0.0));
   result.set_attempt(x.attempt);
   result.set_text(x.text);
   return result;
@@ -245,13 +231,12 @@ v1::JobWords words_of(const job_spec& x) {
 void history(
   const parts::rpc_context& in, const v1::JobHistoryQuery& x,
   const parts::answer<v1::JobHistoryQuery>& to) {
-  ask_actor(
-    in, find_job{x.name()}, to,
+  in.request<jobs_actor>(
+    to, find_job{x.name()},
     [to, name = x.name(), hides = in.is_viewer](const found_job& found) {
-      if (!found.what) {
-        to.fail(fail(ec::not_found, "there is no job '" + name + "'; 'jobs' lists them"));
-        return;
-      }
+      if (!found.what)
+        return to.fail(
+          fail(ec::not_found, "there is no job '" + name + "'; 'jobs' lists them"));
       const auto job = hides ? without_tokens(*found.what) : *found.what;
       auto reply = v1::JobHistoryQuery::Reply{};
       *reply.mutable_job() = row_of(name, job);
@@ -259,7 +244,7 @@ void history(
         *reply.add_runs() = run_row(name, job, run, true);
       for (auto run = job.history.rbegin(); run != job.history.rend(); ++run)
         *reply.add_runs() = run_row(name, job, *run, false);
-      *reply.mutable_order() = words_of(job.order);
+      *reply.mutable_order() = words_of(job.spec);
       for (const auto start : found.next_starts)
         reply.add_next_starts(iso_time(start));
       to(std::move(reply));
@@ -274,12 +259,13 @@ void change(
   const auto name = x.name;
   const auto note
     = parts::journal_note{"jobs", what + " " + name, parts::author_of(in, author)};
-  ask_actor(in, std::move(x), to, [in, to, name, note](const found_job& changed) {
-    parts::note(in, note);
-    auto reply = typename Query::Reply{};
-    *reply.mutable_job() = row_of(name, *changed.what);
-    to(std::move(reply));
-  });
+  in.request<jobs_actor>(
+    to, std::move(x), [in, to, name, note](const found_job& changed) {
+      parts::note(in, note);
+      auto reply = typename Query::Reply{};
+      *reply.mutable_job() = row_of(name, *changed.what);
+      to(std::move(reply));
+    });
 }
 
 /// Says why no provider could execute the job now; empty if one can. A typing mistake
@@ -293,7 +279,7 @@ missing_provider(const job_spec& x, const registry::v1::ServicesQuery::Reply& al
       methods.insert(methods.end(), row.methods().begin(), row.methods().end());
   if (methods.empty())
     return "no node provides " + x.service + " now; it must be there when the job runs";
-  if (std::ranges::find(methods, x.method) != methods.end())
+  if (has_element(methods, x.method))
     return {};
   const auto guess = nearest(x.method, methods);
   return x.service + " has no method '" + x.method + "' now"
@@ -301,9 +287,9 @@ missing_provider(const job_spec& x, const registry::v1::ServicesQuery::Reply& al
 }
 
 parts::answer<v1::OrderJob> with_warning(
-  const parts::rpc_context& in, const job_spec& order,
+  const parts::rpc_context& in, const job_spec& spec,
   const parts::answer<v1::OrderJob>& to) {
-  if (order.service.empty())
+  if (spec.service.empty())
     return to;
   return parts::answer<v1::OrderJob>{[=](expected<v1::OrderJob::Reply> x) {
     if (!x)
@@ -313,30 +299,25 @@ parts::answer<v1::OrderJob> with_warning(
       [=, reply = std::move(*x)](
         const expected<registry::v1::ServicesQuery::Reply>& all) mutable {
         if (all)
-          reply.mutable_job()->set_warning(missing_provider(order, *all));
+          reply.mutable_job()->set_warning(missing_provider(spec, *all));
         to(std::move(reply));
       });
   }};
 }
 
-void order(
+void add_job(
   const parts::rpc_context& in, const v1::OrderJob& x,
   const parts::answer<v1::OrderJob>& to) {
   const auto what = decode_job(x.order());
-  if (!what) {
-    to.fail(fail(ec::malformed, "the order does not parse"));
-    return;
-  }
-  if (const auto why = check(x.name(), what->order)) {
-    to.fail(why);
-    return;
-  }
-  const auto answer = with_warning(in, what->order, to);
-  const auto change_to
-    = [order = what->order, time = x.time(), may_replace = x.replace()](
-        std::optional<job> present, wall_point now,
-        time_zones& zones) -> expected<changed_job> {
-    auto timed = order;
+  if (!what)
+    return to.fail(fail(ec::malformed, "the order does not parse"));
+  if (const auto why = check(x.name(), what->spec))
+    return to.fail(why);
+  const auto answer = with_warning(in, what->spec, to);
+  const auto change_to = [spec = what->spec, time = x.time(), may_replace = x.replace()](
+                           std::optional<job> present, wall_point now,
+                           time_zones& zones) -> expected<changed_job> {
+    auto timed = spec;
     if (auto why = read_time(time, now, zones, timed))
       return why;
     return order_job(timed, std::move(present), may_replace, now, zones);
@@ -369,7 +350,7 @@ std::vector<parts::rpc> job_rpcs() {
     parts::for_viewers(parts::answering(list_own)),
     parts::for_viewers(parts::answering(list_failing)),
     parts::for_viewers(parts::answering(history)),
-    parts::answering(order),
+    parts::answering(add_job),
     parts::answering(change_state)};
 }
 

@@ -1,6 +1,7 @@
 #include "router/jobs/posix_time_zones.hpp"
 
-#include "router/jobs/time_zone_rules.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -8,20 +9,36 @@
 #include <string_view>
 #include <system_error>
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 
 namespace troupe::jobs {
 
+struct time_zone::rules {
+  absl::TimeZone zone;
+};
+
 namespace {
+
+using std::chrono::seconds;
+using std::chrono::sys_days;
+using std::chrono::sys_seconds;
+using std::chrono::year;
+
+// Far enough that a job never gets there, and near enough to add an offset.
+constexpr auto first_moment = sys_seconds{sys_days{year{1} / 1 / 1}};
+constexpr auto last_moment = sys_seconds{sys_days{year{9999} / 1 / 1}};
+
+sys_seconds moment_of(absl::Time x) {
+  return sys_seconds{seconds{absl::ToUnixSeconds(x)}};
+}
 
 constexpr auto folder = "/usr/share/zoneinfo/";
 
 /// Whether it can only name a file in the folder.
 bool is_name(const std::string& x) {
-  const auto is_allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')
-           || c == '/' || c == '_' || c == '-' || c == '+';
-  };
+  const auto is_allowed
+    = [](char c) { return is_alnum(c) || c == '/' || c == '_' || c == '-' || c == '+'; };
   return !x.starts_with('/') && std::ranges::all_of(x, is_allowed);
 }
 
@@ -78,6 +95,28 @@ std::string final_rule_of(const std::string& path) {
 
 } // namespace
 
+time_zone::time_zone() : time_zone{rules{absl::UTCTimeZone()}} {}
+
+time_zone::time_zone(const rules& x) : rules_{std::make_shared<rules>(x)} {}
+
+time_zone::span time_zone::at(sys_seconds x) const {
+  const auto& zone = rules_->zone;
+  const auto when = absl::FromUnixSeconds(x.time_since_epoch().count());
+  auto result = span{first_moment, last_moment, seconds{zone.At(when).offset}};
+  // Both functions skip a change at the very time that they are given.
+  auto change = absl::TimeZone::CivilTransition{};
+  if (zone.PrevTransition(when + absl::Seconds(1), &change))
+    result.begin = moment_of(zone.At(change.to).trans);
+  if (zone.NextTransition(when, &change))
+    result.end = moment_of(zone.At(change.to).trans);
+  return result;
+}
+
+sys_seconds time_zone::to_utc(std::chrono::local_seconds x) const {
+  const auto local = absl::CivilSecond{1970} + x.time_since_epoch().count();
+  return moment_of(absl::FromCivil(local, rules_->zone));
+}
+
 expected<time_zone> read_time_zone(const std::string& path) {
   auto rules = time_zone::rules{};
   if (!is_whole_rule(final_rule_of(path)) || !absl::LoadTimeZone(path, &rules.zone))
@@ -87,8 +126,8 @@ expected<time_zone> read_time_zone(const std::string& path) {
 
 expected<time_zone_ptr> time_zones::find(const std::string& name) {
   const auto plain = plain_name(name);
-  if (const auto found = known_.find(plain); found != known_.end())
-    return found->second;
+  if (const auto* found = find_or_null(known_, plain))
+    return *found;
   auto result = time_zone{};
   if (!name.empty() && name != "UTC") {
     const auto file = zone_file_of(plain);

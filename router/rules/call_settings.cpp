@@ -1,11 +1,11 @@
 #include "router/rules/call_settings.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/nearest.hpp"
 #include "actors/base/text.hpp"
 #include "router/balance/balancer.hpp"
-#include "router/rules/app_mode.hpp"
-#include "router/rules/call_filter.hpp"
+#include "router/rules/app_functions.hpp"
 
 #include <algorithm>
 #include <array>
@@ -96,16 +96,14 @@ error apply(const std::string& name, std::string_view value, call_settings& to) 
     return wrong ? fail(ec::invalid_argument, name + ": " + sentence_of(wrong)) : error{};
   }
   auto names = std::vector<std::string>{};
-  auto listed = std::string{};
-  for (const auto& x : settings) {
+  names.reserve(settings.size());
+  for (const auto& x : settings)
     names.emplace_back(x.name);
-    listed += (listed.empty() ? "" : ", ") + names.back();
-  }
   const auto guess = nearest(name, names);
   return fail(
     ec::invalid_argument,
     "there is no setting '" + name + "'; "
-      + (guess.empty() ? "use one of " + listed : "did you mean '" + guess + "'?"));
+      + (guess.empty() ? "use one of " + troupe::join(names, ", ") : "did you mean '" + guess + "'?"));
 }
 
 /// Returns `value` in the form that nodes of all versions read: "1.5s" becomes "1500ms".
@@ -132,6 +130,44 @@ counted(std::uint32_t count, const std::string& one, const std::string& many) {
 }
 
 } // namespace
+
+std::string_view to_string(cluster_mode x) {
+  switch (x) {
+    case cluster_mode::failover:
+      return "failover";
+    case cluster_mode::failfast:
+      return "failfast";
+    case cluster_mode::failsafe:
+      return "failsafe";
+    case cluster_mode::failback:
+      return "failback";
+    case cluster_mode::forking:
+      return "forking";
+    case cluster_mode::broadcast:
+      return "broadcast";
+    case cluster_mode::mergeable:
+      return "mergeable";
+    case cluster_mode::of_app:
+      return "a mode of the app";
+  }
+  return "invalid";
+}
+
+const std::vector<cluster_mode>& cluster_modes() {
+  using enum cluster_mode;
+  static const auto result
+    = std::vector{failover, failfast, failsafe, failback, forking, broadcast, mergeable};
+  return result;
+}
+
+error read_cluster_mode(std::string_view text, cluster_mode& result) {
+  return read_choice(text, result, cluster_modes());
+}
+
+bool asks_several(cluster_mode x) {
+  return x == cluster_mode::forking || x == cluster_mode::broadcast
+         || x == cluster_mode::mergeable;
+}
 
 std::string describe(const call_settings& x) {
   const auto mode
@@ -223,8 +259,8 @@ settings_changes::of(const std::string& service, const call_settings& defaults) 
     return x;
   };
   auto result = service_settings{defaults, {}};
-  if (const auto found = all_.find(service); found != all_.end()) {
-    result.all = change(defaults, found->second);
+  if (const auto* found = find_or_null(all_, service)) {
+    result.all = change(defaults, *found);
     // Settings of a service do not apply to the call that fetches its description.
     result.methods.emplace("troupe.describe", defaults);
   }

@@ -10,8 +10,8 @@
 /// configuration of the calling node.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "actors/base/error.hpp"
-#include "router/rules/cluster_mode.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -22,6 +22,35 @@
 #include <vector>
 
 namespace troupe::router {
+
+/// What a call does when an attempt fails, and whether it goes to several providers.
+enum class cluster_mode : std::uint8_t {
+  /// Try other providers, up to `retry_count` times.
+  failover,
+  failfast, ///< Fail at once.
+  failsafe, ///< Answer with an empty reply. The log says what went wrong.
+  /// Store the call, answer with an empty reply, and repeat the call until it succeeds.
+  failback,
+  /// Ask several providers at once. The first success wins, and the others are cancelled.
+  forking,
+  /// Ask all providers. Fail if one of them fails.
+  broadcast,
+  /// Broadcast, and merge the replies: lists are joined, and of other fields the last one
+  /// that is set counts.
+  mergeable,
+  of_app, ///< A function decides; see `app_functions.hpp`.
+};
+
+[[nodiscard]] std::string_view to_string(cluster_mode x);
+
+/// Returns the built-in modes, in the order in which messages list them.
+[[nodiscard]] const std::vector<cluster_mode>& cluster_modes();
+
+/// Fails with ec::invalid_argument.
+[[nodiscard]] error read_cluster_mode(std::string_view text, cluster_mode& result);
+
+/// Whether one call goes to several providers.
+[[nodiscard]] bool asks_several(cluster_mode x);
 
 struct call_settings {
   /// Time from the call to its answer or failure.
@@ -34,14 +63,14 @@ struct call_settings {
   /// The field of the request that `consistent_hash` keeps together; empty: all that are
   /// routable.
   std::string hash_field{};
-  /// In the order in which providers apply them. A provider refuses calls whose filter it
+  /// Providers apply the filters in this order. A provider refuses calls whose filter it
   /// does not know.
   std::vector<std::string> filters{};
 
   // Limits; 0: none. All count for each method separately.
-  std::uint32_t caller_calls_max = 0;   ///< In progress, of one calling node.
-  std::uint32_t provider_calls_max = 0; ///< In progress, at one provider.
-  std::uint32_t consumer_nodes_max = 0; ///< That use one provider.
+  std::uint32_t caller_calls_max = 0;   ///< Calls in progress, of one calling node.
+  std::uint32_t provider_calls_max = 0; ///< Calls in progress, at one provider.
+  std::uint32_t consumer_nodes_max = 0; ///< Nodes that use one provider.
 
   bool has_own_deadline = false; ///< `deadline` is set for the service or the method.
 };
@@ -57,8 +86,8 @@ struct service_settings {
   [[nodiscard]] const call_settings& of(std::string_view method) const {
     if (methods.empty())
       return all;
-    const auto found = methods.find(method);
-    return found == methods.end() ? all : found->second;
+    const auto* found = find_or_null(methods, method);
+    return found == nullptr ? all : *found;
   }
 };
 

@@ -26,17 +26,38 @@
 #pragma once
 
 #include "actors/base/error.hpp"
-#include "router/rules/value_sets.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace troupe::router {
+
+class network_set;
+
+/// Reads `10.0.0.0/8`, `fd00::/8` or a single address. Returns null for anything else.
+[[nodiscard]] std::shared_ptr<const network_set> read_network(std::string_view text);
+
+/// False for what is no IP address.
+[[nodiscard]] bool is_in_network(const network_set& network, std::string_view text);
+
+/// Whole numbers, with both ends.
+struct number_range {
+  std::int64_t low = std::numeric_limits<std::int64_t>::min();
+  std::int64_t high = std::numeric_limits<std::int64_t>::max();
+
+  /// False for what is no whole number.
+  [[nodiscard]] bool contains(std::string_view text) const;
+};
+
+/// Reads `1~100`, `100~` or `~100`. Returns nothing for anything else, and for `100~1`.
+[[nodiscard]] std::optional<number_range> read_range(std::string_view text);
 
 /// The attachments of a call, by name.
 using attached_texts = std::map<std::string, std::string, std::less<>>;
@@ -63,7 +84,7 @@ enum class condition_field : std::uint8_t {
 
 struct condition_key {
   condition_field field{};
-  std::string name; ///< Of a tag, a request's field or an attachment.
+  std::string name; ///< Names a tag, a request's field or an attachment.
 
   friend auto operator<=>(const condition_key&, const condition_key&) = default;
 };
@@ -87,9 +108,9 @@ struct condition_value {
   };
   kind what{};
   std::string text;
-  condition_key of_caller{};                      ///< Of a reference.
-  std::shared_ptr<const network_set> addresses{}; ///< Of a network.
-  number_range numbers{};                         ///< Of a range.
+  condition_key of_caller{};                      ///< Set for a reference.
+  std::shared_ptr<const network_set> addresses{}; ///< Set for a network.
+  number_range numbers{};                         ///< Set for a range.
 
   /// @pre It is no reference.
   [[nodiscard]] bool matches(std::string_view actual) const;
@@ -117,7 +138,7 @@ struct condition_term {
   friend bool operator==(const condition_term&, const condition_term&) = default;
 };
 
-/// As it can be written in a condition.
+/// Formats the term as it can be written in a condition.
 [[nodiscard]] std::string to_string(const condition_term& x);
 
 struct condition {
@@ -136,8 +157,8 @@ struct text_place {
 /// How a text of rules is read.
 enum class rule_syntax : std::uint8_t {
   first,  ///< As releases have stored it: `10.0.0.0/8` and `1~100` are plain text.
-  second, ///< With networks and ranges.
-  checked ///< The same, and what can never match is a mistake.
+  second, ///< Adds networks and ranges.
+  checked ///< Like `second`, and what can never match is a mistake.
 };
 
 /// Fails with ec::invalid_argument. The text begins with line and column of the mistake:

@@ -1,4 +1,4 @@
-/// Compares the types that a service stores with the records in the catalog.
+/// Schema check: compares the Protobuf types that a service stores with the catalog's records.
 ///
 /// The service is held until its types are in the catalog. So no data is written whose type
 /// the catalog does not know, and of two programs that contradict each other only one starts.
@@ -6,13 +6,15 @@
 /// no replica answers, so will the record that this node has read last.
 ///
 /// The check is repeated every minute, because a restore or `types.allow_change` can replace
-/// a record. A difference is then a trouble: ending the node would end all nodes at once.
+/// a record. A difference is then an alert: ending the node would end all nodes at once.
 #pragma once
 
+#include "actors/base/config.hpp"
+#include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/log.hpp"
 #include "actors/parts/alerts.hpp"
 #include "router/calls/service.hpp"
-#include "router/types/types_config.hpp"
 
 #include <functional>
 #include <map>
@@ -25,6 +27,13 @@
 
 namespace troupe::router {
 
+/// Settings of the check of stored types. `keys()` describes them.
+struct types_config {
+  std::vector<std::string> allow_change;
+
+  [[nodiscard]] static const std::vector<config_key>& keys();
+};
+
 /// The node publishes this on its locator.
 struct refuse_program {
   /// Lets the node leave its cluster, and end with this error. Safe from any thread.
@@ -32,7 +41,7 @@ struct refuse_program {
 };
 
 struct declared_types {
-  std::string key;    ///< See `type_keys.hpp`.
+  std::string key;    ///< See `type_record.hpp`.
   std::string record; ///< From `declare_types`.
 };
 
@@ -49,9 +58,9 @@ struct known_types {
 class type_checks {
 public:
   type_checks(
-    types_config config, logger log, std::shared_ptr<parts::alerts> troubles,
+    types_config config, logger log, std::shared_ptr<parts::alerts> alerts,
     refuse_program refuse, known_types known = {})
-      : config_{std::move(config)}, log_{std::move(log)}, troubles_{std::move(troubles)},
+      : config_{std::move(config)}, log_{std::move(log)}, alerts_{std::move(alerts)},
         refuse_{std::move(refuse)}, known_{std::move(known)} {}
 
   /// From now on `unchecked` lists the service, until it has passed or is `dismissed`.
@@ -64,8 +73,8 @@ public:
   void
   check(service_runtime& runtime, std::string service, std::vector<declared_types> all);
 
-  /// The same for code in a server, whose types must not end the node. If they differ, the service
-  /// stays held and has a trouble, until `forget_server`.
+  /// Like `check`, for a gRPC server, whose types must not end the node. If they differ, the service
+  /// stays held and has an alert, until `forget_server`.
   void check_server(service_runtime& runtime, std::string service, declared_types types);
   void forget_server(const std::string& service);
 
@@ -77,7 +86,7 @@ private:
 
   const types_config config_;
   const logger log_;
-  const std::shared_ptr<parts::alerts> troubles_;
+  const std::shared_ptr<parts::alerts> alerts_;
   const refuse_program refuse_;
   mutable std::mutex mutex_;
   std::set<std::string> unchecked_;

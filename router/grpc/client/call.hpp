@@ -1,4 +1,4 @@
-/// One call of a gRPC server, between its user and its connection.
+/// The gRPC client: one call of a server, and the channel that carries calls.
 ///
 /// A stream keeps what has arrived until its user asks for it, and the server gets its window back
 /// only then. So that input outlives the connection. Not thread-safe.
@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,7 +33,7 @@ protected:
 
 struct grpc_result {
   error why{};
-  /// Of an error: `failed` is the server's answer, and `abandoned` means that nobody knows.
+  /// Classifies an error: `failed` is the server's answer; with `abandoned`, nobody knows.
   outcome failure = outcome::failed;
   std::optional<ending> answer{}; ///< None if the server has sent no status.
 
@@ -115,6 +116,31 @@ private:
   std::size_t taken_ = 0;           // Bytes of `input_`.
   std::optional<grpc_result> last_; // Follows the input.
   std::optional<grpc_result> result_;
+};
+
+/// The way to one gRPC server. It connects when a call needs it, and again after a GOAWAY or
+/// when a connection has as many streams as the server allows.
+class channel {
+public:
+  channel() = default;
+  channel(const channel&) = delete;
+  channel& operator=(const channel&) = delete;
+  virtual ~channel() = default;
+
+  virtual void start(std::shared_ptr<call> x) = 0;
+
+  /// Keeps the deadlines, as exactly as it is called.
+  virtual void tick() = 0;
+
+  /// A call has had no answer. Returns whether the server has been silent altogether, and then
+  /// closes the connection unless a ping is answered.
+  virtual bool suspect() = 0;
+
+  /// Counts all connections that it has ever opened.
+  [[nodiscard]] virtual std::size_t connection_count() const = 0;
+
+  /// A connection has failed without a GOAWAY, so the server may have ended.
+  std::function<void(const std::string& why)> broken;
 };
 
 } // namespace troupe::router::grpc

@@ -5,14 +5,15 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
+#include "router/calls/call.hpp"
 #include "router/calls/description_wire.hpp"
-#include "router/entities/entity_config.hpp"
-#include "router/grpc/entities/service_options_wire.hpp"
-#include "router/grpc/entities/turn_sender.hpp"
+#include "router/entities/config.hpp"
+#include "router/grpc/entities/schema_wire.hpp"
 
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router {
@@ -20,6 +21,24 @@ class type_checks;
 } // namespace troupe::router
 
 namespace troupe::router::grpc {
+
+/// It is no service of the cluster: a caller could pass any state to it.
+inline constexpr auto entity_code_service
+  = std::string_view{"troupe.entities.v1.EntityCode"};
+inline constexpr auto entity_code_path
+  = std::string_view{"/troupe.entities.v1.EntityCode/Run"};
+
+struct turn_call {
+  std::string turn; ///< The request.
+  duration time_left{};
+  trace_id trace{};
+};
+
+/// Makes one unary call of `entity_code_path`. Calls `done` once, within the time, in the actor of
+/// the service, and not after that has ended. A status comes as `error_of` makes it, and a server
+/// that is gone as ec::unreachable or ec::link_lost.
+using turn_sender
+  = std::function<void(turn_call, std::function<void(expected<std::string>)> done)>;
 
 /// What entities need of their node.
 struct entity_node {
@@ -34,7 +53,7 @@ struct entity_node {
 
 struct entity_server {
   registry::service_name name;
-  std::string address; ///< For messages.
+  std::string address; ///< Shown in messages.
   std::shared_ptr<const service_description> description;
   /// Is called whenever the actor of the service starts.
   std::function<turn_sender(service_runtime&)> connect;
@@ -42,7 +61,7 @@ struct entity_server {
   std::vector<std::string> reach{"*"};
 };
 
-/// The subject of the troubles with its stored types.
+/// The subject of the alerts with its stored types.
 [[nodiscard]] inline std::string
 entity_server_title(const std::string& service, const std::string& address) {
   return service + " at " + address;

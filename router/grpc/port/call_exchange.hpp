@@ -1,16 +1,20 @@
-/// One call of a gRPC, Connect or Triple client: reads its request, orders the call, and writes
-/// what comes back.
+/// One call of a gRPC, Connect or Triple client: reads its request, passes it as a task to the actor
+/// that calls the service, and writes the response.
 ///
 /// A stream gets credit only for messages that have left. A stream of requests is passed on as
 /// bytes, without being read. Each request of reflection waits until the reply before it has left.
 #pragma once
 
+#include "actors/base/time.hpp"
 #include "router/calls/stream_window.hpp"
-#include "router/grpc/port/gzip_budget.hpp"
-#include "router/grpc/port/order.hpp"
-#include "router/grpc/port/response.hpp"
+#include "router/grpc/port/request.hpp"
+#include "router/grpc/port/task.hpp"
 #include "router/grpc/protocol/framing.hpp"
+#include "router/grpc/protocol/metadata.hpp"
+#include "router/http/exchange.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -20,6 +24,65 @@
 #include <string_view>
 
 namespace troupe::router::grpc {
+
+struct rpc_message {
+  std::string_view bytes;
+  bool is_gzip = false;
+};
+
+/// Writes the messages and the end of a call in the protocol of its client.
+class rpc_response {
+public:
+  /// @param may_compress Messages may come in gzip.
+  rpc_response(http_client& to, const rpc_dialect& dialect, bool may_compress)
+      : to_{to}, dialect_{dialect}, may_compress_{may_compress} {}
+
+  /// @pre The protocol is not `connect_unary`.
+  void send(const rpc_message& x);
+
+  /// Sends the head, unless it has left. The same precondition applies.
+  void begin(std::string_view fields);
+
+  /// Does not finish the exchange. If the head has left without fields, `how.head`
+  /// joins the trailers.
+  void end(const std::optional<rpc_message>& last, const ending& how);
+
+private:
+  void send_frames(std::string_view fields, response_part part);
+  void end_unary(const rpc_message& reply, const ending& how);
+
+  http_client& to_;
+  rpc_dialect dialect_;
+  bool may_compress_;
+  bool has_begun_ = false;
+  bool has_sent_fields_ = false;
+};
+
+/// Limits the time that the node's loop spends on gzip. A few kilobytes can expand to megabytes,
+/// so the limits of input do not.
+class gzip_budget {
+public:
+  [[nodiscard]] bool has_room(time_point now) const { return paid_until_ <= now + burst; }
+
+  void decompressed(std::size_t bytes, time_point now) {
+    paid_until_
+      = std::max(paid_until_, now) + cost_of_byte * static_cast<duration::rep>(bytes);
+  }
+
+  /// Pays for compressing, if that leaves most of the budget to requests.
+  [[nodiscard]] bool may_compress(std::size_t bytes, time_point now) {
+    if (paid_until_ > now + burst / 8)
+      return false;
+    decompressed(8 * bytes, now); // It is about eight times slower.
+    return true;
+  }
+
+private:
+  static constexpr auto cost_of_byte = std::chrono::nanoseconds{10}; // 100 MB a second.
+  static constexpr auto burst = std::chrono::milliseconds{400};
+
+  time_point paid_until_ = time_point::min();
+};
 
 /// What the port has found out about a client.
 struct rpc_caller {
@@ -38,8 +101,8 @@ public:
   rpc_backend(const rpc_backend&) = delete;
   rpc_backend& operator=(const rpc_backend&) = delete;
 
-  /// Passes the events of the order to `rpc_exchange::take`, after it has returned.
-  virtual void start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) = 0;
+  /// Passes the events of the task to `rpc_exchange::take`, after it has returned.
+  virtual void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) = 0;
   virtual void cancel(content_form form, rpc_cancel x) = 0;
   virtual void credit(content_form form, rpc_credit x) = 0;
   virtual void upload(rpc_upload&& x) = 0;
@@ -83,7 +146,7 @@ private:
   [[nodiscard]] error read_body(std::string_view payload);
   [[nodiscard]] expected<std::optional<std::string>> read_frame(std::string_view& input);
   [[nodiscard]] rpc_message packed(std::string& message);
-  void order(rpc_order&& x);
+  void submit(rpc_task&& x);
   void ask_form();
   [[nodiscard]] bool has_lost_access() const;
 
@@ -106,15 +169,15 @@ private:
   const std::size_t bytes_max_;
   rpc_caller caller_;
   std::string service_; // Only for `may_stay`.
-  rpc_order order_;
+  rpc_task task_;
   message_reader reader_;
   rpc_response response_;
   std::string unread_; // Waits for a reply of reflection, or for the form.
   request_form form_ = request_form::single;
-  std::uint64_t passed_bytes_ = 0; // Of a stream of requests.
+  std::uint64_t passed_bytes_ = 0; // Counts a stream of requests.
   std::uint64_t uploaded_bytes_ = 0;
   stream_meter meter_;
-  std::uint64_t ticket_ = 0; // Of the order that is under way.
+  std::uint64_t ticket_ = 0; // Identifies the task that is under way.
   bool has_request_ = false;
   bool input_ended_ = false;
   bool owes_credit_ = false;

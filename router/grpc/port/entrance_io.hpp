@@ -1,4 +1,4 @@
-/// Connects the exchanges of gRPC calls, on the node's loop, with the actors that make the calls.
+/// Connects the gRPC requests of the HTTP port, on the node's loop, with the actors that serve them.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -17,7 +17,7 @@ public:
   /// The node leaves, so streams must end. Any thread may call it.
   void leave() const;
 
-  void start(rpc_order&& x, std::weak_ptr<rpc_exchange*> to) override;
+  void start(rpc_task&& x, std::weak_ptr<rpc_exchange*> to) override;
   void cancel(content_form form, rpc_cancel x) override;
   void credit(content_form form, rpc_credit x) override;
   void upload(rpc_upload&& x) override;

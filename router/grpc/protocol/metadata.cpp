@@ -1,5 +1,6 @@
 #include "router/grpc/protocol/metadata.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "cluster/keys/prefixes.hpp"
@@ -10,6 +11,8 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <cstdint>
 
 namespace troupe::router::grpc {
 
@@ -71,17 +74,23 @@ void append_single_value(
     append_field(name, encode_grpc_text(value), result);
 }
 
+using namespace std::chrono_literals;
+
+constexpr auto timeout_letters = std::string_view{"numSMH"};
+constexpr auto timeout_units = std::array<duration, 6>{1ns, 1us, 1ms, 1s, 1min, 1h};
+constexpr auto timeout_max = duration{24h * 365};
+constexpr auto timeout_count_max = 99'999'999;
+
 } // namespace
 
 bool is_transport_field(std::string_view name) {
-  return std::ranges::find(transport_fields, name) != transport_fields.end()
-         || std::ranges::find(protocol_fields, name) != protocol_fields.end();
+  return has_element(transport_fields, name) || has_element(protocol_fields, name);
 }
 
 bool is_attachment_field(std::string_view name) {
-  return std::ranges::find(unattached_fields, name) == unattached_fields.end()
-         && !is_transport_field(name) && !name.starts_with("grpc-")
-         && !name.starts_with("connect-") && !name.starts_with("sec-");
+  return !has_element(unattached_fields, name) && !is_transport_field(name)
+         && !name.starts_with("grpc-") && !name.starts_with("connect-")
+         && !name.starts_with("sec-");
 }
 
 bool has_troupe_key(std::string_view name, std::string_view value) {
@@ -96,7 +105,7 @@ void append_metadata(std::string_view name, std::string_view value, std::string&
   if (name == "cookie" && value.find(login_cookie) != std::string_view::npos) {
     if (const auto others = without_login(value); !others.empty())
       append_single_value(name, others, result);
-  } else if (name.ends_with("-bin") && value.find(',') != std::string_view::npos) {
+  } else if (name.ends_with("-bin") && has_substring(value, ",")) {
     for (auto& each : split(value, ',')) // Repeated fields that were joined.
       append_single_value(name, each.erase(0, each.find_first_not_of(' ')), result);
   } else {
@@ -115,8 +124,7 @@ std::string credentials_in(std::string_view lines) {
 
 bool is_grpc_metadata(std::string_view name, std::string_view value) {
   const auto fits_name = [](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= '0' && x <= '9') || x == '_' || x == '.'
-           || x == '-';
+    return (x >= 'a' && x <= 'z') || is_digit(x) || x == '_' || x == '.' || x == '-';
   };
   return !name.empty() && std::ranges::all_of(name, fits_name)
          && std::ranges::all_of(value, [](char x) { return x >= ' ' && x <= '~'; });
@@ -168,6 +176,26 @@ ending ending_of(const error& why, std::string_view metadata) {
   if (result.status.code == grpc_code::unavailable && of_error == executed_mark)
     result.status.code = grpc_code::unknown;
   return result;
+}
+
+std::optional<duration> parse_grpc_timeout(std::string_view text) {
+  const auto index
+    = text.empty() ? std::string_view::npos : timeout_letters.find(text.back());
+  if (index == std::string_view::npos)
+    return std::nullopt;
+  const auto count = parse_number<std::int64_t>(text.substr(0, text.size() - 1));
+  if (!count || text.front() == '-')
+    return std::nullopt;
+  const auto unit = timeout_units.at(index);
+  return unit * std::min<std::int64_t>(*count, timeout_max / unit);
+}
+
+std::string timeout_text(duration x) {
+  x = std::clamp<duration>(x, 1ns, timeout_max);
+  // Milliseconds repeat from call to call, so HPACK has them in its table.
+  const auto index = x > 1ms * timeout_count_max ? 3U : 2U;
+  const auto unit = timeout_units.at(index);
+  return std::to_string((x + unit - 1ns) / unit) + timeout_letters[index];
 }
 
 } // namespace troupe::router::grpc

@@ -7,8 +7,10 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/time.hpp"
 #include "router/grpc/protocol/status.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,7 +31,7 @@ namespace troupe::router::grpc {
 /// @pre `name` is in lower case.
 void append_metadata(std::string_view name, std::string_view value, std::string& result);
 
-/// Those of `lines` by which a server may recognise its client: `authorization` and `cookie`.
+/// Returns those of `lines` by which a server may recognise its client: `authorization` and `cookie`.
 [[nodiscard]] std::string credentials_in(std::string_view lines);
 
 /// Whether gRPC allows this field: a name of `a-z0-9_.-`, and printable ASCII.
@@ -37,20 +39,20 @@ void append_metadata(std::string_view name, std::string_view value, std::string&
 
 inline constexpr auto details_field = std::string_view{"grpc-status-details-bin"};
 
-/// In a node's answer to a health check. A node that adopted such a port would call itself.
+/// Marks a node's answer to a health check. A node that adopted such a port would call itself.
 inline constexpr auto troupe_port_line = std::string_view{"troupe-port: true\r\n"};
 
 /// A response without its messages.
 struct ending {
   grpc::status status{};
   std::string head{};     ///< Lines with the app's fields.
-  std::string trailers{}; ///< The same, and `details_field`.
+  std::string trailers{}; ///< Lines with the app's trailers, and `details_field`.
 
   /// Takes any field of a server's response. Drops those that must not be passed on. The caller
   /// limits their size, and notices if `grpc-status` is missing.
   void take(std::string_view name, std::string_view value, bool is_trailer);
 
-  /// For `invocation_result::metadata`. Empty for a success without fields.
+  /// Returns the value of `invocation_result::metadata`. Empty for a success without fields.
   [[nodiscard]] std::string encode() const;
 
   /// Appends `trailers`, and the lines of the status. Cuts a long message.
@@ -60,5 +62,12 @@ struct ending {
 /// How a call ends for a gRPC client. The status of a server in `metadata` replaces that of `why`.
 /// @param metadata of the answer; that of `why` counts if it is an error.
 [[nodiscard]] ending ending_of(const error& why, std::string_view metadata = {});
+
+/// The field `grpc-timeout`: up to eight digits and a unit, such as `250m`.
+/// None if `text` is not valid. Longer times than a year count as a year.
+[[nodiscard]] std::optional<duration> parse_grpc_timeout(std::string_view text);
+
+/// Rounds up, so that the server does not give up before its caller.
+[[nodiscard]] std::string timeout_text(duration x);
 
 } // namespace troupe::router::grpc

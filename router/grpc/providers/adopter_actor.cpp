@@ -1,5 +1,6 @@
 #include "router/grpc/providers/adopter_actor.hpp"
 
+#include "actors/base/containers.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "router/calls/java_name_wire.hpp"
 #include "router/grpc/providers/forwarding_wire.hpp"
@@ -76,12 +77,12 @@ expected<lease_state> adopter_state::lease(const lease_request& x) {
     .name = *called,
     .state = x.leaving ? "gone" : "waiting",
     .length = in_->config.lease};
-  if (const auto found = servers_.find(*called); found != servers_.end())
-    result.problem = found->second.problem;
+  if (const auto* found = find_or_null(servers_, *called))
+    result.problem = found->problem;
   for (const auto& [address, each] : hosts_)
     if (each.server == *called && each.retires == x.leaving && !each.end_at) {
       if (!x.leaving && !each.is_registered) {
-        for (const auto& y : in_->hosts.troubles->list())
+        for (const auto& y : in_->hosts.alerts->list())
           if (y.subject == entity_server_title(each.key.name, x.server.address))
             result.problem = y.text;
         continue;
@@ -127,7 +128,7 @@ void adopter_state::follow_wishes() {
     const auto found = all.find(x.first);
     if (found != all.end() && *found->second == x.second.core->wanted())
       return false;
-    in_->hosts.troubles->end(provider_down, x.first);
+    in_->hosts.alerts->end(provider_down, x.first);
     for (auto& each : hosts_)
       if (each.second.server == x.first)
         retire(each.second);
@@ -166,14 +167,14 @@ void adopter_state::report(const std::string& called, adopted_server& server) {
   const auto& problem
     = server.core->problem().empty() ? server.mistake : server.core->problem();
   if (server.problem.empty())
-    server.troubled_since = now();
+    server.failing_since = now();
   if (std::exchange(server.problem, problem) != problem && !problem.empty())
     context().log.info(
       "a server cannot provide all its services", "server", called, "why", problem);
   if (problem.empty())
-    in_->hosts.troubles->end(provider_down, called);
-  else if (now() - server.troubled_since >= alert_after)
-    in_->hosts.troubles->raise(
+    in_->hosts.alerts->end(provider_down, called);
+  else if (now() - server.failing_since >= alert_after)
+    in_->hosts.alerts->raise(
       {provider_down, called,
        fmt::format("the gRPC server {} has a problem: {}", called, problem)});
 }
@@ -241,10 +242,9 @@ error adopter_state::start_host(
 void adopter_state::find_entry(const host& x) {
   const auto note
     = [this, address = x.actor.address()](const std::vector<registry::view_entry>& all) {
-        if (const auto found = hosts_.find(address); found != hosts_.end())
-          found->second.is_registered = std::ranges::any_of(all, [&](const auto& y) {
-            return y.key == found->second.key
-                   && y.owner == registry::owner_id{in_->hosts.node};
+        if (auto* found = find_or_null(hosts_, address))
+          found->is_registered = std::ranges::any_of(all, [&](const auto& y) {
+            return y.key == found->key && y.owner == registry::owner_id{in_->hosts.node};
           });
       };
   self_
@@ -269,8 +269,8 @@ void adopter_state::retire(host& x) {
 void adopter_state::finish(host& x) {
   x.finish_at.reset();
   const auto finished = [this, address = x.actor.address()] {
-    if (const auto found = hosts_.find(address); found != hosts_.end())
-      found->second.end_at = now() + refuses_for;
+    if (auto* found = find_or_null(hosts_, address))
+      found->end_at = now() + refuses_for;
   };
   const auto within = duration{in_->config.finish_calls};
   self_->request(x.actor, within + adopter_step_max, atom::finish_v, within)
@@ -302,7 +302,7 @@ adopter_actor::behavior_type make_adopter(
     [state](const lease_request& x) -> caf::result<lease_state> {
       return state->lease(x);
     },
-    [state](const lease_order& x) { x.done(state->lease(x.what)); },
+    [state](const lease_with_callback& x) { x.done(state->lease(x.what)); },
     [state](const shared_servers& x) { state->share(x); },
     [state](const parts::document_text& x) {
       const auto all = parse_server_list(x.text);

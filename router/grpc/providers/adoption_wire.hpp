@@ -1,4 +1,4 @@
-/// Finds out which services of one server can take calls.
+/// Health checks and service discovery for one external gRPC server that this node uses as a provider.
 ///
 /// It checks the server's health in rounds, and learns its services after each new start. Any
 /// answer to a check shows that the server lives, so it needs no health service. Checks are calls:
@@ -7,7 +7,8 @@
 /// The network and time come through interfaces. Not thread-safe.
 #pragma once
 
-#include "router/grpc/client/channel.hpp"
+#include "actors/base/backoff.hpp"
+#include "router/grpc/client/call.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/grpc/providers/wanted_servers.hpp"
 
@@ -70,16 +71,16 @@ private:
   time_point next_round_ = time_point::min();
   std::optional<reflection_dialogue> dialogue_;
   std::optional<std::size_t> reflected_at_; // The channel's count of connections.
-  duration reflection_pause_{};
+  backoff reflection_pause_{{}, {}};        // Set for each new connection.
   time_point next_reflection_{};
   bool lacks_services_ = false;
   bool uses_alpha_ = false;
   bool has_health_ = false;
   service_descriptions known_;
   std::size_t learnt_at_ = 0;       // The channel's count of connections.
-  std::string mistake_;             // That does not stop all services.
-  std::size_t checked_ = 0;         // Of `known_`, in this round.
-  std::set<std::string> unhealthy_; // In this round.
+  std::string mistake_;             // An error that does not stop all services.
+  std::size_t checked_ = 0;         // How many of `known_` this round has checked.
+  std::set<std::string> unhealthy_; // Found in this round.
   service_descriptions serving_;
   std::string problem_;
 };

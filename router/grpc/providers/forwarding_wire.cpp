@@ -1,9 +1,9 @@
 #include "router/grpc/providers/forwarding_wire.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/calls/caller_name.hpp"
+#include "router/calls/call_errors.hpp"
+#include "router/calls/outside_attachments.hpp"
 #include "router/calls/stream_window.hpp"
-#include "router/calls/temporary_codes.hpp"
 #include "router/grpc/providers/discovery_wire.hpp"
 #include "router/http/response.hpp"
 #include "router/http/trace_parent.hpp"
@@ -262,8 +262,8 @@ std::vector<method_definition> forwarded_methods(
 
 std::string fields_of(const invocation& x) {
   auto result = x.metadata;
-  const auto has_trace = result.starts_with("traceparent:")
-                         || result.find("\ntraceparent:") != std::string::npos;
+  const auto has_trace
+    = result.starts_with("traceparent:") || has_substring(result, "\ntraceparent:");
   if (!has_trace && !x.trace.value().nil())
     append_field(
       "traceparent",

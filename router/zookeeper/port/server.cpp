@@ -1,6 +1,6 @@
 #include "router/zookeeper/port/server.hpp"
 
-#include "router/zookeeper/port/access.hpp"
+#include "actors/base/containers.hpp"
 #include "router/zookeeper/protocol/path.hpp"
 #include "router/zookeeper/tree/writes.hpp"
 
@@ -9,6 +9,10 @@
 namespace troupe::zookeeper {
 
 namespace {
+
+bool covers(const actors::rights_ptr& rights, actors::right x, std::string_view path) {
+  return !rights || rights->cover(x, "zookeeper:" + std::string{path});
+}
 
 // Covers an election. After it, the client tries another node.
 constexpr auto greeting_time = std::chrono::seconds{3};
@@ -20,6 +24,32 @@ bool needs_leader(const request& x) {
 }
 
 } // namespace
+
+bool may_read(const actors::rights_ptr& rights, std::string_view path) {
+  return is_reserved(path) || covers(rights, actors::right::read, path);
+}
+
+bool may_execute(const actors::client_identity& who, const operation& x) {
+  using enum opcode;
+  if (x.code == ping || x.code == close_session)
+    return true;
+  using role = actors::key_role;
+  if (who.role != role::app && who.role != role::op && who.role != role::node)
+    return false;
+  // Clients ask whether each ancestor exists before they create a path.
+  if (
+    (x.code == exists && !x.watches) || x.code == sync || x.code == set_watches
+    || x.code == set_watches2)
+    return true;
+  if (!x.writes())
+    return may_read(who.rights, x.path);
+  // No role includes the right to provide, because a provider gets the calls of others.
+  if (const auto service = provided_service(x.path);
+      !service.empty() && !who.name.empty())
+    return who.rights && who.rights->cover(actors::right::provide, service)
+           && covers(who.rights, actors::right::write, x.path);
+  return covers(who.rights, actors::right::write, x.path);
+}
 
 server::server(
   const zookeeper_config& config, follower& source, server_environment environment)
@@ -63,7 +93,7 @@ void server::close(std::int64_t id) {
   // The key comes after the greeting. Whoever has none leaves no session behind.
   if (c.has_new_session && is_stranger(c) && source_.tree() != nullptr)
     source_.ask(
-      {order_kind::request, id, c.session, encode(request{0, opcode::close_session})},
+      {proposal_kind::request, id, c.session, encode(request{0, opcode::close_session})},
       nullptr);
   by_session_.erase(c.session);
   watches_.forget(id);
@@ -102,7 +132,7 @@ void server::tick(time_point now) {
     return;
   source_.ask(
     {.bytes = sessions.take()},
-    [this, now, ids = std::move(heard)](const order_answer&, time_point) {
+    [this, now, ids = std::move(heard)](const proposal_result&, time_point) {
       for (const auto id : ids)
         if (auto* c = find(id))
           c->deadline = now + c->lease;
@@ -123,8 +153,7 @@ server_figures server::figures() const {
 }
 
 server::connection* server::find(std::int64_t id) {
-  const auto found = connections_.find(id);
-  return found == connections_.end() ? nullptr : &found->second;
+  return find_or_null(connections_, id);
 }
 
 bool server::is_stranger(const connection& c) const {
@@ -187,16 +216,16 @@ server::step server::greet(connection& c, std::string_view message, time_point n
       .count());
   ++c.pending_count;
   source_.ask(
-    {order_kind::greet, c.id, 0, framed(c.client) + encode(*hello)},
-    [this, id = c.id, now](const order_answer& x, time_point then) {
-      if (auto* asker = find(id))
-        greeted(*asker, x, now);
+    {proposal_kind::greet, c.id, 0, framed(c.client) + encode(*hello)},
+    [this, id = c.id, now](const proposal_result& x, time_point then) {
+      if (auto* reply_target = find(id))
+        greeted(*reply_target, x, now);
       receive(id, {}, then);
     });
   return step::done;
 }
 
-void server::greeted(connection& c, const order_answer& x, time_point asked_at) {
+void server::greeted(connection& c, const proposal_result& x, time_point asked_at) {
   --c.pending_count;
   if (x.code == status::session_expired)
     c.outlet->send(greeting_reply({.password = std::string(password_bytes, '\0')}));
@@ -265,15 +294,15 @@ server::step server::forward(connection& c, const request& x, std::string_view m
   ++c.pending_count;
   c.is_ending = x.code == opcode::close_session;
   source_.ask(
-    {order_kind::request, c.id, c.session, std::string{message}},
-    [this, id = c.id, xid = x.xid](const order_answer& result, time_point now) {
-      auto* asker = find(id);
-      if (asker == nullptr)
+    {proposal_kind::request, c.id, c.session, std::string{message}},
+    [this, id = c.id, xid = x.xid](const proposal_result& result, time_point now) {
+      auto* reply_target = find(id);
+      if (reply_target == nullptr)
         return;
       if (result.code == status::quota_exceeded)
-        in_.complain(complaint::full, "zookeeper.tree_bytes_max", asker->client);
-      --asker->pending_count;
-      reply(*asker, xid, {result.code, result.body});
+        in_.complain(complaint::full, "zookeeper.tree_bytes_max", reply_target->client);
+      --reply_target->pending_count;
+      reply(*reply_target, xid, {result.code, result.body});
       receive(id, {}, now);
     });
   return step::done;
@@ -333,12 +362,12 @@ void server::reply(const connection& c, std::int32_t xid, const read_result& x) 
 
 void server::changed(const change& x) {
   if (x.kind == change_kind::close_session) {
-    const auto found = by_session_.find(x.session);
-    if (found == by_session_.end())
+    const auto* found = find_or_null(by_session_, x.session);
+    if (found == nullptr)
       return;
     // One that has asked for the end still gets its reply.
-    if (!connections_.at(found->second).is_ending)
-      close(found->second);
+    if (!connections_.at(*found).is_ending)
+      close(*found);
   } else if (x.kind == change_kind::set_data) {
     fire(event_kind::data_changed, x.path);
   } else if (x.kind != change_kind::open_session) {

@@ -11,6 +11,7 @@
 #include "actors/access/rights.hpp"
 #include "router/zookeeper/port/reads.hpp"
 #include "router/zookeeper/port/words.hpp"
+#include "router/zookeeper/protocol/requests.hpp"
 #include "router/zookeeper/tree/config.hpp"
 #include "router/zookeeper/tree/follower.hpp"
 
@@ -18,8 +19,14 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 
 namespace troupe::zookeeper {
+
+/// What the key of a client permits in the tree. In rights, a znode is `zookeeper:PATH`.
+[[nodiscard]] bool may_read(const actors::rights_ptr& rights, std::string_view path);
+
+[[nodiscard]] bool may_execute(const actors::client_identity& who, const operation& x);
 
 /// Takes the output for one client. No function may call the server.
 class client_outlet {
@@ -87,9 +94,9 @@ private:
     std::string input{};
     std::int64_t session = 0;
     duration lease{};
-    std::size_t pending_count = 0; // Orders under way.
-    bool read_waits = false;       // For these orders.
-    bool is_queued = false;        // In `waiting_`.
+    std::size_t pending_count = 0; // Proposals under way.
+    bool read_waits = false;       // A read waits for these proposals.
+    bool is_queued = false;        // It is in `waiting_`.
     bool is_ending = false;
     bool was_heard = false;
     bool has_new_session = false;
@@ -108,7 +115,7 @@ private:
   [[nodiscard]] bool gets_room(connection& c);
   [[nodiscard]] step take(connection& c, std::string_view& input, time_point now);
   [[nodiscard]] step greet(connection& c, std::string_view message, time_point now);
-  void greeted(connection& c, const order_answer& x, time_point asked_at);
+  void greeted(connection& c, const proposal_result& x, time_point asked_at);
   [[nodiscard]] step execute(connection& c, std::string_view message);
   [[nodiscard]] step forward(connection& c, const request& x, std::string_view message);
   [[nodiscard]] step authenticate(connection& c, const request& x);
@@ -126,7 +133,7 @@ private:
   tree_reader reader_{watches_};
   std::map<std::int64_t, connection> connections_;
   std::map<std::int64_t, std::int64_t> by_session_;
-  std::deque<std::int64_t> waiting_; // For room in the follower.
+  std::deque<std::int64_t> waiting_; // They wait for room in the follower.
   std::int64_t resumed_ = 0;         // The connection whose turn it is.
   std::int64_t last_id_ = 0;
   std::uint64_t keys_version_ = 0;

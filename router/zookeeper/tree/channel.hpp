@@ -1,4 +1,4 @@
-/// One end of an ordered stream of messages between a follower and the leader.
+/// A reliable, ordered stream of messages between a follower and the leader of the ZooKeeper tree.
 ///
 /// Links may drop packets, and their queues are smaller than a tree. So packets are numbered,
 /// few are under way, and all unacknowledged ones are sent again after a while (go-back-N).
@@ -6,7 +6,9 @@
 
 #include "actors/base/ids.hpp"
 #include "actors/base/time.hpp"
+#include "router/zookeeper/protocol/requests.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -15,6 +17,39 @@
 #include <vector>
 
 namespace troupe::zookeeper {
+
+// The messages in a channel (docs/internals/formats/zookeeper.md).
+
+/// How often the leader and the followers need `tick` while they are active.
+inline constexpr auto tick_interval = std::chrono::milliseconds{250};
+
+enum class proposal_kind : std::int32_t {
+  join = 1, ///< Asks for all rows, and for all later transactions.
+  touch,    ///< The bytes are the ids of the sessions that were heard.
+  greet,    ///< The bytes are the client's address, and a `greeting`.
+  request,  ///< The bytes are a write, a sync or the end of the session.
+};
+
+/// From a follower. The leader answers each, in their order.
+struct proposal {
+  proposal_kind kind = proposal_kind::touch;
+  std::int64_t connection = 0; ///< Unique within the follower.
+  std::int64_t session = 0;
+  std::string bytes{};
+};
+
+struct proposal_result {
+  status code = status::ok;
+  std::string body{}; ///< After `greet`: the id of the session.
+};
+
+/// The first field of a message from the leader.
+enum class news_kind : std::int32_t {
+  row = 1,
+  transaction,
+  answer,
+  eviction, ///< The session of a connection has moved to another one.
+};
 
 struct packet {
   bool is_for_leader = false;
@@ -68,7 +103,7 @@ private:
 
   std::deque<std::string> queue_; // The bytes of unacknowledged packets.
   std::int64_t first_number_ = 0;
-  std::size_t sent_count_ = 0; // Of `queue_`.
+  std::size_t sent_count_ = 0; // Sent packets in `queue_`.
   std::size_t queued_bytes_ = 0;
   time_point progress_at_{};
 

@@ -1,4 +1,4 @@
-/// A node's copy of the tree, and its channel to the leader.
+/// A node's copy of the ZooKeeper tree, and its channel to the leader, which executes all writes.
 ///
 /// The copy has only stored transactions, in their order. An answer arrives after the
 /// transactions that it shows. Without a leader that answers, the follower has no tree.
@@ -6,7 +6,6 @@
 
 #include "actors/base/random.hpp"
 #include "router/zookeeper/tree/channel.hpp"
-#include "router/zookeeper/tree/orders.hpp"
 #include "router/zookeeper/tree/rows.hpp"
 
 #include <deque>
@@ -25,13 +24,13 @@ public:
   virtual void changed(const change& x) = 0;
   virtual void evicted(std::int64_t /*connection*/) {}
 
-  /// The tree is gone. Orders under way get no answer, and may have been executed.
+  /// The tree is gone. Proposals under way get no answer, and may have been executed.
   virtual void lost() = 0;
 };
 
 class follower {
 public:
-  using callback = std::function<void(const order_answer&, time_point now)>;
+  using callback = std::function<void(const proposal_result&, time_point now)>;
 
   explicit follower(random_source random) : random_{random} {}
 
@@ -49,12 +48,12 @@ public:
   [[nodiscard]] const znode_tree* tree() const { return tree_ ? &*tree_ : nullptr; }
 
   /// `done` may be null. @pre it has a tree.
-  void ask(const order& x, callback done);
+  void ask(const proposal& x, callback done);
 
-  /// Whether the requests of clients may be added to the orders under way.
+  /// Whether the requests of clients may be added to the proposals under way.
   [[nodiscard]] bool has_room() const;
 
-  /// Whether orders wait for `flush`.
+  /// Whether proposals wait for `flush`.
   [[nodiscard]] bool has_unsent() const { return link_ && link_->has_unsent(); }
 
 private:

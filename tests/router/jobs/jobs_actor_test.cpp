@@ -21,7 +21,7 @@ using namespace std::chrono_literals;
 
 /// A shard with two jobs, which its reader returns one by one.
 struct stored_jobs {
-  int failures = 0; ///< How many of the next questions it fails.
+  int failures = 0; ///< How many of the next rpcs it fails.
   int asked = 0;
 
   expected<storage::outbox_page> read(const storage::outbox_place& from) {
@@ -32,7 +32,7 @@ struct stored_jobs {
     }
     const auto name = std::string{from.key.empty() ? "a" : "b"};
     auto what = jobs::job{};
-    what.order.cron = "0 0 1 1 *";
+    what.spec.cron = "0 0 1 1 *";
     what.next = wall_point{std::chrono::hours{24 * 365 * 200}};
     auto page
       = storage::outbox_page{{{{}, router::job_mark + name, encode(what), 1}}, {}};
