@@ -1,5 +1,6 @@
 #include "apps/redis/database_map.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/database.hpp"
 
@@ -122,11 +123,9 @@ database_name database_map::anchor() const {
 }
 
 std::string database_map::text() const {
-  auto result = std::string{};
-  for (const auto& x : named_)
-    result += fmt::format(
-      "{}--map {}={}", result.empty() ? "" : " ", x.first,
-      x.second ? to_string(*x.second) : "skip");
+  const auto result = join(named_, " ", [](const auto& x) {
+    return fmt::format("--map {}={}", x.first, x.second ? to_string(*x.second) : "skip");
+  });
   // Otherwise the target of database 0 shows the set.
   return named_.at(0) || set_.empty() ? result : result + " --set " + set_;
 }

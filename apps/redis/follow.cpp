@@ -374,7 +374,7 @@ private:
     has_news_ = feed_.lag_bytes() > 0;
     say(fmt::format(
       "following: at offset {}, behind by {} bytes and {:.1f} s", done_.offset,
-      feed_.lag_bytes(), std::chrono::duration<double>{feed_.lag_time()}.count()));
+      feed_.lag_bytes(), to_seconds(feed_.lag_time())));
   }
 
   // -- finishing

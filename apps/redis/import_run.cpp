@@ -21,9 +21,7 @@ std::uint64_t run_after(const ImportRecord& x) {
 } // namespace
 
 std::int64_t wall_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(
-           backup::time_of_day().time_since_epoch())
-    .count();
+  return to_milliseconds(backup::time_of_day().time_since_epoch());
 }
 
 database_finder existing_databases(target& cluster, const order& x) {

@@ -55,7 +55,7 @@ public:
     if (!info)
       return info.error();
     // A payload has its version at its end, which is too late for a reader that holds nothing.
-    if (server->find("\nvalkey_version:") != std::string::npos)
+    if (has_substring(*server, "\nvalkey_version:"))
       dialect_ = router::redis::rdb_dialect::valkey;
     auto counts = key_counts_in(*info);
     auto total = std::uint64_t{0};

@@ -1,5 +1,6 @@
 #include "apps/redis/rdb_writer.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/redis/commands/stored_items.hpp"
 #include "router/redis/rdb/checksum.hpp"
 #include "router/redis/rdb/output.hpp"
@@ -50,7 +51,7 @@ error rdb_writer::add(
   }
   if (value.expire_at_ms != 0) {
     put_code(rdb_code::expiry_ms);
-    router::redis::put_little_endian(buffer_, value.expire_at_ms, 8);
+    append_little_endian(buffer_, value.expire_at_ms, 8);
   }
   put_code(router::redis::dump_writer::code_of(type));
   router::redis::put_rdb_text(buffer_, key);
@@ -105,7 +106,7 @@ void rdb_writer::end_elements() {
     router::redis::put_rdb_length(buffer_, ended.count());
   } else if (!failure_) {
     auto bytes = std::string{};
-    router::redis::put_rdb_big_endian(bytes, ended.count(), 8);
+    append_big_endian(bytes, ended.count(), 8);
     failure_ = file_->write_at(*offset, bytes);
   }
   buffer_ += ended.take_body();
@@ -124,7 +125,7 @@ void rdb_writer::put_group_item(const router::redis::value_item& x) {
   const auto group = groups.find(x.name).value();
   if (x.kind == item_kind::consumer) {
     router::redis::put_rdb_text(buffer_, x.value);
-    router::redis::put_little_endian(buffer_, x.time_ms, 8);
+    append_little_endian(buffer_, x.time_ms, 8);
     const auto consumer = groups.find_consumer(group, x.value).value();
     return router::redis::put_rdb_length(buffer_, groups.pending_count(group, consumer));
   }
@@ -144,7 +145,7 @@ void rdb_writer::put_deliveries(std::string_view group_name) {
     const auto& groups = stream.groups();
     const auto put = [&](const router::redis::pending_entry& x) {
       router::redis::put_raw_id(buffer_, x.id);
-      router::redis::put_little_endian(buffer_, x.delivered_ms, 8);
+      append_little_endian(buffer_, x.delivered_ms, 8);
       router::redis::put_rdb_length(buffer_, x.delivery_count);
       if (buffer_.size() >= written_bytes_max)
         next = router::redis::id_after(x.id);
@@ -166,7 +167,7 @@ error rdb_writer::finish() {
     checksum = router::redis::rdb_checksum(*bytes, checksum);
     offset += bytes->size();
   }
-  router::redis::put_little_endian(buffer_, checksum, 8);
+  append_little_endian(buffer_, checksum, 8);
   flush();
   return failure_;
 }

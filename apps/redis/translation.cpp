@@ -1,5 +1,6 @@
 #include "apps/redis/translation.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
@@ -207,7 +208,7 @@ private:
       = std::to_array<std::string_view>({"nx", "xx", "gt", "lt", "ch", "incr"});
     auto head = form.head;
     while (name_ == "zadd" && head < words_.size()
-           && std::ranges::count(zadd_options, lower_case(words_[head])) > 0)
+           && has_element(zadd_options, lower_case(words_[head])))
       ++head;
     if ((words_.size() - head) % form.element_words != 0)
       return pass(words_);

@@ -1,6 +1,8 @@
 #include "router/sessions/http_session.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/command.hpp"
 #include "router/http/characters.hpp"
 
@@ -17,22 +19,6 @@ constexpr auto id_bytes_max = std::size_t{1'000};
 constexpr auto idle_default = std::string_view{"1800"}; // As in Tomcat.
 constexpr auto methods = "GET, HEAD, PUT, DELETE";
 
-/// Decodes %xx. Returns none if it is malformed.
-std::optional<std::string> decoded(std::string_view text) {
-  auto result = std::string{};
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      result += text[i];
-      continue;
-    }
-    if (i + 2 >= text.size() || hex_digit(text[i + 1]) < 0 || hex_digit(text[i + 2]) < 0)
-      return std::nullopt;
-    result += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
-    i += 2;
-  }
-  return result;
-}
-
 /// Reads the fields that protect an attribute from lost updates. Returns false if they cannot be
 /// understood: then the request must not overwrite anything.
 bool read_conditions(const session_request& x, session_order& out) {
@@ -45,11 +31,8 @@ bool read_conditions(const session_request& x, session_order& out) {
   const auto quoted = std::string_view{x.if_match};
   if (quoted.size() < 3 || quoted.front() != '"' || quoted.back() != '"')
     return false;
-  const auto version = read_number(
-    quoted.substr(1, quoted.size() - 2), std::numeric_limits<std::uint64_t>::max());
-  if (version)
-    out.version = *version;
-  return static_cast<bool>(version);
+  out.version = parse_number<std::uint64_t>(quoted.substr(1, quoted.size() - 2));
+  return out.version.has_value();
 }
 
 std::optional<session_response>
@@ -58,10 +41,9 @@ read_idle_time(std::string_view query, session_order& out) {
   if (!query.empty() && !query.starts_with(name))
     return refused(400, "the only parameter is idle=SECONDS");
   const auto seconds = query.empty() ? idle_default : query.substr(name.size());
-  const auto number = read_number(seconds, std::numeric_limits<std::int32_t>::max());
-  if (!number || *number == 0)
+  out.idle_s = parse_number<std::int32_t>(seconds).value_or(0);
+  if (out.idle_s <= 0)
     return refused(400, "idle is not a number of seconds from 1 on");
-  out.idle_s = static_cast<std::int64_t>(*number);
   return std::nullopt;
 }
 
@@ -74,9 +56,9 @@ std::optional<session_action> action_of(std::string_view method) {
 }
 
 /// The value as JSON. Null for bytes that are no text: then `json_text` contains U+FFFD.
-std::string json_of(std::string_view value) {
-  auto result = parts::json_text(value);
-  return result.find("\xef\xbf\xbd") == std::string::npos ? result : "null";
+parts::raw_json json_of(std::string_view value) {
+  const auto result = parts::json_text(value);
+  return {has_substring(result, "\xef\xbf\xbd") ? "null" : result};
 }
 
 /// The usual code for a refusal with this status.
@@ -100,10 +82,10 @@ ec code_for(unsigned status) {
 
 /// As the errors of /api.
 session_response refusal_with(unsigned status, ec code, std::string_view why) {
+  const auto inner = parts::json_object({{"code", to_string(code)}, {"message", why}});
   return {
     .status = status,
-    .body = R"({"error":{"code":)" + parts::json_text(to_string(code)) + R"(,"message":)"
-            + parts::json_text(why) + "}}\n",
+    .body = parts::json_object({{"error", parts::raw_json{inner}}}) + "\n",
     .why = std::string{why}};
 }
 
@@ -125,7 +107,7 @@ std::variant<session_order, session_response> order_of(const session_request& x)
   result.action = *action;
   const auto path = std::string_view{x.path}.substr(sessions_path.size());
   const auto slash = path.find('/');
-  const auto id = decoded(path.substr(0, slash));
+  const auto id = percent_decode(path.substr(0, slash));
   if (!id || id->empty() || id->size() > id_bytes_max)
     return refused(404, "write /sessions/ID or /sessions/ID/NAME");
   result.key = "session:" + *id;
@@ -135,7 +117,7 @@ std::variant<session_order, session_response> order_of(const session_request& x)
         return *std::move(wrong);
     return result;
   }
-  const auto name = decoded(path.substr(slash + 1));
+  const auto name = percent_decode(path.substr(slash + 1));
   if (!name || name->empty() || name->size() > id_bytes_max)
     return refused(404, "write /sessions/ID/NAME, with the name of an attribute");
   if (!read_conditions(x, result))
@@ -152,17 +134,17 @@ session_response response_with(
   const troupe_session::times& times, std::uint64_t expires_ms, std::uint64_t wall_ms,
   const std::vector<session_attribute>& attributes) {
   const auto left = std::max(expires_ms, wall_ms) - wall_ms;
-  auto json = R"({"created_ms":)" + std::to_string(times.created_ms) + R"(,"idle_s":)"
-              + std::to_string(times.idle_s) + R"(,"left_ms":)"
-              + (expires_ms == 0 ? "null" : std::to_string(left)) + R"(,"attributes":{)";
-  auto separator = "";
-  for (const auto& x : attributes) {
-    json += separator + parts::json_text(x.name) + R"(:{"version":)"
-            + std::to_string(x.version) + R"(,"value":)" + json_of(x.value) + "}";
-    separator = ",";
-  }
+  const auto members = join(attributes, ",", [](const session_attribute& x) {
+    return parts::json_text(x.name) + ":"
+           + parts::json_object({{"version", x.version}, {"value", json_of(x.value)}});
+  });
+  const auto json = parts::json_object(
+    {{"created_ms", times.created_ms},
+     {"idle_s", times.idle_s},
+     {"left_ms", parts::raw_json{expires_ms == 0 ? "null" : std::to_string(left)}},
+     {"attributes", parts::raw_json{"{" + members + "}"}}});
   return {
-    .body = json + "}}\n",
+    .body = json + "\n",
     .attributes = attributes,
     .idle_s = times.idle_s,
     .left_ms = expires_ms == 0 ? std::nullopt : std::optional{left}};
@@ -176,7 +158,7 @@ session_response response_with(const session_attribute& x) {
 session_response response_with_version(std::uint64_t version, bool is_new) {
   return {
     .status = is_new ? 201U : 200U,
-    .body = R"({"version":)" + std::to_string(version) + "}\n",
+    .body = parts::json_object({{"version", version}}) + "\n",
     .etag = etag_of(version)};
 }
 

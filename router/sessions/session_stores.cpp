@@ -1,5 +1,7 @@
 #include "router/sessions/session_stores.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <utility>
 
 namespace troupe::router {
@@ -21,7 +23,7 @@ std::shared_ptr<const storage::store> session_stores::find(shard_id shard) const
   const auto name = "/shard-" + to_string(shard) + "-";
   const auto lock = std::lock_guard{mutex_};
   for (const auto& [where, rows] : stores_)
-    if (where.first.find(name) != std::string::npos)
+    if (has_substring(where.first, name))
       if (auto result = rows.lock())
         return result;
   return nullptr;

@@ -1,5 +1,6 @@
 #include "router/sessions/stored_value_wire.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/config_value.hpp"
 #include "actors/remote/json_wire.hpp"
 
@@ -12,17 +13,6 @@
 
 namespace troupe::router {
 
-namespace {
-
-std::uint64_t big_endian(std::string_view bytes) {
-  auto result = std::uint64_t{0};
-  for (const auto x : bytes)
-    result = result << 8 | static_cast<unsigned char>(x);
-  return result;
-}
-
-} // namespace
-
 std::optional<std::string> java_value(std::string_view bytes) {
   using namespace std::string_view_literals;
   constexpr auto beginning = "\xac\xed\x00\x05"sv;
@@ -33,9 +23,9 @@ std::optional<std::string> java_value(std::string_view bytes) {
                                            : std::optional{std::string{bytes}};
   bytes.remove_prefix(beginning.size());
   if (bytes.starts_with(text) && bytes.size() >= 3)
-    return std::string{bytes.substr(3, big_endian(bytes.substr(1, 2)))};
+    return std::string{bytes.substr(3, load_big_endian(bytes.substr(1, 2)))};
   if (bytes.starts_with(long_class) && bytes.size() >= long_class.size() + 8)
-    return std::to_string(big_endian(bytes.substr(bytes.size() - 8)));
+    return std::to_string(load_big_endian(bytes.substr(bytes.size() - 8)));
   return std::nullopt;
 }
 

@@ -1,5 +1,7 @@
 #include "router/sessions/troupe_session.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <charconv>
 
 namespace troupe::router::troupe_session {
@@ -7,13 +9,12 @@ namespace troupe::router::troupe_session {
 std::optional<times> parse_times(const std::optional<std::string>& text) {
   if (!text)
     return std::nullopt;
-  auto result = times{};
-  const auto* end = text->data() + text->size();
-  const auto created = std::from_chars(text->data(), end, result.created_ms);
-  if (created.ec != std::errc{} || created.ptr == end || *created.ptr != ' ')
+  auto rest = std::string_view{*text};
+  const auto created = take_number<std::uint64_t>(rest);
+  if (!created || !rest.starts_with(' '))
     return std::nullopt;
-  const auto idle = std::from_chars(created.ptr + 1, end, result.idle_s);
-  return idle.ec == std::errc{} && idle.ptr == end ? std::optional{result} : std::nullopt;
+  const auto idle = parse_number<std::int64_t>(rest.substr(1));
+  return idle ? std::optional{times{*created, *idle}} : std::nullopt;
 }
 
 std::string to_text(const times& x) {

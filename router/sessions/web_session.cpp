@@ -1,6 +1,7 @@
 #include "router/sessions/web_session.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/values/stored_hash.hpp"
 #include "router/sessions/stored_value_wire.hpp"
@@ -76,13 +77,6 @@ std::string first_value(const std::vector<std::string>& names, Find find) {
   return {};
 }
 
-std::optional<std::uint64_t> number_in(const std::optional<std::string>& text) {
-  if (!text)
-    return std::nullopt;
-  auto result = read_number(*text, std::numeric_limits<std::uint64_t>::max());
-  return result ? std::optional{*result} : std::nullopt;
-}
-
 bool read_hash(
   const redis::stored_hash& hash, const std::vector<std::string>& names,
   web_session& out) {
@@ -98,7 +92,7 @@ bool read_hash(
     return value(is_spring ? "sessionAttr:" + name : troupe_session::field_of(name));
   });
   if (is_spring) {
-    out.created_ms = number_in(value("creationTime"));
+    out.created_ms = parse_number<std::uint64_t>(value("creationTime").value_or(""));
     return out.created_ms.has_value();
   }
   if (out.user.empty())

@@ -1,4 +1,5 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
@@ -41,28 +42,22 @@ constexpr auto deletions_at_once = std::size_t{64};
 void prepare_sessions(parts::environment& in) {
   auto* stores = in.make<session_stores>();
   in.locator->put(stores);
-  auto tools = in.locator->get<storage::shards_tools>();
+  auto tools = in.get<storage::shards_tools>();
   tools.open_store = stores->watch(std::move(tools.open_store));
   in.locator->put(std::move(tools));
 }
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start_search = [&in](auto&) -> expected<actors::child_handle> {
-    const auto search = in.spawn_blocking(
-      make_session_search, &in.context, in.locator->get<const snapshot_cell*>(),
-      static_cast<const session_stores*>(in.locator->get<session_stores*>()),
+  const auto start_search = [&in] {
+    return in.spawn_blocking(
+      make_session_search, &in.context, in.get<const snapshot_cell*>(),
+      static_cast<const session_stores*>(in.get<session_stores*>()),
       in.config_of<web_sessions_config>());
-    in.locator->put(search);
-    return actors::child_handle{search};
   };
-  const auto start_http
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto sessions = engine.spawn(
-      make_web_sessions, &in.context, in.locator->get<data_client_actor>());
-    in.locator->put(sessions);
-    return actors::child_handle{sessions};
+  const auto start_http = [&in] {
+    return in.engine->spawn(make_web_sessions, &in.context, in.get<data_client_actor>());
   };
-  return {{"session-search", start_search}, {"web-sessions", start_http}};
+  return {in.child("session-search", start_search), in.child("web-sessions", start_http)};
 }
 
 // -- questions
@@ -73,7 +68,7 @@ void search(
   const parts::rpc_context& in, const v1::SessionFilter& wanted, std::size_t kept_max,
   const parts::answer<Query>& to,
   const std::function<void(const sessions_found&, std::uint64_t wall_ms)>& done) {
-  const auto actor = in.node->locator->get<session_search_actor>();
+  const auto actor = in.get<session_search_actor>();
   if (!actor) {
     to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
     return;
@@ -174,9 +169,7 @@ void delete_sessions(
   request.in = storage::key_slot(key);
   request.what = redis::encode_request(words);
   request.time_left = write_deadline;
-  in.self
-    ->request(
-      in.node->locator->get<data_client_actor>(), 2 * write_deadline, std::move(request))
+  in.self->request(in.get<data_client_actor>(), 2 * write_deadline, std::move(request))
     .then(
       [in, all](const data_reply&) { delete_sessions(in, all); },
       [all](const error& why) {
@@ -210,17 +203,15 @@ void end_own(
 
 /// "of ann, older than 8 h"
 std::string text_of(const v1::SessionFilter& x) {
-  auto result = std::string{};
-  const auto add = [&](const std::string& condition) {
-    result += (result.empty() ? "" : ", ") + condition;
-  };
+  auto all = std::vector<std::string>{};
   if (!x.user().empty())
-    add("of " + x.user());
+    all.push_back("of " + x.user());
   if (x.has_age_ms())
-    add("older than " + parts::readable_seconds(static_cast<double>(x.age_ms()) / 1'000));
+    all.push_back(
+      "older than " + parts::readable_seconds(static_cast<double>(x.age_ms()) / 1'000));
   if (!x.key().empty())
-    add("whose keys begin with " + shown_part(x.key()));
-  return result;
+    all.push_back("whose keys begin with " + shown_part(x.key()));
+  return join(all, ", ");
 }
 
 void end_all(
@@ -301,17 +292,15 @@ parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invoc
     [](const auto& row) {
       return parts::natural_key{{row.user(), row.key()}};
     });
-  auto text = parts::text_table{
-    {{"USER"}, {"KEY"}, {"FORM"}, {"AGE", true}, {"EXPIRES IN", true}},
-    {},
-    "no sessions"};
+  auto text = parts::empty_table("no sessions");
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{row.user()},
-       {row.key()},
-       {row.form()},
-       {row.has_age_seconds() ? parts::readable_seconds(row.age_seconds()) : "?"},
-       {row.has_left_seconds() ? parts::readable_seconds(row.left_seconds()) : "never"}});
+    text.add(
+      {{"USER", row.user()},
+       {"KEY", row.key()},
+       {"FORM", row.form()},
+       {">AGE", row.has_age_seconds() ? parts::readable_seconds(row.age_seconds()) : "?"},
+       {">EXPIRES IN",
+        row.has_left_seconds() ? parts::readable_seconds(row.left_seconds()) : "never"}});
   if (x.count() > rows.size())
     text.notes.push_back(
       {"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint});
@@ -322,7 +311,7 @@ parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invoc
 }
 
 parts::shown view_end(const v1::EndSessions::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{{{}}, {{{"ended " + std::to_string(x.count())}}}, {}};
+  auto text = parts::one_line("ended " + std::to_string(x.count()));
   add_silent(x.silent_nodes(), text);
   return {parts::to_json(x), std::move(text)};
 }

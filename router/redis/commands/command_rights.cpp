@@ -1,5 +1,6 @@
 #include "router/redis/commands/command_rights.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/commands/sort_commands.hpp"
 #include "router/redis/protocol/reply.hpp"
@@ -41,7 +42,7 @@ struct needed_rights {
 bool shows_values(const data_command& x) {
   const auto is_increment
     = [](std::string_view word) { return equals_ignoring_case(word, "incr"); };
-  return std::ranges::count(blind_writes, x.spec->name) == 0
+  return !has_element(blind_writes, x.spec->name)
          || (x.spec->name == "set" && x.has(data_flag::reply_old))
          || (x.spec->name == "zadd" && std::ranges::any_of(x.from(1), is_increment));
 }
@@ -49,15 +50,15 @@ bool shows_values(const data_command& x) {
 needed_rights needed_for(const data_command& x, bool is_first_key) {
   if (is_read(x.spec->id))
     return {.read = true};
-  if (std::ranges::count(writes_to_first_key, x.spec->name) > 0)
+  if (has_element(writes_to_first_key, x.spec->name))
     return {!is_first_key, is_first_key};
-  if (std::ranges::count(writes_to_second_key, x.spec->name) > 0)
+  if (has_element(writes_to_second_key, x.spec->name))
     return {is_first_key, !is_first_key};
   return {shows_values(x), !(x.spec->name == "pfmerge" && !is_first_key)};
 }
 
 bool covers_all_keys(const actors::granted_rights& rights, right x) {
-  return std::ranges::count(rights.patterns(x), "*") > 0;
+  return has_element(rights.patterns(x), "*");
 }
 
 bool covers_keys_of(const actors::granted_rights& rights, const data_command& x) {

@@ -74,7 +74,7 @@ struct data_command {
   /// Calls `visit(key)` for each key, in order.
   template <class Visit>
   void for_each_key(Visit visit) const {
-    for_each_key(*spec, from(0), visit);
+    redis::for_each_key(*spec, from(0), visit);
   }
 
   friend bool operator==(const data_command&, const data_command&) = default;

@@ -1,5 +1,7 @@
 #include "router/redis/commands/float_text.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <array>
 #include <cerrno>
 #include <cmath>
@@ -11,10 +13,7 @@ namespace troupe::router::redis {
 
 std::optional<long double> parse_float(std::string_view text) {
   constexpr auto text_bytes_max = std::size_t{5} * 1'024;
-  constexpr auto white = std::string_view{" \t\n\v\f\r"};
-  if (
-    text.empty() || text.size() >= text_bytes_max
-    || white.find(text.front()) != std::string_view::npos)
+  if (text.empty() || text.size() >= text_bytes_max || is_space(text.front()))
     return std::nullopt;
   const auto copy = std::string{text}; // strtold needs a zero at the end.
   char* end = nullptr;

@@ -52,7 +52,7 @@ data_command import_command_of(std::uint16_t id, const database_terms& database 
 /// Shorter than the id of a family, so it belongs to none.
 std::string import_position_key(const database_terms& database) {
   auto result = std::string{"i"};
-  put_little_endian(result, database.id, 4);
+  append_little_endian(result, database.id, 4);
   return result;
 }
 
@@ -103,8 +103,8 @@ std::string import_batch(
   }
   if (done != done_before) {
     auto bytes = std::string{};
-    put_little_endian(bytes, run, 8);
-    put_little_endian(bytes, done, 8);
+    append_little_endian(bytes, run, 8);
+    append_little_endian(bytes, done, 8);
     rows.put_part(key, std::move(bytes));
   }
   return integer_reply(count);
@@ -168,7 +168,7 @@ std::string bytes_of_digest(const digest_progress& x) {
     x.is_done ? 1U : 0U};
   auto result = std::string{};
   for (const auto each : numbers)
-    put_little_endian(result, each, 8);
+    append_little_endian(result, each, 8);
   return result;
 }
 
@@ -248,7 +248,7 @@ storage::command batch_command(
   auto texts = std::vector<std::string>{staging_key(in)};
   for (const auto& each : steps) {
     auto& text = texts.emplace_back();
-    put_little_endian(text, each.position, 8);
+    append_little_endian(text, each.position, 8);
     text += static_cast<char>(each.continues);
     text += each.what.bytes;
   }

@@ -1,5 +1,6 @@
 #include "router/redis/commands/sorted_set_text.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 
@@ -15,12 +16,8 @@ namespace {
 
 /// Reads the usual forms, several times faster than strtod.
 std::optional<double> parse_plain_score(std::string_view text) {
-  auto result = 0.0;
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  if (parsed.ec != std::errc{} || parsed.ptr != end || std::isnan(result))
-    return std::nullopt;
-  return result;
+  const auto result = parse_number<double>(text);
+  return result && std::isnan(*result) ? std::nullopt : result;
 }
 
 /// Unlike a score, it may be empty, begin with spaces, or be out of range.
@@ -77,8 +74,7 @@ std::uint64_t rank_of_end(
 std::optional<double> parse_score(std::string_view text) {
   if (const auto plain = parse_plain_score(text))
     return plain;
-  constexpr auto white = std::string_view{" \t\n\v\f\r"};
-  if (text.empty() || white.find(text.front()) != std::string_view::npos)
+  if (text.empty() || is_space(text.front()))
     return std::nullopt;
   const auto copy = std::string{text}; // strtod needs a zero at the end.
   char* end = nullptr;

@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "router/redis/databases/actions.hpp"
 #include "router/redis/databases/admin.pb.h"
 #include "router/redis/protocol/integer.hpp"
@@ -23,9 +24,9 @@ error wrong_usage(std::string_view usage) {
 }
 
 parts::shown view_sets(const v1::RedisSetsQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{{{"SET"}, {"KEYS"}}, {}, "there is only the common set"};
+  auto text = parts::empty_table("there is only the common set");
   for (const auto& set : x.sets())
-    text.rows.push_back({{set.name()}, {fmt::to_string(fmt::join(set.keys(), " "))}});
+    text.add({{"SET", set.name()}, {"KEYS", join(set.keys(), " ")}});
   return {parts::to_json_array(x.sets()), std::move(text)};
 }
 
@@ -59,7 +60,7 @@ parts::shown view_binding(const v1::BindRedisKey::Reply&, const parts::invocatio
       : words.size() == 2
         ? fmt::format("new logins of {} use the common set", words[1])
         : fmt::format("new logins of {} use the set {}", words[1], words[2]);
-  return {parts::json_text(words[1]), {{{}}, {{{sentence}}}, {}}};
+  return {parts::json_text(words[1]), parts::one_line(sentence)};
 }
 
 expected<v1::ConfigureRedisDatabase> ask_limit(const parts::invocation& x) {
@@ -78,13 +79,12 @@ expected<v1::ConfigureRedisDatabase> ask_limit(const parts::invocation& x) {
 
 parts::shown
 view_limit(const v1::ConfigureRedisDatabase::Reply& x, const parts::invocation&) {
-  auto text
-    = parts::text_table{{{"SLOT"}, {"MAX_BYTES", true}, {"POLICY"}, {"ACK"}}, {}, {}};
-  text.rows.push_back(
-    {{x.has_slot() ? std::to_string(x.slot()) : "all"},
-     {x.max_bytes() == 0 ? "none" : std::to_string(x.max_bytes())},
-     {x.policy()},
-     {x.ack()}});
+  auto text = parts::empty_table();
+  text.add(
+    {{"SLOT", x.has_slot() ? std::to_string(x.slot()) : "all"},
+     {">MAX_BYTES", x.max_bytes() == 0 ? "none" : std::to_string(x.max_bytes())},
+     {"POLICY", x.policy()},
+     {"ACK", x.ack()}});
   return {parts::to_json(x), std::move(text)};
 }
 

@@ -1,6 +1,7 @@
 #include "router/redis/databases/database_list.hpp"
 
 #include "actors/base/config.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>
@@ -23,23 +24,14 @@ constexpr auto default_ack = std::string_view{"default"};
 
 bool is_set_name(std::string_view x) {
   return !x.empty() && x.size() <= set_name_bytes_max && x.front() != '-'
-         && std::ranges::all_of(x, [](unsigned char c) {
-              return std::isalnum(c) != 0 || c == '_' || c == '-';
-            });
+         && std::ranges::all_of(
+           x, [](char c) { return is_alnum(c) || c == '_' || c == '-'; });
 }
 
 /// The users of an issuer of tokens have other characters than the names of keys.
 bool is_bound_name(std::string_view x) {
   return !x.empty() && x.size() <= bound_name_bytes_max
          && std::ranges::all_of(x, [](char c) { return c > ' ' && c <= '~'; });
-}
-
-std::optional<std::uint32_t> read_list_number(std::string_view text) {
-  auto result = std::uint32_t{0};
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  return parsed.ec == std::errc{} && parsed.ptr == end ? std::optional{result}
-                                                       : std::nullopt;
 }
 
 database_place default_place(std::uint32_t id) {
@@ -113,28 +105,27 @@ std::optional<std::uint64_t> parse_memory(std::string_view text) {
      {"kib", 1U << 10},
      {"mib", 1U << 20},
      {"gib", 1U << 30}});
-  auto number = std::uint64_t{0};
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, number);
-  const auto name = lower_case(std::string_view{parsed.ptr, end});
+  const auto number = take_number<std::uint64_t>(text);
+  const auto name = lower_case(text);
   const auto* found = std::ranges::find(units, std::string_view{name}, &unit::first);
   if (
-    parsed.ec != std::errc{} || found == units.end()
-    || number > std::numeric_limits<std::uint64_t>::max() / found->second)
+    !number || found == units.end()
+    || *number > std::numeric_limits<std::uint64_t>::max() / found->second)
     return std::nullopt;
-  return number * found->second;
+  return *number * found->second;
 }
 
 bool database_list::read_line(std::string_view line) {
   const auto words = split(line, ' ');
   if (words[0] == "set")
-    return words.size() >= 3 && read_list_number(words[1]) == sets_.size()
-           && std::ranges::count(sets_, words[2]) == 0 && !add_set(words[2]);
+    return words.size() >= 3 && parse_number<std::uint32_t>(words[1]) == sets_.size()
+           && !has_element(sets_, words[2]) && !add_set(words[2]);
   if (words[0] == "key")
     return words.size() >= 3 && !bind(words[1], words[2]);
   if (words[0] != "database")
     return true;
-  const auto id = words.size() >= 2 ? read_list_number(words[1]) : std::nullopt;
+  const auto id
+    = words.size() >= 2 ? parse_number<std::uint32_t>(words[1]) : std::nullopt;
   if (!id || *id / databases_per_set >= sets_.size())
     return false;
   auto place = default_place(*id);
@@ -181,13 +172,11 @@ database_list::find(std::string_view set, std::uint32_t number) const {
     return std::nullopt;
   const auto id
     = static_cast<std::uint32_t>(found - sets_.begin()) * databases_per_set + number;
-  const auto place = changed_.find(id);
-  return place != changed_.end() ? place->second : default_place(id);
+  return find_or(changed_, id, default_place(id));
 }
 
 std::string database_list::set_of(std::string_view key_name) const {
-  const auto found = bindings_.find(key_name);
-  return found != bindings_.end() ? found->second : std::string{};
+  return find_or(bindings_, key_name);
 }
 
 error check_set_name(std::string_view name) {
@@ -201,7 +190,7 @@ error check_set_name(std::string_view name) {
 }
 
 error database_list::add_set(std::string_view name) {
-  if (std::ranges::find(sets_, name) != sets_.end())
+  if (has_element(sets_, name))
     return {};
   if (auto why = check_set_name(name))
     return why;

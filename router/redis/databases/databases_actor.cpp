@@ -1,8 +1,10 @@
 #include "router/redis/databases/databases_actor.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/parts/rpc.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/databases/key_walk.hpp"
@@ -104,43 +106,38 @@ private:
       in_.context->log.error("the list of databases cannot be stored", "why", why);
   }
 
+  [[nodiscard]] catalog_access catalog() const {
+    return {self_, in_.client, database_request_deadline};
+  }
+
   void change_list(list_change x, int attempts) {
-    const auto get = storage::catalog_get{std::string{database_list::document}};
-    ask_data(
-      self_, in_.client, read_catalog(get, database_request_deadline),
-      [this, x = std::move(x), attempts](const expected<data_reply>& reply) {
-        const auto found = catalog_reply_of(reply);
-        if (!found)
-          return x.done(found.error());
-        const auto entry
-          = found->entries.empty() ? storage::catalog_entry{} : found->entries[0];
-        const auto before = database_list::parse(entry.value);
+    catalog().get(
+      std::string{database_list::document},
+      [this, x = std::move(x), attempts](const expected<storage::catalog_entry>& entry) {
+        if (!entry)
+          return x.done(entry.error());
+        const auto before = database_list::parse(entry->value);
         if (!before)
           return x.done(before.error());
-        use(*before, entry.version);
+        use(*before, entry->version);
         auto after = *before;
         if (const auto why = x.apply(after); why || after.text() == before->text())
           return x.done(why);
-        write_list(x, attempts, *before, after, entry.version);
+        write_list(x, attempts, *before, after, entry->version);
       });
   }
 
   void write_list(
     const list_change& x, int attempts, const database_list& before,
     const database_list& after, std::uint64_t version) {
-    auto put = storage::catalog_put{
-      std::string{database_list::document}, after.text(), storage::is_absent{}};
-    if (version != 0)
-      put.expected = storage::has_version{version};
-    ask_data(
-      self_, in_.client,
-      write_catalog(database_list::document, put, database_request_deadline),
-      [this, x, attempts, before, after](const expected<data_reply>& reply) {
-        const auto written = catalog_reply_of(reply);
-        if (!written && written.error() == ec::wrong_state && attempts > 1)
+    catalog().write(
+      database_list::document,
+      put_at_version(std::string{database_list::document}, after.text(), version),
+      [this, x, attempts, before, after](const catalog_written& written) {
+        if (written.why == ec::wrong_state && attempts > 1)
           return change_list(x, attempts - 1);
-        if (!written)
-          return x.done(written.error());
+        if (written.why)
+          return x.done(written.why);
         // The reply to a repeated write lacks its version, so read the list again.
         change_list(
           {[](database_list&) { return error{}; },
@@ -218,7 +215,7 @@ private:
     auto result = std::vector<storage::slot_range>{};
     const auto map = in_.locator->read()->map;
     for (const auto& x : map->ranges())
-      if (std::ranges::count(*own, x.shard) > 0)
+      if (has_element(*own, x.shard))
         result.push_back(x.slots);
     return result;
   }

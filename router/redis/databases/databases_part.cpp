@@ -22,7 +22,7 @@ namespace {
 
 void prepare_databases(parts::environment& in) {
   auto* directory = in.make<database_directory>();
-  if (auto* files = in.locator->get<disk*>())
+  if (auto* files = in.get<disk*>())
     if (const auto why = load_database_list(*files, *directory))
       in.context.log.error(
         "the stored list of databases cannot be used; Redis clients with a key need the catalog",
@@ -31,21 +31,19 @@ void prepare_databases(parts::environment& in) {
 }
 
 std::vector<actors::child_spec> databases_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    auto* directory = in.locator->get<database_directory*>();
-    const auto actor = in.spawn_blocking(
+  const auto start = [&in] {
+    auto* directory = in.get<database_directory*>();
+    auto actor = in.spawn_blocking(
       make_databases,
       databases_environment{
-        &in.context, directory, in.locator->get<const snapshot_cell*>(),
-        in.locator->get<disk*>(), in.locator->get<data_client_actor>(),
-        in.config_of<resp_limits>().request_max.bytes},
+        &in.context, directory, in.get<const snapshot_cell*>(), in.get<disk*>(),
+        in.get<data_client_actor>(), in.config_of<resp_limits>().request_max.bytes},
       in.random.fork());
-    in.locator->put(actor);
     directory->work_goes_to(
       [actor](database_work x) { caf::anon_send(actor, passed_work{std::move(x)}); });
-    return actors::child_handle{actor};
+    return actor;
   };
-  return {{"redis-databases", start}};
+  return {in.child("redis-databases", start)};
 }
 
 /// Changes the list, or only reads it from the catalog. `then` gets it as it is afterwards.
@@ -54,10 +52,10 @@ void edit_list(
   const parts::rpc_context& in, const parts::answer<Query>& to,
   std::function<error(database_list&)> apply,
   std::function<void(const database_list&)> then) {
-  const auto actor = in.node->locator->get<databases_actor>();
+  const auto actor = in.get<databases_actor>();
   if (!actor)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-  const auto* directory = in.node->locator->get<database_directory*>();
+  const auto* directory = in.get<database_directory*>();
   in.self->request(actor, in.deadline, list_edit{std::move(apply)})
     .then(
       [directory, then = std::move(then)](caf::ok_atom) { then(*directory->list()); },

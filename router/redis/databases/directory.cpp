@@ -1,5 +1,6 @@
 #include "router/redis/databases/directory.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/databases/shard_asker.hpp"
@@ -93,7 +94,7 @@ bool database_directory::serves(const command_spec& spec) const {
     flushall_id,
     command_id::cluster_countkeysinslot,
     command_id::cluster_getkeysinslot};
-  return std::ranges::find(served, spec.id) != served.end();
+  return has_element(served, spec.id);
 }
 
 void database_directory::run(port_task task, task_done done) {

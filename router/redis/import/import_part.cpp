@@ -72,22 +72,19 @@ import_tasks_actor::behavior_type make_import_tasks(
 
 std::vector<actors::child_spec> import_children(parts::environment& in) {
   parts::start_on_demand(*in.locator, "redis_import");
-  const auto start_tasks
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
-      make_import_tasks, &in.context, in.locator->get<database_directory*>());
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+  const auto start_tasks = [&in] {
+    return in.engine->spawn(
+      make_import_tasks, &in.context, in.get<database_directory*>());
   };
   const auto start_client
     = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
     const auto client = engine.spawn(
-      make_data_client, in.locator->get<const data_client_environment*>(),
-      in.random.fork());
+      make_data_client, in.get<const data_client_environment*>(), in.random.fork());
     in.locator->put(import_client{client});
     return actors::child_handle{client};
   };
-  return {{"redis-import-tasks", start_tasks}, {"redis-import-client", start_client}};
+  return {
+    in.child("redis-import-tasks", start_tasks), {"redis-import-client", start_client}};
 }
 
 error not_ready_for_imports() {
@@ -98,7 +95,7 @@ template <class Request>
 void ask_for_import(const parts::rpc_context& in, Request x, const rows_answered& done) {
   x.time_left = import_call_deadline;
   parts::demand(*in.node->locator, "redis_import");
-  if (const auto client = in.node->locator->get<import_client>().actor)
+  if (const auto client = in.get<import_client>().actor)
     ask_data(in.self, client, std::move(x), done);
   else
     done(not_ready_for_imports());
@@ -149,11 +146,10 @@ void run_import_task(
   const parts::rpc_context& in, const Query& x, std::vector<std::string> words,
   const parts::answer<Query>& to) {
   parts::demand(*in.node->locator, "redis_import");
-  const auto actor = in.node->locator->get<import_tasks_actor>();
+  const auto actor = in.get<import_tasks_actor>();
   if (!actor)
     return to.fail(not_ready_for_imports());
-  const auto place
-    = in.node->locator->get<database_directory*>()->find(x.set(), x.number());
+  const auto place = in.get<database_directory*>()->find(x.set(), x.number());
   if (!place)
     return to.fail(fail(ec::wrong_state, "this node does not know that database yet"));
   auto task = port_task{find_command(words.front()), std::move(words)};

@@ -1,4 +1,5 @@
 // `cjson.decode`, with the errors of Lua CJSON 2.1.0. Source: RFC 8259.
+#include "actors/base/text.hpp"
 #include "router/redis/lua/lua_libraries.hpp"
 
 #include <algorithm>
@@ -107,7 +108,7 @@ private:
     if (take_word("true") || take_word("false"))
       return json_token::boolean;
     const auto is_invalid = is_invalid_number();
-    if (first == '-' || (first >= '0' && first <= '9'))
+    if (first == '-' || is_digit(first))
       return is_invalid && settings_.decodes_invalid_numbers == 0
                ? wrong("invalid number")
                : read_number();
@@ -123,7 +124,7 @@ private:
       word += static_cast<char>(peek(sign_size + i) | 0x20); // In lower case.
     const auto second = peek(sign_size + 1);
     return peek() == '+' || word == "inf" || word == "nan"
-           || (peek(sign_size) == '0' && (word[1] == 'x' || (second >= '0' && second <= '9')));
+           || (peek(sign_size) == '0' && (word[1] == 'x' || is_digit(second)));
   }
 
   [[nodiscard]] json_token read_number() {
@@ -161,13 +162,9 @@ private:
   /// Reads `\u` and four digits.
   [[nodiscard]] std::optional<std::uint32_t> code_unit_at(std::size_t at) const {
     const auto escape = text_.substr(at, 6);
-    auto result = std::uint32_t{0};
-    if (
-      escape.size() < 6 || !escape.starts_with("\\u")
-      || std::from_chars(escape.data() + 2, escape.data() + 6, result, 16).ptr
-           != escape.data() + 6)
+    if (escape.size() < 6 || !escape.starts_with("\\u"))
       return std::nullopt;
-    return result;
+    return parse_number<std::uint32_t>(escape.substr(2), 16);
   }
 
   [[nodiscard]] bool read_unicode() {

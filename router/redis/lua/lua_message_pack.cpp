@@ -1,5 +1,6 @@
 // The library `cmsgpack`. Like that of Redis, it has neither binary nor extension types.
 // Source: MessagePack specification, "Formats".
+#include "actors/base/bytes.hpp"
 #include "router/redis/lua/lua_libraries.hpp"
 
 #include <algorithm>
@@ -44,8 +45,7 @@ public:
 private:
   void write(std::uint64_t code, std::uint64_t value = 0, int size = 0) {
     out_ += static_cast<char>(code);
-    for (auto i = size; i-- > 0;)
-      out_ += static_cast<char>(value >> (8 * i));
+    append_big_endian(out_, value, static_cast<std::size_t>(size));
   }
 
   /// @param wide_code that for 16 bits; the one for 32 follows it
@@ -170,10 +170,7 @@ private:
   }
 
   [[nodiscard]] std::uint64_t take_number(std::size_t size) {
-    auto result = std::uint64_t{0};
-    for (const auto x : take(size))
-      result = result << 8U | static_cast<unsigned char>(x);
-    return result;
+    return load_big_endian(take(size));
   }
 
   [[nodiscard]] double take_typed_number(std::uint64_t code) {

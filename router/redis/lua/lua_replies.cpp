@@ -1,5 +1,6 @@
 // Converts replies to values of Lua and back.
 // Source: Redis Lua API reference, "Data type conversion".
+#include "actors/base/text.hpp"
 #include "router/redis/lua/lua_libraries.hpp"
 #include "router/redis/protocol/integer.hpp"
 
@@ -12,11 +13,7 @@ namespace troupe::router::redis::lua {
 
 namespace {
 
-std::string_view without_line_ends(std::string_view text) {
-  const auto begin = std::min(text.find_first_not_of("\r\n"), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of("\r\n") + 1);
-}
+std::string_view without_line_ends(std::string_view x) { return trimmed(x, "\r\n"); }
 
 /// Replaces the value on top of the stack by `{name = value}`.
 void wrap_in_table(lua_State* in, const char* name) {

@@ -1,5 +1,6 @@
 #include "router/redis/lua/script_text.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "router/redis/protocol/inline_request.hpp"
 
 #include <algorithm>
@@ -51,14 +52,7 @@ std::string read_shebang(std::string line, script_header& out) {
 std::string script_digest(std::string_view text) {
   auto digest = std::array<unsigned char, SHA_DIGEST_LENGTH>{};
   SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
-  auto result = std::string{};
-  result.reserve(script_digest_size);
-  for (const auto x : digest) {
-    result += digits[x >> 4U];
-    result += digits[x & 15U];
-  }
-  return result;
+  return to_hex({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 script_header read_script_header(std::string_view text) {

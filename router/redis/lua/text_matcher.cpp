@@ -1,5 +1,7 @@
 #include "router/redis/lua/text_matcher.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <cctype>
 
 namespace troupe::router::redis {
@@ -76,7 +78,7 @@ std::size_t text_matcher::match_items(std::size_t at, std::size_t item) {
       at = balanced(at, item);
     } else if (first == '%' && second == 'f') {
       at = frontier(at, item);
-    } else if (first == '%' && second >= '0' && second <= '9') {
+    } else if (first == '%' && is_digit(second)) {
       at = repeated(at, item);
     } else {
       const auto end = end_of_class(item);

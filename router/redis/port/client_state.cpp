@@ -1,5 +1,6 @@
 #include "router/redis/port/client_state.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/protocol/reply.hpp"
 
@@ -40,7 +41,7 @@ bool is_for_viewers(const command_spec& x) {
     id::wait,
     id::watch};
   return !x.is_data() && !x.has_flag("write") && x.group != "pubsub"
-         && x.group != "scripting" && std::ranges::count(others, x.id) == 0;
+         && x.group != "scripting" && !has_element(others, x.id);
 }
 
 std::string client_flags(const client_state& x, const client_activity& activity) {

@@ -1,6 +1,8 @@
 #include "router/redis/port/cluster_view.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -69,10 +71,8 @@ shown_endpoint split_endpoint(std::string_view text) {
   auto host = text.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
-  auto port = std::uint16_t{};
-  const auto* end = text.data() + text.size();
-  auto [stopped, failed] = std::from_chars(text.data() + colon + 1, end, port);
-  if (failed != std::errc{} || stopped != end || port == 0 || host.empty())
+  const auto port = parse_number<std::uint16_t>(text.substr(colon + 1)).value_or(0);
+  if (port == 0 || host.empty())
     return {};
   return {std::string{host}, port};
 }
@@ -160,15 +160,13 @@ void cluster_view::show_slaves(std::uint32_t port_offset) {
 }
 
 const shown_node* cluster_view::find(const node_id& node) const {
-  auto found = nodes_.find(node);
-  return found == nodes_.end() ? nullptr : &found->second;
+  return find_or_null(nodes_, node);
 }
 
 bool cluster_view::holds(slot in) const {
   auto shard = map_->shard_of(in);
   const auto* route = shard ? map_->find(*shard) : nullptr;
-  return route != nullptr
-         && std::ranges::find(route->replicas, self_) != route->replicas.end();
+  return route != nullptr && has_element(route->replicas, self_);
 }
 
 std::optional<shown_endpoint> cluster_view::elsewhere(slot in) const {

@@ -1,5 +1,6 @@
 #include "router/redis/port/command_replies.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/pattern.hpp"
@@ -14,16 +15,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-std::vector<std::string_view> words_of(std::string_view text) {
-  auto result = std::vector<std::string_view>{};
-  while (!text.empty()) {
-    auto end = std::min(text.find(' '), text.size());
-    result.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return result;
-}
-
 void put_words(
   std::string& out, resp_version in, const std::vector<std::string_view>& words) {
   put_set(out, in, words.size());
@@ -32,7 +23,7 @@ void put_words(
 }
 
 std::vector<std::string_view> flags_of(const command_spec& x) {
-  auto result = words_of(x.flags);
+  auto result = split_words(x.flags);
   if (x.find_keys != nullptr && !x.has_flag("movablekeys"))
     result.emplace_back("movablekeys");
   return result;
@@ -122,7 +113,7 @@ void put_docs(std::string& out, resp_version in, const command_spec& x) {
 bool passes_filter(
   const command_spec& x, std::string_view kind, const std::string& value) {
   if (kind == "aclcat")
-    return std::ranges::count(categories_of(x), '@' + value) > 0;
+    return has_element(categories_of(x), '@' + value);
   return kind == "pattern" && matches_pattern(value, x.name);
 }
 

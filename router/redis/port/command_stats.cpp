@@ -1,5 +1,7 @@
 #include "router/redis/port/command_stats.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 
 namespace troupe::router::redis {
@@ -15,10 +17,7 @@ std::string_view error_code_of(std::string_view reply) {
   reply.remove_prefix(reply.starts_with('-') ? 1 : 0);
   const auto word
     = reply.substr(0, reply.substr(0, error_code_bytes_max + 1).find_first_of(" \r"));
-  const auto is_plain = [](char c) {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9')
-           || c == '_';
-  };
+  const auto is_plain = [](char c) { return is_alnum(c) || c == '_'; };
   return !word.empty() && word.size() <= error_code_bytes_max
              && std::ranges::all_of(word, is_plain)
            ? word

@@ -2,6 +2,7 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/sure_reply.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/port/clients_io.hpp"
 #include "router/redis/port/outcome_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
@@ -42,10 +43,7 @@ bool probe_after(int descriptor, std::chrono::milliseconds silence) {
 
 /// The number of slaves that hold the write, from a master's reply.
 std::uint32_t replica_count(const data_outcome& x) {
-  auto result = std::uint32_t{0};
-  const auto* end = x.reply.data() + x.reply.size();
-  const auto [rest, status] = std::from_chars(x.reply.data(), end, result);
-  return status == std::errc{} && rest == end ? result : 0;
+  return parse_number<std::uint32_t>(x.reply).value_or(0);
 }
 
 } // namespace

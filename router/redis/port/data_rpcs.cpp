@@ -1,5 +1,6 @@
 #include "router/redis/port/data_rpcs.hpp"
 
+#include "actors/base/text.hpp"
 #include "actors/parts/part.hpp"
 #include "actors/parts/rights_of.hpp"
 #include "actors/parts/view.hpp"
@@ -38,13 +39,9 @@ void reply_with(const execute_answer& to, std::string resp) {
 
 template <class Request>
 void ask_shard(const parts::rpc_context& in, Request request, const execute_answer& to) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  if (!client) {
-    to.fail(fail(
-      ec::wrong_state, "this node has not joined its cluster yet; try again when its "
-                       "status is ready"));
+  const auto client = in.need<data_client_actor>(to);
+  if (!client)
     return;
-  }
   request.time_left = data_deadline;
   // The client enforces the deadline. This longer one only matters if the client ends.
   in.self->request(client, 2 * data_deadline, std::move(request))
@@ -54,7 +51,7 @@ void ask_shard(const parts::rpc_context& in, Request request, const execute_answ
 /// A named key reaches what the two usual ports would give it.
 expected<database_place> place_of_command(
   const parts::rpc_context& in, const v1::DataCommand& x, const command_spec& spec) {
-  const auto* directory = in.node->locator->get<database_directory*>();
+  const auto* directory = in.get<database_directory*>();
   if (!in.who.empty()) {
     const auto bound = directory->set_of(in.who);
     if (!bound)
@@ -136,8 +133,8 @@ void execute(
 /// sets and create the standalone one.
 void open_and_execute(
   const parts::rpc_context& in, const v1::DataCommand& x, const execute_answer& to) {
-  const auto* directory = in.node->locator->get<database_directory*>();
-  const auto databases = in.node->locator->get<databases_actor>();
+  const auto* directory = in.get<database_directory*>();
+  const auto databases = in.get<databases_actor>();
   const auto set = x.set() == standalone_set ? standalone_set : "";
   if (!databases || (directory->find(set, 0) && directory->set_of(in.who)))
     return execute(in, x, to);
@@ -201,12 +198,9 @@ view_data(const v1::DataCommand::Reply& x, const parts::invocation&) {
     return fail(ec::malformed, "the node's reply is not valid RESP");
   auto text = parts::text_table{{{}}, {}, "(empty)"};
   if (const auto* array = std::get_if<resp_array>(&*reply)) {
-    auto json = std::string{"["};
-    for (const auto& element : *array) {
-      json += (json.size() > 1 ? "," : "") + json_of(element);
+    for (const auto& element : *array)
       text.rows.push_back({cell_of(element)});
-    }
-    return parts::shown{json + "]", std::move(text)};
+    return parts::shown{"[" + join(*array, ",", json_of) + "]", std::move(text)};
   }
   const auto& scalar = std::get<resp_scalar>(*reply);
   if (const auto* failure = std::get_if<resp_error>(&scalar))

@@ -46,8 +46,7 @@ void put_info_bytes(std::string& out, std::string_view name, std::uint64_t bytes
 }
 
 void put_server_info(std::string& out, const info_source& in) {
-  const auto seconds
-    = std::chrono::duration_cast<std::chrono::seconds>(in.info.uptime).count();
+  const auto seconds = in.info.uptime / std::chrono::seconds{1};
   put_info(out, "redis_version", redis_version);
   put_info(out, "troupe_version", in.info.version);
   put_info(out, "redis_mode", in.client.home ? "standalone" : "cluster");
@@ -126,11 +125,8 @@ void put_replication_info(std::string& out, const info_source& in) {
 }
 
 void put_cpu_info(std::string& out, const info_source& in) {
-  const auto in_seconds = [](duration x) {
-    return fmt::format("{:.6f}", std::chrono::duration<double>{x}.count());
-  };
-  put_info(out, "used_cpu_sys", in_seconds(in.statistics.system_time));
-  put_info(out, "used_cpu_user", in_seconds(in.statistics.user_time));
+  put_info(out, "used_cpu_sys", fixed(to_seconds(in.statistics.system_time), 6));
+  put_info(out, "used_cpu_user", fixed(to_seconds(in.statistics.user_time), 6));
 }
 
 void put_commands_info(std::string& out, const info_source& in) {

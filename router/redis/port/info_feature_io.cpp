@@ -72,9 +72,7 @@ void info_feature::collect(port_info& info, info_statistics& statistics) {
   statistics.run_id = run_id_;
   statistics.master = shown_master_of(shared_);
   statistics.wall_ms
-    = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
-                                   clock.wall_time().time_since_epoch())
-                                   .count());
+    = static_cast<std::uint64_t>(to_milliseconds(clock.wall_time().time_since_epoch()));
   statistics.blocked_count
     = static_cast<std::uint64_t>(std::max(0.0, shared_.metrics.blocked.value()));
   statistics.commands = shared_.metrics.by_command->totals();
@@ -92,11 +90,9 @@ void info_feature::collect(port_info& info, info_statistics& statistics) {
   statistics.sent_bytes = all.sent_bytes - at_reset_.sent_bytes;
   // Reading /proc is slow, and many clients send INFO when they connect.
   if (!sampled_ || now - *sampled_ >= std::chrono::seconds{1}) {
-    const auto span
-      = std::chrono::duration<double>{now - sampled_.value_or(shared_.started)};
+    const auto span = to_seconds(now - sampled_.value_or(shared_.started));
     commands_per_second_ = static_cast<std::uint64_t>(
-      static_cast<double>(all.commands - sampled_commands_)
-      / std::max(span.count(), 1.0));
+      static_cast<double>(all.commands - sampled_commands_) / std::max(span, 1.0));
     sampled_ = now;
     sampled_commands_ = all.commands;
     memory_bytes_ = resident_memory_bytes();

@@ -1,5 +1,7 @@
 #include "router/redis/port/local_shards.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 
 namespace troupe::router::redis {
@@ -10,8 +12,7 @@ local_shards::local_shards(const data_snapshot& of) {
     if (found == of.readers.end() || !found->second)
       continue;
     const auto* route = of.map->find(x.shard);
-    const auto is_member
-      = route != nullptr && std::ranges::count(route->replicas, of.self) > 0;
+    const auto is_member = route != nullptr && has_element(route->replicas, of.self);
     ranges_.push_back({x.slots, x.shard, found->second.get(), is_member});
   }
   auto next = std::uint16_t{0};

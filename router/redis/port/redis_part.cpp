@@ -42,8 +42,8 @@ void prepare_redis(parts::environment& in) {
       .hash_fields_max = limits.hash_fields_max,
       .limits_script_work = in.loops == nullptr,
       .hash_seed = in.random(),
-      .listener = in.locator->get<note_reader*>(),
-      .script_lines = in.locator->get<script_log*>()},
+      .listener = in.get<note_reader*>(),
+      .script_lines = in.get<script_log*>()},
     [clock = in.context.clock] { return clock->wall_time(); });
   in.locator->put(evaluator);
   in.locator->put(static_cast<const storage::evaluator*>(evaluator));
@@ -76,7 +76,7 @@ std::string service_reply(const external_answer& x) {
 void call_service(
   const parts::environment& in, pipeline_call x,
   const std::function<void(std::string)>& done) {
-  const auto calls = in.locator->get<external_calls_actor>();
+  const auto calls = in.get<external_calls_actor>();
   if (!calls) {
     done(error_reply("TRYAGAIN this node is not ready"));
     return;
@@ -99,7 +99,7 @@ void call_service(
 }
 
 key_check check_for(const parts::environment& in) {
-  auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
+  auto gate = in.get<std::shared_ptr<cluster::client_gate>>();
   if (!gate)
     return {};
   const auto is_private
@@ -161,7 +161,7 @@ void announce_ports_of_sets(const parts::environment& in, const resp_port& opene
     ports.insert(
       ports.begin(), {std::string{standalone_set}, {config.listen.host, *port}});
   ports.insert(ports.begin(), {"", {config.listen.host, config.advertise.port}});
-  auto self = in.locator->get<cluster::member>();
+  auto self = in.get<cluster::member>();
   for (const auto& x : ports)
     if (!announce_port(self, x, config.listen.host))
       in.context.log.warn(
@@ -184,7 +184,7 @@ standalone_url(const parts::environment& in, const expected<std::uint16_t>& port
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   announce_cluster_port(*in.locator, 0);
-  if (in.locator->get<cluster::member>().endpoints.resp.empty())
+  if (in.get<cluster::member>().endpoints.resp.empty())
     return {nullptr}; // The node does not have the role `access`.
   auto certificates = client_certificates(in);
   if (!certificates)
@@ -194,15 +194,15 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
     {.loop = &in.loops->of_node(),
      .more_loops = further_data_loops(*in.loops),
      .clock = in.context.clock,
-     .locator = in.locator->get<snapshot_cell*>(),
-     .sessions = in.locator->get<session_table*>(),
-     .evaluator = in.locator->get<const string_evaluator*>(),
+     .locator = in.get<snapshot_cell*>(),
+     .sessions = in.get<session_table*>(),
+     .evaluator = in.get<const string_evaluator*>(),
      .metrics = in.context.metrics,
      // Without a data router the node forwards nothing, because its map has no other
      // nodes.
      .forward_to =
        [&in](forward x) {
-         if (const auto router = in.locator->get<data_router_actor>())
+         if (const auto router = in.get<data_router_actor>())
            caf::anon_send(router, std::move(x));
        },
      .call =
@@ -213,15 +213,15 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .key_version = version_of_keys(*in.locator),
      .certificates = std::move(*certificates),
      .log = in.context.log,
-     .version = in.locator->get<parts::program>().version,
+     .version = in.get<parts::program>().version,
      .seed = in.random(),
-     .account = actors::open_account(
-       in.locator->get<actors::port_budget*>(), actors::port_kind::resp),
-     .features = {in.locator->get<script_feature*>(), in.locator->get<pubsub_feature*>()},
-     .databases = in.locator->get<database_directory*>(),
-     .keyspace = in.locator->get<keyspace_source*>(),
-     .hub = in.locator->get<pubsub_hub*>(),
-     .is_held = in.locator->get<parts::awaited_rules>()});
+     .account
+     = actors::open_account(in.get<actors::port_budget*>(), actors::port_kind::resp),
+     .features = {in.get<script_feature*>(), in.get<pubsub_feature*>()},
+     .databases = in.get<database_directory*>(),
+     .keyspace = in.get<keyspace_source*>(),
+     .hub = in.get<pubsub_hub*>(),
+     .is_held = in.get<parts::awaited_rules>()});
   if (!opened)
     return opened.error();
   announce_cluster_port(*in.locator, (*opened)->cluster_port());
@@ -235,7 +235,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
 void tell_url(
   const parts::rpc_context& in, const v1::RedisUrlQuery&,
   const parts::answer<v1::RedisUrlQuery>& to) {
-  auto reply = in.node->locator->get<v1::RedisUrlQuery::Reply>();
+  auto reply = in.get<v1::RedisUrlQuery::Reply>();
   if (reply.url().empty() && reply.problem().empty())
     reply.set_problem("this node has no Redis port");
   to(std::move(reply));

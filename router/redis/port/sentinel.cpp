@@ -1,5 +1,6 @@
 #include "router/redis/port/sentinel.hpp"
 
+#include "actors/base/containers.hpp"
 #include "cluster/keys/client_keys.hpp"
 #include "cluster/model/member_meta.hpp"
 
@@ -161,7 +162,7 @@ std::string sentinel_reply(
   }
   const auto name = request[2];
   // If any name were accepted, the masters "cache" and "jobs" would silently share their keys.
-  if (std::ranges::count(names, name) == 0)
+  if (!has_element(names, name))
     return error_reply(
       "ERR No such master with that name; add it to resp.sentinel_names");
   if (spec.name == "sentinel|get-master-addr-by-name")

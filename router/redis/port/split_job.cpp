@@ -1,5 +1,6 @@
 #include "router/redis/port/split_job.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply_parts.hpp"
 #include "storage/model/key_slot.hpp"
@@ -120,7 +121,7 @@ private:
 bool can_split(const command_spec& x) {
   constexpr auto names = std::to_array<std::string_view>(
     {"del", "exists", "mget", "mset", "touch", "unlink"});
-  return std::ranges::count(names, x.name) > 0;
+  return has_element(names, x.name);
 }
 
 std::unique_ptr<port_job>

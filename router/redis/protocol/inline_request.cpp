@@ -1,24 +1,13 @@
 #include "router/redis/protocol/inline_request.hpp"
 
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
+
 #include <cstddef>
 
 namespace troupe::router::redis {
 
 namespace {
-
-bool is_space(char x) {
-  return x == ' ' || x == '\t' || x == '\n' || x == '\v' || x == '\f' || x == '\r';
-}
-
-int hex_digit(char x) {
-  if (x >= '0' && x <= '9')
-    return x - '0';
-  if (x >= 'a' && x <= 'f')
-    return x - 'a' + 10;
-  if (x >= 'A' && x <= 'F')
-    return x - 'A' + 10;
-  return -1;
-}
 
 char control_for(char letter) {
   switch (letter) {

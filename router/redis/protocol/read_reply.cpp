@@ -1,5 +1,7 @@
 #include "router/redis/protocol/read_reply.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <charconv>
 #include <system_error>
 #include <utility>
@@ -15,14 +17,6 @@ std::optional<std::string_view> take_line(std::string_view& rest) {
     return std::nullopt;
   auto result = rest.substr(0, end);
   rest.remove_prefix(end + 2);
-  return result;
-}
-
-std::optional<std::int64_t> number_in(std::string_view text) {
-  auto result = std::int64_t{};
-  auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), result);
-  if (failure != std::errc{} || end != text.data() + text.size())
-    return std::nullopt;
   return result;
 }
 
@@ -46,7 +40,7 @@ std::optional<resp_scalar> take_scalar(std::string_view line, std::string_view& 
     return resp_scalar{std::string{text}};
   if (line.front() == '-')
     return resp_scalar{resp_error{std::string{text}}};
-  auto number = number_in(text);
+  auto number = parse_number<std::int64_t>(text);
   if (!number)
     return std::nullopt;
   if (line.front() == ':')
@@ -75,7 +69,7 @@ std::optional<resp_value> read_reply(std::string_view bytes) {
     return std::nullopt;
   auto result = std::optional<resp_value>{};
   if (line->front() == '*') {
-    auto size = number_in(line->substr(1));
+    auto size = parse_number<std::int64_t>(line->substr(1));
     if (!size || *size < 0)
       return std::nullopt;
     result = take_array(rest, *size);

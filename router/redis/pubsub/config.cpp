@@ -53,6 +53,4 @@ const std::vector<config_key>& pubsub_config::keys() {
   return result;
 }
 
-error pubsub_config::validate() const { return check_ranges(keys(), *this); }
-
 } // namespace troupe::router::redis

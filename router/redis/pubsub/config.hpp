@@ -30,9 +30,6 @@ struct pubsub_config {
   std::size_t letter_bytes_max = std::size_t{8} << 20U;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
-
-  /// Returns none, or ec::invalid_config naming the key, the value and the allowed range.
-  [[nodiscard]] error validate() const;
 };
 
 } // namespace troupe::router::redis

@@ -1,5 +1,6 @@
 #include "router/redis/pubsub/core.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/values/database.hpp"
 
@@ -198,8 +199,7 @@ void pubsub_core::lose_all(output& out) {
 // -- notes
 
 std::uint16_t pubsub_core::event_flags(std::uint32_t set) const {
-  const auto found = info_.settings.find(set);
-  return found == info_.settings.end() ? std::uint16_t{0} : found->second.flags;
+  return find_or(info_.settings, set).flags;
 }
 
 void pubsub_core::set_events(const event_setting& x) {

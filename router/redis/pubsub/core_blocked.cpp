@@ -1,4 +1,5 @@
 /// The side of `pubsub_core` that deals with blocked clients.
+#include "actors/base/containers.hpp"
 #include "router/redis/pubsub/core.hpp"
 
 #include <algorithm>
@@ -81,7 +82,7 @@ void pubsub_core::wake_here(const pubsub_message& x, output& out) {
   for (const auto& [since, who] : found->second) {
     listeners_[who].wakes_next |= first.has_value();
     auto& turns = listeners_[who].turns;
-    if (signal == pubsub_signal::woken && std::ranges::count(turns, x.to.name) == 0)
+    if (signal == pubsub_signal::woken && !has_element(turns, x.to.name))
       turns.push_back(x.to.name);
     out.signals.emplace_back(who, signal);
   }

@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/catalog_request.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
@@ -127,16 +128,14 @@ void pubsub_state::turn(const std::function<void(pubsub_hub::access)>& event) {
 }
 
 void pubsub_state::store(event_request x) {
-  auto put = storage::catalog_put{
+  const auto put = storage::catalog_put{
     std::string{event_entry_prefix} + std::to_string(x.set), event_letters(x.flags), {}};
-  ask_data(
-    self_, in_.data,
-    write_catalog(event_entry_prefix, std::move(put), event_setting_deadline),
-    [this, x = std::move(x)](const expected<data_reply>& answer) {
-      if (const auto reply = catalog_reply_of(answer); !reply)
-        return x.done(reply.error());
+  catalog_access{self_, in_.data, event_setting_deadline}.write(
+    event_entry_prefix, put, [this, x = std::move(x)](const catalog_written& written) {
+      if (written.why)
+        return x.done(written.why);
       turn([&](pubsub_hub::access in) {
-        in.core.set_events({x.set, x.flags, answer->at.seq.value()});
+        in.core.set_events({x.set, x.flags, written.version});
       });
       x.done({});
     });

@@ -1,5 +1,6 @@
 #include "router/redis/pubsub/interest_table.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/redis/pubsub/place_in_line.hpp"
 #include "router/redis/values/database.hpp"
 #include "router/redis/values/pattern.hpp"
@@ -66,8 +67,7 @@ void interest_table::find_monitored_sets() {
 }
 
 const interest_table::holders* interest_table::find(const pubsub_topic& x) const {
-  const auto found = entries_.find(x);
-  return found == entries_.end() ? nullptr : &found->second;
+  return find_or_null(entries_, x);
 }
 
 topic_interest interest_table::of(const node_id& node, const pubsub_topic& x) const {

@@ -8,10 +8,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-// A link loses packets only when it breaks or its queue is full.
-constexpr auto first_repeat_pause = duration{std::chrono::milliseconds{250}};
-constexpr auto longest_repeat_pause = duration{std::chrono::seconds{2}};
-
 // A node of an earlier release never answers.
 constexpr auto greeting_pause = duration{std::chrono::seconds{10}};
 
@@ -31,7 +27,7 @@ void pubsub_peer::greet(time_point now) {
 void pubsub_peer::ask(time_point now) {
   silent_at_ = now + config_.confirm_deadline;
   repeat_at_ = now;
-  pause_ = first_repeat_pause;
+  pauses_.reset();
 }
 
 void pubsub_peer::clear_session() {
@@ -173,10 +169,8 @@ pubsub_peer::next_packet(const pubsub_info& info, time_point now) {
   const auto is_due = is_asking() && now >= repeat_at_;
   if (!std::exchange(owes_answer_, false) && !is_due)
     return std::nullopt;
-  if (is_due) {
-    repeat_at_ = now + pause_;
-    pause_ = std::min(2 * pause_, longest_repeat_pause);
-  }
+  if (is_due)
+    repeat_at_ = now + pauses_.next();
   return pubsub_packet{own_, theirs_, received_count_, is_due ? under_way_ : nullptr};
 }
 

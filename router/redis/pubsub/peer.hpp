@@ -7,6 +7,7 @@
 /// Pure. docs/internals/formats/pubsub.md has the rules.
 #pragma once
 
+#include "actors/base/backoff.hpp"
 #include "actors/base/time.hpp"
 #include "router/redis/pubsub/config.hpp"
 #include "router/redis/pubsub/interest_table.hpp"
@@ -143,7 +144,8 @@ private:
   std::uint64_t sent_count_ = 0;
   time_point silent_at_;
   time_point repeat_at_;
-  duration pause_{};
+  // A link loses packets only when it breaks or its queue is full.
+  backoff pauses_{std::chrono::milliseconds{250}, std::chrono::seconds{2}};
   bool is_silent_ = false;
 
   std::uint64_t received_count_ = 0;

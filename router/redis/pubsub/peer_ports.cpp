@@ -1,5 +1,6 @@
 #include "router/redis/pubsub/peer_ports.hpp"
 
+#include "actors/base/containers.hpp"
 #include "cluster/model/member_meta.hpp"
 
 #include <utility>
@@ -31,8 +32,7 @@ void peer_ports::forget(const node_id& node) {
 
 peer_ports::peer peer_ports::of(const node_id& node) const {
   const auto lock = std::scoped_lock{mutex_};
-  const auto found = peers_.find(node);
-  return found == peers_.end() ? peer{} : found->second;
+  return find_or(peers_, node);
 }
 
 void peer_ports::watch(std::function<void()> changed) {

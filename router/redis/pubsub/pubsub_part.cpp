@@ -37,7 +37,7 @@ private:
 void prepare_pubsub(parts::environment& in) {
   auto config = in.config_of<pubsub_config>();
   config.letter_bytes_max = in.config_of<cluster::link_config>().frame_bytes_max / 2;
-  const auto self = in.locator->get<cluster::stored_identity>();
+  const auto self = in.get<cluster::stored_identity>();
   auto* hub = in.make<pubsub_hub>(
     config, self.id, self.incarnation, *in.context.clock, *in.context.metrics);
   in.locator->put(hub);
@@ -45,23 +45,21 @@ void prepare_pubsub(parts::environment& in) {
   in.locator->put(in.make<pubsub_feature>(*hub));
   const auto waker = std::make_shared<new_map_waker>(*hub);
   in.keep(waker, [] {});
-  in.locator->get<snapshot_cell*>()->watch(waker);
+  in.get<snapshot_cell*>()->watch(waker);
 }
 
 std::vector<actors::child_spec> pubsub_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
+  const auto start = [&in] {
+    return in.engine->spawn(
       make_pubsub, pubsub_environment{
                      .context = &in.context,
-                     .hub = in.locator->get<pubsub_hub*>(),
-                     .links = in.locator->get<cluster::links_actor>(),
-                     .membership = in.locator->get<cluster::membership_actor>(),
-                     .registry = in.locator->get<registry::registry_actor>(),
-                     .data = in.locator->get<data_client_actor>()});
-    in.names->put(pubsub_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    return actors::child_handle{actor};
+                     .hub = in.get<pubsub_hub*>(),
+                     .links = in.get<cluster::links_actor>(),
+                     .membership = in.get<cluster::membership_actor>(),
+                     .registry = in.get<registry::registry_actor>(),
+                     .data = in.get<data_client_actor>()});
   };
-  return {{"pubsub", start}};
+  return {in.child("pubsub", start, pubsub_name)};
 }
 
 // -- the shell
@@ -82,7 +80,7 @@ std::string printable_channel(std::string_view name) {
 
 /// Returns the index of the set that the asker's key is bound to; none if it may use all.
 expected<std::optional<std::uint32_t>> set_of_asker(const parts::rpc_context& in) {
-  const auto* directory = in.node->locator->get<database_directory*>();
+  const auto* directory = in.get<database_directory*>();
   const auto set = directory != nullptr ? directory->set_of(in.who) : std::string{};
   if (set && set->empty())
     return std::optional<std::uint32_t>{};
@@ -95,7 +93,7 @@ expected<std::optional<std::uint32_t>> set_of_asker(const parts::rpc_context& in
 void list_channels_for(
   const parts::rpc_context& in, const pubsub::v1::ChannelsQuery& x,
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
-  const auto* hub = in.node->locator->get<pubsub_hub*>();
+  const auto* hub = in.get<pubsub_hub*>();
   if (hub == nullptr)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto set = set_of_asker(in);
@@ -138,13 +136,12 @@ void list_channels_for(
 void answer_channels(
   const parts::rpc_context& in, const pubsub::v1::ChannelsQuery& x,
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
-  const auto databases = in.node->locator->get<databases_actor>();
-  if (!databases || set_of_asker(in))
+  if (!in.get<databases_actor>() || set_of_asker(in))
     return list_channels_for(in, x, to);
   // An edit without a change makes the node read the list of databases.
-  in.self
-    ->request(databases, in.deadline, list_edit{[](database_list&) { return error{}; }})
-    .then([in, x, to](caf::ok_atom) { list_channels_for(in, x, to); }, to.failed());
+  in.request<databases_actor>(
+    to, list_edit{[](database_list&) { return error{}; }},
+    [in, x, to](caf::ok_atom) { list_channels_for(in, x, to); });
 }
 
 expected<pubsub::v1::ChannelsQuery> ask_channels(const parts::invocation& call) {
@@ -155,17 +152,14 @@ expected<pubsub::v1::ChannelsQuery> ask_channels(const parts::invocation& call) 
 
 parts::shown
 view_channels(const pubsub::v1::ChannelsQuery::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{
-    {{"NAME"}, {"KIND"}, {"SET", true}, {"SUBSCRIBERS", true}, {"NODES", true}},
-    {},
-    "no subscribers"};
+  auto text = parts::empty_table("no subscribers");
   for (const auto& each : x.channels())
-    text.rows.push_back(
-      {{each.name()},
-       {each.kind()},
-       {std::to_string(each.set())},
-       {std::to_string(each.subscribers())},
-       {std::to_string(each.nodes())}});
+    text.add(
+      {{"NAME", each.name()},
+       {"KIND", each.kind()},
+       {"SET", each.set()},
+       {"SUBSCRIBERS", each.subscribers()},
+       {"NODES", each.nodes()}});
   if (x.has_more())
     text.notes.push_back({"(and more)", parts::tone::faint});
   return {parts::to_json(x), std::move(text)};

@@ -4,6 +4,8 @@
 /// right, and the death of another node does not close them just when they are needed.
 #pragma once
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <array>
 #include <string>
@@ -26,7 +28,7 @@ struct sentinel_event {
     {"+switch-master", "+sdown", "-sdown", "[-+]sdown", "+odown", "-odown", "[-+]odown",
      "+slave", "+sentinel", "+slave-reconf-done", "+replica-reconf-done"});
   // node-redis omits the plus sign.
-  return std::ranges::count(names, name) > 0 || (is_pattern && name == "switch-master");
+  return has_element(names, name) || (is_pattern && name == "switch-master");
 }
 
 } // namespace troupe::router::redis

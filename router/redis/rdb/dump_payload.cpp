@@ -84,7 +84,7 @@ void dump_writer::add(const value_item& x) {
       end_consumer();
       ++consumer_count_;
       put_rdb_text(consumers_, x.value);
-      return put_little_endian(consumers_, x.time_ms, 8);
+      return append_little_endian(consumers_, x.time_ms, 8);
     case item_kind::pending:
       deliveries_.push_back({x.id, x.time_ms, x.count});
       return put_raw_id(owned_ids_, x.id);
@@ -94,7 +94,7 @@ void dump_writer::add(const value_item& x) {
       if (x.kind == item_kind::field)
         put_rdb_text(body_, x.value);
       else if (x.kind == item_kind::scored)
-        put_little_endian(body_, std::bit_cast<std::uint64_t>(x.score), 8);
+        append_little_endian(body_, std::bit_cast<std::uint64_t>(x.score), 8);
   }
 }
 
@@ -165,7 +165,7 @@ void dump_writer::end_group() {
   put_rdb_length(groups_, deliveries_.size());
   for (const auto& x : std::exchange(deliveries_, {})) {
     put_raw_id(groups_, x.id);
-    put_little_endian(groups_, x.time_ms, 8);
+    append_little_endian(groups_, x.time_ms, 8);
     put_rdb_length(groups_, x.count);
   }
   put_rdb_length(groups_, std::exchange(consumer_count_, 0));
@@ -183,8 +183,8 @@ std::string dump_writer::finish() {
     put_rdb_length(result, group_count_);
     result += groups_;
   }
-  put_little_endian(result, form.second, 2);
-  put_little_endian(result, rdb_checksum(result), 8);
+  append_little_endian(result, form.second, 2);
+  append_little_endian(result, rdb_checksum(result), 8);
   return result;
 }
 

@@ -9,7 +9,6 @@
 
 namespace troupe::router::redis {
 
-void put_rdb_big_endian(std::string& out, std::uint64_t x, unsigned size);
 void put_rdb_length(std::string& out, std::uint64_t x);
 void put_rdb_text(std::string& out, std::string_view x);
 

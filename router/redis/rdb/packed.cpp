@@ -1,5 +1,6 @@
 #include "router/redis/rdb/packed.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
@@ -60,13 +61,7 @@ std::string_view container_reader::take(std::uint64_t size) {
 }
 
 std::uint64_t container_reader::unsigned_of(unsigned size) {
-  auto result = std::uint64_t{0};
-  auto shift = 0U;
-  for (const auto c : take(size)) {
-    result |= std::uint64_t{static_cast<std::uint8_t>(c)} << shift;
-    shift += 8;
-  }
-  return result;
+  return load_little_endian(take(size));
 }
 
 std::int64_t container_reader::signed_of(unsigned size) {
@@ -164,18 +159,13 @@ std::int64_t container_reader::next_integer() {
   return result.value_or(0);
 }
 
-void put_little_endian(std::string& out, std::uint64_t x, unsigned size) {
-  for (auto i = 0U; i < size; ++i)
-    out += static_cast<char>(x >> 8 * i);
-}
-
 void listpack_writer::add(std::string_view x) {
   const auto begin = elements_.size();
   if (x.size() < 0x40) {
     elements_ += static_cast<char>(0x80 | x.size());
   } else {
     elements_ += '\xf0';
-    put_little_endian(elements_, x.size(), 4);
+    append_little_endian(elements_, x.size(), 4);
   }
   elements_ += x;
   end_element(begin);
@@ -188,7 +178,7 @@ void listpack_writer::add(std::int64_t x) {
   } else {
     const auto is_short = x == static_cast<std::int16_t>(x);
     elements_ += is_short ? '\xf1' : '\xf4';
-    put_little_endian(elements_, static_cast<std::uint64_t>(x), is_short ? 2 : 8);
+    append_little_endian(elements_, static_cast<std::uint64_t>(x), is_short ? 2 : 8);
   }
   end_element(begin);
 }
@@ -210,8 +200,8 @@ void listpack_writer::append(const listpack_writer& other) {
 std::string listpack_writer::finish() const {
   constexpr auto frame_bytes = std::size_t{7};
   auto result = std::string{};
-  put_little_endian(result, elements_.size() + frame_bytes, 4);
-  put_little_endian(result, std::min<std::uint64_t>(count_, packed_count_max), 2);
+  append_little_endian(result, elements_.size() + frame_bytes, 4);
+  append_little_endian(result, std::min<std::uint64_t>(count_, packed_count_max), 2);
   result += elements_;
   result += packed_end_mark;
   return result;

@@ -76,7 +76,4 @@ private:
   std::size_t count_ = 0;
 };
 
-/// Appends the lower `size` bytes of `x`.
-void put_little_endian(std::string& out, std::uint64_t x, unsigned size);
-
 } // namespace troupe::router::redis

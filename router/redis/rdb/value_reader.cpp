@@ -1,5 +1,6 @@
 #include "router/redis/rdb/value_reader.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/redis/rdb/packed.hpp"
 #include "router/redis/values/stored_hash.hpp"
 
@@ -19,12 +20,7 @@ constexpr auto expiring_fields
 
 /// Returns NaN for a text that is no number.
 double score_in(std::string_view text) {
-  auto result = 0.0;
-  const auto* end = text.data() + text.size();
-  const auto found = std::from_chars(text.data(), end, result);
-  return found.ec == std::errc{} && found.ptr == end
-           ? result
-           : std::numeric_limits<double>::quiet_NaN();
+  return parse_number<double>(text).value_or(std::numeric_limits<double>::quiet_NaN());
 }
 
 class collection_reader {

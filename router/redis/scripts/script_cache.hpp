@@ -2,6 +2,8 @@
 /// for the longest time. Thread-safe.
 #pragma once
 
+#include "actors/base/lru_map.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -35,20 +37,17 @@ public:
 
 private:
   struct entry {
-    std::string digest;
     text_ptr text;
-    std::uint64_t version = 0;
+    mutable std::uint64_t version = 0; // Raising it is no use of the script.
   };
-  using entries = std::list<entry>;
 
-  void forget(entries::iterator x);
+  void forget(const lru_map<std::string, entry>::entry& x);
 
   std::size_t count_max_;
   std::size_t bytes_max_;
 
   std::mutex mutex_; // Guards all below.
-  entries by_use_;   // The last one used is the first.
-  std::map<std::string_view, entries::iterator, std::less<>> by_digest_;
+  lru_map<std::string, entry> by_digest_;
   std::size_t bytes_ = 0;
   std::uint64_t flushed_at_ = 0;
 };

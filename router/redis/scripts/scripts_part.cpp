@@ -67,14 +67,12 @@ void prepare_scripts(parts::environment& in) {
 }
 
 std::vector<actors::child_spec> scripts_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto keeper = engine.spawn(
-      make_script_manager, &in.context, in.locator->get<data_client_actor>(),
-      in.locator->get<script_cache*>());
-    in.locator->put(keeper);
-    return actors::child_handle{keeper};
+  const auto start = [&in] {
+    return in.engine->spawn(
+      make_script_manager, &in.context, in.get<data_client_actor>(),
+      in.get<script_cache*>());
   };
-  return {{"redis-scripts", start}};
+  return {in.child("redis-scripts", start)};
 }
 
 parts::document_apply follow_script_flushes(const parts::locator& locator) {

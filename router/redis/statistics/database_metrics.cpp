@@ -1,5 +1,7 @@
 #include "router/redis/statistics/database_metrics.hpp"
 
+#include "actors/base/containers.hpp"
+
 namespace troupe::router::redis {
 
 namespace {
@@ -52,8 +54,7 @@ void database_metrics::show_sizes(
     const auto place = list.find(set, number);
     if (!place || !place->home)
       continue;
-    const auto found = sizes.find(number);
-    const auto size = found == sizes.end() ? database_size{} : found->second;
+    const auto size = find_or(sizes, number);
     if (size.keys > 0 || place->terms.bytes_max > 0)
       sized_.insert(place->terms.id);
     if (!sized_.contains(place->terms.id))

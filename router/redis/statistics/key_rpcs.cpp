@@ -1,5 +1,6 @@
 #include "router/redis/statistics/key_rpcs.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "actors/parts/readable.hpp"
 #include "actors/parts/rights_of.hpp"
@@ -126,7 +127,7 @@ void summarize_keys(
           *reply.add_keys() = *std::move(row);
       to(std::move(reply));
     });
-  const auto reader = in.node->locator->get<data_client_actor>();
+  const auto reader = in.get<data_client_actor>();
   for (const auto& key : std::span{scanned}.subspan(1)) {
     auto command = summary_of_key(key);
     command.origin = client.origin;
@@ -156,9 +157,7 @@ void list_keys(
   const auto& locator = *in.node->locator;
   const auto actor = locator.get<keyspace_actor>();
   if (!actor || !locator.get<data_client_actor>())
-    return to.fail(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
+    return to.fail(parts::not_joined());
   auto* directory = locator.get<database_directory*>();
   const auto place = directory->find(x.set(), x.number());
   if (!directory->find(x.set(), 0))
@@ -210,7 +209,7 @@ expected<v1::RedisKeysQuery> ask_keys(const parts::invocation& x) {
   constexpr auto types = std::to_array<std::string_view>(
     {"string", "list", "set", "zset", "hash", "stream"});
   const auto type = lower_case(x.value_of("--type"));
-  if (x.has_flag("--type") && std::ranges::count(types, std::string_view{type}) == 0)
+  if (x.has_flag("--type") && !has_element(types, std::string_view{type}))
     return fail(
       ec::invalid_argument,
       fmt::format("--type takes one of: {}", fmt::join(types, ", ")));
@@ -226,25 +225,21 @@ expected<v1::RedisKeysQuery> ask_keys(const parts::invocation& x) {
 
 parts::shown view_keys(const v1::RedisKeysQuery::Reply& x, const parts::invocation&) {
   constexpr auto start_bytes_max = std::size_t{60};
-  auto text = parts::text_table{
-    {{"KEY"}, {"TYPE"}, {"SIZE", true}, {"EXPIRES IN", true}, {"BEGINS WITH"}},
-    {},
-    "no keys"};
+  auto text = parts::empty_table("no keys");
   for (const auto& key : x.keys()) {
-    const auto all = fmt::format("{}", fmt::join(key.start(), " "));
+    const auto all = join(key.start(), " ");
     auto end = std::size_t{0};
     while (end < std::min(all.size(), start_bytes_max))
       end += std::max<std::size_t>(utf8_size(std::string_view{all}.substr(end)), 1);
     const auto size = static_cast<double>(key.size());
-    text.rows.push_back(
-      {{key.key()},
-       {key.type()},
-       {key.type() == "string" ? parts::readable_bytes(size)
-                               : parts::readable_number(size)},
-       {key.has_ttl_ms()
-          ? parts::readable_seconds(static_cast<double>(key.ttl_ms()) / 1000)
-          : ""},
-       {all.substr(0, end) + (end < all.size() ? "..." : "")}});
+    const auto ttl_s = static_cast<double>(key.ttl_ms()) / 1000;
+    text.add(
+      {{"KEY", key.key()},
+       {"TYPE", key.type()},
+       {">SIZE", key.type() == "string" ? parts::readable_bytes(size)
+                                        : parts::readable_number(size)},
+       {">EXPIRES IN", key.has_ttl_ms() ? parts::readable_seconds(ttl_s) : ""},
+       {"BEGINS WITH", all.substr(0, end) + (end < all.size() ? "..." : "")}});
   }
   if (!x.next().empty())
     text.notes.push_back({"more with --cursor " + x.next(), parts::tone::faint});

@@ -1,5 +1,7 @@
 #include "router/redis/statistics/keyspace_totals.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <array>
 
 namespace troupe::router::redis {
@@ -12,11 +14,6 @@ constexpr auto all_key_counts = std::array{
 void add_counts(key_counts& sum, const key_counts& x) {
   for (const auto count : all_key_counts)
     sum.*count += x.*count;
-}
-
-key_counts counts_or_none(const counts_by_database& all, std::uint32_t database) {
-  const auto found = all.find(database);
-  return found == all.end() ? key_counts{} : found->second;
 }
 
 } // namespace
@@ -51,18 +48,17 @@ void keyspace_totals::take(
 
 key_counts keyspace_totals::total_of(std::uint32_t database) const {
   const auto lock = std::scoped_lock{mutex_};
-  return counts_or_none(totals_, database);
+  return find_or(totals_, database);
 }
 
 void keyspace_totals::reset(std::uint32_t database) {
   const auto lock = std::scoped_lock{mutex_};
-  at_reset_[database] = counts_or_none(totals_, database);
+  at_reset_[database] = find_or(totals_, database);
 }
 
 key_counts keyspace_totals::since_reset(std::uint32_t database) const {
   const auto lock = std::scoped_lock{mutex_};
-  return growth_of(
-    counts_or_none(at_reset_, database), counts_or_none(totals_, database));
+  return growth_of(find_or(at_reset_, database), find_or(totals_, database));
 }
 
 } // namespace troupe::router::redis

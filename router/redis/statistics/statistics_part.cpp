@@ -33,12 +33,7 @@ void prepare_statistics(parts::environment& in) {
 }
 
 std::vector<actors::child_spec> statistics_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = spawn_keyspace(engine, in);
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {{"keyspace", start}};
+  return {in.child("keyspace", [&in] { return spawn_keyspace(*in.engine, in); })};
 }
 
 // -- counts
@@ -46,7 +41,7 @@ std::vector<actors::child_spec> statistics_children(parts::environment& in) {
 void tell_own_counts(
   const parts::rpc_context& in, const v1::OwnRedisCountsQuery&,
   const parts::answer<v1::OwnRedisCountsQuery>& to) {
-  const auto* keyspace = in.node->locator->get<cluster_keyspace*>();
+  const auto* keyspace = in.get<cluster_keyspace*>();
   auto reply = v1::OwnRedisCountsQuery::Reply{};
   reply.set_run(keyspace->run());
   for (const auto& [id, x] : keyspace->own_counts()) {
@@ -65,7 +60,7 @@ void collect_counts(
   const parts::answer<v1::RedisCountsQuery>& to) {
   const auto reply = std::make_shared<v1::RedisCountsQuery::Reply>();
   const auto take
-    = [reply, keyspace = in.node->locator->get<cluster_keyspace*>()](
+    = [reply, keyspace = in.get<cluster_keyspace*>()](
         const std::string& node, const expected<v1::OwnRedisCountsQuery::Reply>& x) {
         if (!x)
           return reply->add_silent_nodes(node);
@@ -148,12 +143,10 @@ void find_sizes(
 void list_databases(
   const parts::rpc_context& in, const v1::RedisDatabasesQuery& x,
   const parts::answer<v1::RedisDatabasesQuery>& to) {
-  const auto actor = in.node->locator->get<keyspace_actor>();
+  const auto actor = in.need<keyspace_actor>(to);
   if (!actor)
-    return to.fail(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
-  const auto* keyspace = in.node->locator->get<cluster_keyspace*>();
+    return;
+  const auto* keyspace = in.get<cluster_keyspace*>();
   const auto list = keyspace->directory().list();
   if (x.has_set() && !list->find(x.set(), 0))
     return to.fail(fail(ec::not_found, "no such set; 'redis databases' lists them"));
@@ -217,34 +210,25 @@ view_databases(const v1::RedisDatabasesQuery::Reply& x, const parts::invocation&
     = [](std::uint64_t n) { return parts::readable_number(static_cast<double>(n)); };
   const auto bytes
     = [](std::uint64_t n) { return parts::readable_bytes(static_cast<double>(n)); };
-  auto text = parts::text_table{
-    {{"SET"},
-     {"DATABASE", true},
-     {"KEYS", true},
-     {"SIZE", true},
-     {"BUDGET"},
-     {"HIT RATE", true},
-     {"EXPIRED", true},
-     {"EVICTED", true}},
-    {},
-    "no databases"};
-  for (const auto& row : x.databases())
-    text.rows.push_back(
-      {row.set().empty() ? parts::table_cell{"(common)", parts::tone::faint}
-                         : parts::table_cell{row.set()},
-       {std::to_string(row.number())},
-       {row.has_keys() ? number(row.keys()) : "counting"},
-       {row.has_bytes() ? bytes(row.bytes()) : ""},
-       {row.has_max_bytes() ? bytes(row.max_bytes()) + ", " + row.policy() : ""},
-       {row.has_hit_ratio() ? fixed(100 * row.hit_ratio(), 1) + " %" : ""},
-       {number(row.expired())},
-       {number(row.evicted())}});
-  if (std::ranges::any_of(x.databases(), [](const auto& y) { return y.followed(); })) {
-    text.columns.push_back({"STATE"});
-    auto line = text.rows.begin();
-    for (const auto& row : x.databases())
-      (line++)->push_back(
-        {row.followed() ? "follows a Redis, read-only" : "", parts::tone::warning});
+  const auto shows_state
+    = std::ranges::any_of(x.databases(), [](const auto& y) { return y.followed(); });
+  auto text = parts::empty_table("no databases");
+  for (const auto& row : x.databases()) {
+    text.add(
+      {{"SET", row.set().empty() ? parts::table_cell{"(common)", parts::tone::faint}
+                                 : parts::table_cell{row.set()}},
+       {"DATABASE", row.number()},
+       {">KEYS", row.has_keys() ? number(row.keys()) : "counting"},
+       {">SIZE", row.has_bytes() ? bytes(row.bytes()) : ""},
+       {"BUDGET",
+        row.has_max_bytes() ? bytes(row.max_bytes()) + ", " + row.policy() : ""},
+       {">HIT RATE", row.has_hit_ratio() ? fixed(100 * row.hit_ratio(), 1) + " %" : ""},
+       {">EXPIRED", number(row.expired())},
+       {">EVICTED", number(row.evicted())}});
+    if (shows_state)
+      text.extend(
+        {"STATE", row.followed() ? "follows a Redis, read-only" : "",
+         parts::tone::warning});
   }
   for (const auto& node : x.silent_nodes())
     text.notes.push_back({node + " does not answer", parts::tone::warning});
@@ -255,7 +239,7 @@ expected<parts::shown>
 view_url(const v1::RedisUrlQuery::Reply& x, const parts::invocation&) {
   if (x.url().empty())
     return fail(ec::not_found, x.problem());
-  return parts::shown{parts::json_text(x.url()), {{{}}, {{{x.url()}}}, {}}};
+  return parts::shown{parts::json_text(x.url()), parts::one_line(x.url())};
 }
 
 const std::vector<redis_action>& all_redis_actions() {
@@ -274,13 +258,11 @@ const std::vector<redis_action>& all_redis_actions() {
 }
 
 std::string_view redis_details() {
-  static const auto result = [] {
-    auto text = std::string{};
-    for (const auto& x : all_redis_actions())
-      text
-        += fmt::format("{}redis {}\n    {}", text.empty() ? "" : "\n", x.usage, x.about);
-    return text + "\n\nWithout an action, it lists the databases.";
-  }();
+  const auto text_of = [](const redis_action& x) {
+    return fmt::format("redis {}\n    {}", x.usage, x.about);
+  };
+  static const auto result = join(all_redis_actions(), "\n", text_of)
+                             + "\n\nWithout an action, it lists the databases.";
   return result;
 }
 

@@ -1,5 +1,6 @@
 #include "router/redis/values/changed_rows.hpp"
 
+#include "actors/base/containers.hpp"
 #include "storage/model/families.hpp"
 #include "storage/model/patch.hpp"
 #include "storage/model/row_prefetcher.hpp"
@@ -62,8 +63,7 @@ changed_rows::key_change* changed_rows::find_change(std::string_view key) {
     return nullptr;
   if (!first_->is_replaced && first_->key == key)
     return &first_->what;
-  const auto found = later_.find(key);
-  return found == later_.end() ? nullptr : &found->second;
+  return find_or_null(later_, key);
 }
 
 void changed_rows::remember_key(std::string_view key) {

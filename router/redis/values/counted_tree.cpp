@@ -87,7 +87,7 @@ counted_tree::counted_tree(
 std::string counted_tree::key_of_row(std::uint64_t row) const {
   auto result = family_->id();
   result += prefix_;
-  put_tree_number(result, row);
+  put_packed(result, row);
   return result;
 }
 

@@ -35,11 +35,8 @@ std::uint64_t hll_hash(std::string_view x) {
   auto result = std::uint64_t{0xadc8'3b19} ^ (x.size() * factor);
   for (; x.size() >= 8; x.remove_prefix(8))
     result = (result ^ (folded(load_u64(as_bytes(x).data()) * factor) * factor)) * factor;
-  if (!x.empty()) {
-    for (auto i = std::size_t{0}; i < x.size(); ++i)
-      result ^= std::uint64_t{hll_byte(x, i)} << (8 * i);
-    result *= factor;
-  }
+  if (!x.empty())
+    result = (result ^ load_little_endian(x)) * factor;
   return folded(folded(result) * factor);
 }
 

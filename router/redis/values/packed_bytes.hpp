@@ -1,6 +1,8 @@
 /// Numbers and texts in the rows of sorted sets and streams.
 #pragma once
 
+#include "actors/base/bytes.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -22,8 +24,7 @@ inline void put_packed_text(std::string& out, std::string_view text) {
 
 /// Appends 8 bytes, the highest first, so that keys have the order of their numbers.
 inline void put_ordered(std::string& out, std::uint64_t x) {
-  for (auto shift = 56; shift >= 0; shift -= 8)
-    out += static_cast<char>(x >> shift);
+  append_big_endian(out, x, 8);
 }
 
 /// Behind the end, it reads zeros and empty texts: a row that is only on disk appears empty.
@@ -52,12 +53,7 @@ public:
     return result;
   }
 
-  std::uint64_t ordered() {
-    auto result = std::uint64_t{0};
-    for (const auto x : bytes(8))
-      result = result << 8 | static_cast<std::uint8_t>(x);
-    return result;
-  }
+  std::uint64_t ordered() { return load_big_endian(bytes(8)); }
 
   std::string_view text() { return bytes(number()); }
 

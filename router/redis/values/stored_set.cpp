@@ -1,5 +1,6 @@
 #include "router/redis/values/stored_set.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
 
 #include <algorithm>
@@ -20,16 +21,13 @@ std::uint32_t position_in_set(std::string_view member) {
 }
 
 void put_set_key(std::string& out, std::uint32_t position, std::string_view member) {
-  for (const auto shift : {24, 16, 8, 0})
-    out += static_cast<char>(position >> shift & 0xff);
+  append_big_endian(out, position, set_position_bytes);
   out += member;
 }
 
 std::uint32_t position_of_set_entry(const tree_entry& x) {
-  auto result = std::uint32_t{0};
-  for (const auto byte : x.key_start().substr(0, set_position_bytes))
-    result = result << 8 | static_cast<std::uint8_t>(byte);
-  return result;
+  return static_cast<std::uint32_t>(
+    load_big_endian(x.key_start().substr(0, set_position_bytes)));
 }
 
 std::string_view member_of_set_entry(const tree_entry& x) {

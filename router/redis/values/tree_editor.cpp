@@ -175,8 +175,8 @@ std::string tree_editor::split(
       rows_.revise_part(tree_.key_of_row(row), std::move(piece));
     else
       row = add_row(std::move(piece));
-    put_tree_number(result, row);
-    put_tree_number(result, cuts[i + 1].count - cuts[i].count);
+    put_packed(result, row);
+    put_packed(result, cuts[i + 1].count - cuts[i].count);
   }
   return result;
 }
@@ -280,8 +280,8 @@ void tree_editor::set_root(std::string page, tree_growth growth) {
   }
   auto& root = tree_.root_;
   root.clear();
-  put_tree_number(root, tree_.height_);
-  put_tree_number(root, tree_.last_row_);
+  put_packed(root, tree_.height_);
+  put_packed(root, tree_.last_row_);
   tree_.page_at_ = root.size();
   root += page;
 }

@@ -5,6 +5,8 @@
 /// are. docs/internals/formats/collections.md has the grammar.
 #pragma once
 
+#include "router/redis/values/packed_bytes.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -21,12 +23,6 @@ inline constexpr std::size_t tree_key_bytes_in_page = 128;
 /// A longer value has a row of its own. Its page keeps none of its bytes.
 inline constexpr std::size_t tree_value_bytes_in_page = 400;
 
-inline void put_tree_number(std::string& out, std::uint64_t x) {
-  for (; x >= 0x80; x >>= 7)
-    out += static_cast<char>((x & 0x7f) | 0x80);
-  out += static_cast<char>(x);
-}
-
 /// A key or a value.
 struct tree_text {
   std::string_view start{}; ///< All its bytes, unless it has a row.
@@ -35,11 +31,11 @@ struct tree_text {
 };
 
 inline void put_tree_text(std::string& out, const tree_text& x) {
-  put_tree_number(out, x.start.size() << 1 | (x.row != 0 ? 1U : 0U));
+  put_packed(out, x.start.size() << 1 | (x.row != 0 ? 1U : 0U));
   out += x.start;
   if (x.row != 0) {
-    put_tree_number(out, x.size);
-    put_tree_number(out, x.row);
+    put_packed(out, x.size);
+    put_packed(out, x.row);
   }
 }
 
@@ -53,8 +49,8 @@ struct tree_child {
 
 inline void put_tree_child(std::string& out, const tree_child& x) {
   put_tree_text(out, x.bound);
-  put_tree_number(out, x.row);
-  put_tree_number(out, x.count);
+  put_packed(out, x.row);
+  put_packed(out, x.count);
 }
 
 class tree_page_reader {

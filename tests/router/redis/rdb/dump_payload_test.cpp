@@ -1,3 +1,4 @@
+#include "actors/base/bytes.hpp"
 #include "router/redis/rdb/checksum.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
 #include "tests/router/redis/rdb/samples.hpp"
@@ -12,8 +13,8 @@ using namespace std::string_literals;
 namespace {
 
 std::string payload_with(std::string value, unsigned version = 6) {
-  put_little_endian(value, version, 2);
-  put_little_endian(value, rdb_checksum(value), 8);
+  append_little_endian(value, version, 2);
+  append_little_endian(value, rdb_checksum(value), 8);
   return value;
 }
 
