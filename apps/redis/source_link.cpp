@@ -138,9 +138,7 @@ error source_link::open() {
 
 error source_link::send(const std::vector<std::string_view>& words) {
   auto bytes = std::string{};
-  router::redis::put_array(bytes, words.size());
-  for (const auto x : words)
-    router::redis::put_bulk(bytes, x);
+  router::redis::put_bulk_array(bytes, words);
   for (auto rest = std::string_view{bytes}; !rest.empty();) {
     const auto count = ::send(descriptor_, rest.data(), rest.size(), MSG_NOSIGNAL);
     if (count >= 0)

@@ -79,10 +79,8 @@ void session_exchange::read_session() {
     request.keys = {self->order_.key};
     request.what
       = redis::encode_request(std::vector<std::string_view>{"hkeys", self->order_.key});
-    self->read(std::move(request), [self](const expected<data_reply>& reply) {
-      if (!reply)
-        return self->fail(reply.error());
-      const auto value = redis::read_reply(reply->reply);
+    self->read(std::move(request), [self](const data_reply& reply) {
+      const auto value = redis::read_reply(reply.reply);
       const auto* names = value ? std::get_if<redis::resp_array>(&*value) : nullptr;
       if (names == nullptr)
         return self->begin_again();
@@ -121,15 +119,11 @@ void session_exchange::create_session() {
   writer.add({redis::item_kind::field, fields::version_field, "new"});
   const auto hash = writer.finish();
   const auto life = std::to_string(times.life_ms());
-  auto request = data_write_request{};
   // The only command that creates a hash together with its expiry.
-  request.what = redis::encode_request(
-    std::vector<std::string_view>{"restore", order_.key, life, hash});
+  const auto words = std::vector<std::string_view>{"restore", order_.key, life, hash};
   write(
-    std::move(request), [self = shared_from_this()](const expected<data_reply>& reply) {
-      if (!reply)
-        self->fail(reply.error());
-      else if (reply->reply == redis::simple_reply("OK"))
+    redis::encode_request(words), [self = shared_from_this()](const data_reply& reply) {
+      if (reply.reply == redis::simple_reply("OK"))
         self->in_.respond({.status = 201});
       else
         self->find([self] { self->begin_again(); }, [self] { self->clear_key(); });
@@ -146,15 +140,9 @@ void session_exchange::clear_key() {
   change.effects = {{order_.key, std::nullopt}};
   if (const auto family = storage::family_of(*owner_); !family.empty())
     change.effects.push_back(storage::end_of_family(family));
-  auto request = data_write_request{};
-  request.what = std::move(change);
-  write(
-    std::move(request), [self = shared_from_this()](const expected<data_reply>& reply) {
-      if (reply)
-        self->begin_again();
-      else
-        self->fail(reply.error());
-    });
+  write(std::move(change), [self = shared_from_this()](const data_reply&) {
+    self->begin_again();
+  });
 }
 
 void session_exchange::renew_session() {
@@ -180,12 +168,8 @@ void session_exchange::renew_session() {
   change.owner = order_.key;
   change.reply = redis::integer_reply(1);
   change.refusal = redis::integer_reply(0);
-  auto request = data_write_request{};
-  request.what = std::move(change);
-  write(std::move(request), [self, renew](const expected<data_reply>& reply) {
-    if (!reply)
-      self->fail(reply.error());
-    else if (reply->reply == redis::integer_reply(0))
+  write(std::move(change), [self, renew](const data_reply& reply) {
+    if (reply.reply == redis::integer_reply(0))
       self->begin_again();
     else
       self->change_version(renew);
@@ -232,17 +216,12 @@ void session_exchange::replace_attribute(const storage::row& present) {
       part_of(fields::version_field), *version_row_, version_after(present, field)));
   change.reply = redis::integer_reply(1);
   change.refusal = redis::integer_reply(0);
-  auto request = data_write_request{};
-  request.what = std::move(change);
-  write(
-    std::move(request), [self = shared_from_this()](const expected<data_reply>& reply) {
-      if (!reply)
-        self->fail(reply.error());
-      else if (reply->reply == redis::integer_reply(0))
-        self->begin_again();
-      else
-        self->in_.respond(response_with_version(reply->version, false));
-    });
+  write(std::move(change), [self = shared_from_this()](const data_reply& reply) {
+    if (reply.reply == redis::integer_reply(0))
+      self->begin_again();
+    else
+      self->in_.respond(response_with_version(reply.version, false));
+  });
 }
 
 void session_exchange::add_attribute() {
@@ -273,18 +252,28 @@ void session_exchange::remove_attribute() {
 
 // -- steps
 
-void session_exchange::read(
-  data_read_request x, session_exchange_environment::answered then) {
-  x.in = storage::key_slot(order_.key);
-  x.time_left = step_deadline;
-  in_.read(std::move(x), std::move(then));
+session_exchange_environment::answered session_exchange::unless_failed(on_reply then) {
+  return [self = shared_from_this(), then = std::move(then)](const auto& reply) {
+    if (reply)
+      then(*reply);
+    else
+      self->fail(reply.error());
+  };
 }
 
-void session_exchange::write(
-  data_write_request x, session_exchange_environment::answered then) {
+void session_exchange::read(data_read_request x, on_reply then) {
   x.in = storage::key_slot(order_.key);
   x.time_left = step_deadline;
-  in_.write(std::move(x), std::move(then));
+  in_.read(std::move(x), unless_failed(std::move(then)));
+}
+
+template <class What>
+void session_exchange::write(What what, on_reply then) {
+  auto x = data_write_request{};
+  x.in = storage::key_slot(order_.key);
+  x.what = std::move(what);
+  x.time_left = step_deadline;
+  in_.write(std::move(x), unless_failed(std::move(then)));
 }
 
 std::string session_exchange::part_of(std::string_view field) const {
@@ -299,11 +288,9 @@ void session_exchange::fetch(
   request.keys = std::move(keys);
   request.what = storage::row_fetch{space};
   read(
-    std::move(request), [self = shared_from_this(),
-                         then = std::move(then)](const expected<data_reply>& reply) {
-      if (!reply)
-        return self->fail(reply.error());
-      const auto found = storage::decode_rows(reply->reply);
+    std::move(request),
+    [self = shared_from_this(), then = std::move(then)](const data_reply& reply) {
+      const auto found = storage::decode_rows(reply.reply);
       if (found)
         then(*found);
       else
@@ -342,19 +329,14 @@ void session_exchange::find(const next& then, const next& none) {
 void session_exchange::run(
   const std::vector<std::string>& words,
   std::function<void(std::int64_t, std::uint64_t)> then) {
-  auto request = data_write_request{};
-  request.what
-    = redis::encode_request(std::vector<std::string_view>{words.begin(), words.end()});
   write(
-    std::move(request), [self = shared_from_this(),
-                         then = std::move(then)](const expected<data_reply>& reply) {
-      if (!reply)
-        return self->fail(reply.error());
-      const auto value = redis::read_reply(reply->reply);
+    redis::encode_request(std::vector<std::string_view>{words.begin(), words.end()}),
+    [self = shared_from_this(), then = std::move(then)](const data_reply& reply) {
+      const auto value = redis::read_reply(reply.reply);
       const auto* scalar = value ? std::get_if<redis::resp_scalar>(&*value) : nullptr;
       const auto* count = scalar ? std::get_if<std::int64_t>(scalar) : nullptr;
       if (count != nullptr)
-        then(*count, reply->version);
+        then(*count, reply.version);
       else
         self->in_.respond(refused(409, "the key of this session holds something else"));
     });
@@ -369,17 +351,8 @@ void session_exchange::change_version(const next& then) {
   change.effects = {
     effect_on(key, *version_row_, version_after(*version_row_, fields::version_field))};
   change.owner = order_.key;
-  auto request = data_write_request{};
-  request.what = std::move(change);
   // If it is refused, the version has changed already, or the session has ended.
-  write(
-    std::move(request),
-    [self = shared_from_this(), then](const expected<data_reply>& reply) {
-      if (reply)
-        then();
-      else
-        self->fail(reply.error());
-    });
+  write(std::move(change), [then](const data_reply&) { then(); });
 }
 
 } // namespace troupe::router

@@ -53,8 +53,12 @@ private:
   void remove_attribute();
 
   // One step each, in the slot of the session.
-  void read(data_read_request x, session_exchange_environment::answered then);
-  void write(data_write_request x, session_exchange_environment::answered then);
+  // If its request fails, a step responds with the error and does not continue.
+  using on_reply = std::function<void(const data_reply&)>;
+  [[nodiscard]] session_exchange_environment::answered unless_failed(on_reply then);
+  void read(data_read_request x, on_reply then);
+  template <class What>
+  void write(What what, on_reply then);
 
   /// Reads rows as they are stored.
   void fetch(

@@ -69,10 +69,8 @@ void search(
   const parts::answer<Query>& to,
   const std::function<void(const sessions_found&, std::uint64_t wall_ms)>& done) {
   const auto actor = in.get<session_search_actor>();
-  if (!actor) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
+  if (!actor)
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto wall_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
   auto filter = session_filter{wanted.user(), std::nullopt, wanted.key(), kept_max};
   if (wanted.has_age_ms())
@@ -134,10 +132,8 @@ void list(
   cluster::ask_all<v1::OwnSessionsQuery>(
     in, question, answer_deadline(in),
     [all](const std::string& node, expected<v1::OwnSessionsQuery::Reply> y) {
-      if (!y) {
-        all->add_silent_nodes(node);
-        return;
-      }
+      if (!y)
+        return all->add_silent_nodes(node);
       all->set_count(all->count() + y->count());
       all->mutable_sessions()->MergeFrom(y->sessions());
     },
@@ -158,10 +154,8 @@ struct deletions {
 void delete_sessions(
   const parts::rpc_context& in, const std::shared_ptr<parts::gathering<deletions>>& all) {
   auto& left = all->state.left;
-  if (left.empty()) {
-    all->one_less();
-    return;
-  }
+  if (left.empty())
+    return all->one_less();
   const auto key = std::move(left.back().key);
   left.pop_back();
   const auto words = std::vector<std::string_view>{"del", key};
@@ -186,10 +180,8 @@ void end_own(
     const auto count = found.count;
     const auto all = parts::gathering<deletions>::make(
       deletions_at_once, [to, count](const deletions& done) {
-        if (done.why) {
-          to.fail(done.why);
-          return;
-        }
+        if (done.why)
+          return to.fail(done.why);
         auto reply = v1::EndOwnSessions::Reply{};
         reply.set_count(count);
         to(std::move(reply));
@@ -229,10 +221,8 @@ void end_all(
         all->add_silent_nodes(node);
     },
     [all, to, in, x](const error& why) {
-      if (why) {
-        to.fail(why);
-        return;
-      }
+      if (why)
+        return to.fail(why);
       if (all->count() > 0)
         parts::note(
           in, {"sessions",

@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/float_text.hpp"
 #include "router/redis/commands/resumed_commands.hpp"
 #include "router/redis/commands/stream_read_commands.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
@@ -26,24 +27,6 @@ namespace {
 constexpr auto advice_head_bytes = std::size_t{5};
 
 constexpr auto negative_timeout = "ERR timeout is negative";
-
-/// As in Redis, whose buffer for such numbers has this size.
-constexpr auto timeout_text_bytes_max = std::size_t{5} << 10U;
-
-std::optional<long double> parse_block_seconds(std::string_view text) {
-  if (
-    text.empty() || text.size() >= timeout_text_bytes_max
-    || std::isspace(static_cast<unsigned char>(text.front())) != 0)
-    return std::nullopt;
-  const auto copy = std::string{text};
-  char* end = nullptr;
-  errno = 0;
-  const auto result = std::strtold(copy.c_str(), &end);
-  const auto is_out_of_range = errno == ERANGE && (std::isinf(result) || result == 0);
-  if (end != copy.c_str() + copy.size() || is_out_of_range || std::isnan(result))
-    return std::nullopt;
-  return result;
-}
 
 /// The arguments are the keys of the write, and then its encoding.
 void answer_probe(
@@ -80,7 +63,7 @@ constexpr auto probe_rows = std::array{data_spec(
 std::span<const command_spec> blocking_commands() { return probe_rows; }
 
 std::string read_block_seconds(std::string_view text, data_command& out) {
-  const auto seconds = parse_block_seconds(text);
+  const auto seconds = parse_float(text);
   if (!seconds)
     return "ERR timeout is not a float or out of range";
   const auto milliseconds = std::ceil(*seconds * 1'000);

@@ -44,6 +44,12 @@ with_keys(command_spec::keys_function find, command_spec x) {
   return x;
 }
 
+/// Marks a command whose reply is random, so that the port sends a seed with it.
+constexpr command_spec with_seed(command_spec x) {
+  x.is_random = true;
+  return x;
+}
+
 /// The row of a command such as XGROUP. The rows of its subcommands are `data_spec`s with names
 /// like "xgroup|create". Their arguments begin with the subcommand.
 /// @param number one of a command that the port answers

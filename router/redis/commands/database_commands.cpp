@@ -7,6 +7,7 @@
 #include "actors/base/random.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -39,21 +40,6 @@ std::string not_for_spread_database(const data_command& x) {
     "ERR database 0 is spread over all shards, so a transaction or script cannot use {} on it; "
     "select another database",
     upper_case(x.spec->name)));
-}
-
-/// Reads a number as `strtoul` does.
-std::optional<std::uint64_t> read_database_cursor(std::string_view text) {
-  if (text.empty())
-    return 0;
-  const auto is_negative = text.starts_with('-');
-  if (is_negative || text.starts_with('+'))
-    text.remove_prefix(1);
-  auto result = std::uint64_t{0};
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::nullopt;
-  return is_negative ? 0 - result : result;
 }
 
 std::string read_database_scan(request_arguments request, data_command&) {
@@ -286,11 +272,6 @@ only_make_room(const data_command&, live_rows&, const string_evaluator_config&) 
   return simple_reply("OK");
 }
 
-constexpr command_spec with_seed_for_database(command_spec x) {
-  x.is_random = true;
-  return x;
-}
-
 constexpr std::uint16_t database_command_number(command_id x) {
   return static_cast<std::uint16_t>(x);
 }
@@ -324,7 +305,7 @@ constexpr auto database_command_rows = std::array{
   data_spec(
     "move", 742, 3, "write fast", one_key, "generic", "1.0.0",
     "Fails if the key exists: databases may be on different shards.", refuse_move),
-  with_seed_for_database(data_spec(
+  with_seed(data_spec(
     "randomkey", database_command_number(randomkey_id), 1, "readonly", {}, "generic",
     "1.0.0", "Returns a random key of the database.", database_random_key)),
   data_spec(
@@ -341,7 +322,7 @@ constexpr auto database_command_rows = std::array{
 std::span<const command_spec> database_commands() { return database_command_rows; }
 
 std::string read_scan_request(request_arguments arguments, scan_request& out) {
-  const auto cursor = read_database_cursor(arguments[0]);
+  const auto cursor = parse_scan_cursor(arguments[0]);
   if (!cursor)
     return "ERR invalid cursor";
   out.cursor = *cursor;
@@ -376,9 +357,7 @@ std::size_t key_matcher::steps_for(std::string_view key) const {
 
 std::string keys_reply(const std::vector<std::string>& keys) {
   auto result = std::string{};
-  put_array(result, keys.size());
-  for (const auto& x : keys)
-    put_bulk(result, x);
+  put_bulk_array(result, keys);
   return result;
 }
 

@@ -1,6 +1,7 @@
 /// What the commands on lists and sets share: checks of arguments, and replies of bounded size.
 #pragma once
 
+#include "actors/base/random.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/values/stored_set.hpp"
@@ -44,6 +45,42 @@ template <class Options, std::string (*Read)(request_arguments, Options&)>
   auto options = Options{};
   return Read(request.subspan(1), options);
 }
+
+/// Parses the cursor of a scan like `strtoul`, as Redis does: it may have a sign, and empty is 0.
+[[nodiscard]] std::optional<std::uint64_t> parse_scan_cursor(std::string_view text);
+
+/// The options of HSCAN, SSCAN and ZSCAN.
+struct scan_options {
+  std::string_view pattern = "*";
+  std::uint64_t count = 10; ///< At most 100,000, which bounds how long a scan takes.
+};
+
+/// The arguments of LMPOP and ZMPOP.
+struct multi_pop_options {
+  request_arguments keys{};
+  bool is_from_back = false;
+  std::uint64_t count = 1;
+};
+
+// The next four functions return Redis's error, or "" if there is none.
+
+/// The `parse_function` of SSCAN and ZSCAN.
+[[nodiscard]] std::string check_scan_cursor(request_arguments request, data_command&);
+
+/// Reads `[MATCH pattern] [COUNT count]`.
+[[nodiscard]] std::string read_scan_options(request_arguments words, scan_options& out);
+
+/// Reads `numkeys key [key ...] front|back [COUNT count]`.
+[[nodiscard]] std::string read_multi_pop(
+  request_arguments words, std::string_view front, std::string_view back,
+  multi_pop_options& out);
+
+/// Checks `name key [count [option]]`, the request of HRANDFIELD and ZRANDMEMBER.
+[[nodiscard]] std::string
+check_random_count(request_arguments request, std::string_view option);
+
+/// Returns the random numbers of a command that is marked `with_seed`.
+[[nodiscard]] random_source random_for(const data_command& x, const live_rows& rows);
 
 /// Appends elements to a reply, up to `reply_max`.
 class element_writer {

@@ -4,6 +4,7 @@
 #include "actors/base/random.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
+#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -105,42 +106,8 @@ void whole_hash(
 
 // -- HSCAN
 
-struct scan_options {
-  std::string_view pattern = "*";
-  std::int64_t count = 10;
-};
-
-/// Returns Redis's error, or "" if there is none.
-std::string read_scan_options(request_arguments words, scan_options& out) {
-  for (std::size_t i = 0; i < words.size(); i += 2) {
-    const auto has_value = i + 1 < words.size();
-    if (has_value && equals_ignoring_case(words[i], "match")) {
-      out.pattern = words[i + 1];
-    } else if (has_value && equals_ignoring_case(words[i], "count")) {
-      const auto count = parse_integer(words[i + 1]);
-      if (!count)
-        return not_an_integer;
-      if (*count < 1)
-        return "ERR syntax error";
-      out.count = *count;
-    } else {
-      return "ERR syntax error";
-    }
-  }
-  return {};
-}
-
-std::optional<std::uint64_t> parse_cursor(std::string_view text) {
-  auto result = std::uint64_t{};
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::nullopt;
-  return result;
-}
-
 std::string read_hscan(request_arguments request, data_command&) {
-  return parse_cursor(request[2]) ? "" : "ERR invalid cursor";
+  return parse_number<std::uint64_t>(request[2]) ? "" : "ERR invalid cursor";
 }
 
 // Bounds how long a scan holds up its shard. Only long patterns behind a `*` need more for
@@ -169,7 +136,7 @@ std::optional<scanned_names> scan_names(
     std::ranges::for_each(hash.all_names(), add_if_it_matches);
   } else {
     // A page has 8 to 32 names, so this reads about as many names as were asked for.
-    auto pages_left = std::min(options.count, std::int64_t{10'000}) / 16 + 1;
+    auto pages_left = std::min(options.count, std::uint64_t{10'000}) / 16 + 1;
     result.next = from;
     do {
       const auto page = hash.page_at(result.next);
@@ -205,7 +172,8 @@ void hscan(const data_command& x, live_rows& rows, const limits& most, std::stri
   if (hash.size() > 0)
     if (const auto failure = read_scan_options(x.from(2), options); !failure.empty())
       return put_error(out, failure);
-  const auto from = static_cast<std::uint32_t>(parse_cursor(x.arguments[1]).value_or(0));
+  const auto from
+    = static_cast<std::uint32_t>(parse_number<std::uint64_t>(x.arguments[1]).value_or(0));
   auto part = scan_names(hash, from, options, rows);
   if (!part)
     return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
@@ -293,20 +261,7 @@ draw_different(const stored_hash& hash, std::uint64_t count, random_source& rand
 
 /// HRANDFIELD key [count [WITHVALUES]]
 std::string read_hrandfield(request_arguments request, data_command&) {
-  if (request.size() < 3)
-    return {};
-  const auto count = parse_integer(request[2]);
-  if (!count)
-    return not_an_integer;
-  constexpr auto most = std::numeric_limits<std::int64_t>::max();
-  if (*count < -most)
-    return "ERR value is out of range, value must between -9223372036854775807 and "
-           "9223372036854775807";
-  if (request.size() == 3)
-    return {};
-  if (request.size() > 4 || !equals_ignoring_case(request[3], "withvalues"))
-    return "ERR syntax error";
-  return *count < -most / 2 || *count > most / 2 ? "ERR value is out of range" : "";
+  return check_random_count(request, "withvalues");
 }
 
 void hrandfield(
@@ -314,8 +269,7 @@ void hrandfield(
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
-  auto random
-    = random_source{static_cast<std::uint64_t>(x.number) ^ (rows.wall_ms() << 20)};
+  auto random = random_for(x, rows);
   if (x.arguments.size() == 1) {
     const auto name = hash.size() == 0 ? std::nullopt : draw_field(hash, random);
     return name ? put_bulk(out, *name) : put_null(out, x.protocol());
@@ -335,11 +289,6 @@ void hrandfield(
   put_fields_or_error(out, hash, names, parts, most);
 }
 
-constexpr command_spec random_spec(command_spec x) {
-  x.is_random = true;
-  return x;
-}
-
 constexpr auto hash_scan_rows = std::to_array<command_spec>({
   data_spec(
     "hgetall", 16, 2, "readonly", one_key, "hash", "2.0.0",
@@ -353,7 +302,7 @@ constexpr auto hash_scan_rows = std::to_array<command_spec>({
   data_spec(
     "hscan", 19, -3, "readonly", one_key, "hash", "2.8.0",
     "Incrementally iterate hash fields and associated values", hscan, read_hscan),
-  random_spec(data_spec(
+  with_seed(data_spec(
     "hrandfield", 20, -2, "readonly", one_key, "hash", "6.2.0",
     "Get one or multiple random fields from a hash", hrandfield, read_hrandfield)),
 });

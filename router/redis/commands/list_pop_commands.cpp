@@ -111,38 +111,13 @@ std::string list_blocking_pop(const data_command& x, live_rows& rows, const pop_
 
 // -- LMPOP
 
-struct list_multi_pop_options {
-  request_arguments keys{};
-  list_end at{};
-  std::uint64_t count = 1;
-};
-
 /// numkeys key [key ...] LEFT|RIGHT [COUNT count]
-std::string read_list_multi_pop(request_arguments words, list_multi_pop_options& out) {
-  const auto key_count = parse_at_least(words[0], 1);
-  if (!key_count)
-    return key_count_is_wrong;
-  if (*key_count + 1 >= words.size())
-    return options_are_wrong;
-  out.keys = words.subspan(1, *key_count);
-  const auto at = parse_list_end(words[*key_count + 1]);
-  if (!at)
-    return options_are_wrong;
-  out.at = *at;
-  const auto rest = words.subspan(*key_count + 2);
-  if (rest.empty())
-    return {};
-  if (rest.size() < 2 || !equals_ignoring_case(rest[0], "count"))
-    return options_are_wrong;
-  const auto count = parse_at_least(rest[1], 1);
-  if (!count)
-    return "ERR count should be greater than 0";
-  out.count = *count;
-  return rest.size() == 2 ? "" : options_are_wrong;
+std::string read_list_multi_pop(request_arguments words, multi_pop_options& out) {
+  return read_multi_pop(words, "left", "right", out);
 }
 
 std::string read_list_blocking_multi_pop(request_arguments request, data_command& out) {
-  auto options = list_multi_pop_options{};
+  auto options = multi_pop_options{};
   const auto failure = read_list_multi_pop(request.subspan(2), options);
   return failure.empty() ? read_block_seconds(request[1], out) : failure;
 }
@@ -150,16 +125,17 @@ std::string read_list_blocking_multi_pop(request_arguments request, data_command
 template <bool Blocks>
 std::string
 list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
-  auto options = list_multi_pop_options{};
+  auto options = multi_pop_options{};
   if (const auto failure = read_list_multi_pop(x.from(Blocks ? 1 : 0), options);
       !failure.empty())
     return error_reply(failure);
+  const auto at = options.is_from_back ? list_end::right : list_end::left;
   for (const auto key : options.keys) {
     auto list = stored_list{rows, key};
     if (list.is_other())
       return error_reply(wrong_type);
     if (list.size() > 0)
-      return pop_list_elements(list, options.at, options.count, true, rows, most);
+      return pop_list_elements(list, at, options.count, true, rows, most);
   }
   auto none = null_array_reply(x.protocol());
   return Blocks ? nothing_yet(x, rows, std::move(none)) : none;
@@ -226,7 +202,7 @@ constexpr auto list_pop_rows = std::to_array<command_spec>({
     data_spec(
       "lmpop", 524, -4, "write movablekeys", {}, "list", "7.0.0",
       "Take elements from one of several lists", list_multi_pop<false>,
-      only_check<list_multi_pop_options, read_list_multi_pop>)),
+      only_check<multi_pop_options, read_list_multi_pop>)),
   with_keys(
     keys_behind_count<1>,
     data_spec(

@@ -110,10 +110,6 @@ void set_members(
 
 // -- random members
 
-random_source random_for_set(const data_command& x, const live_rows& rows) {
-  return random_source{static_cast<std::uint64_t>(x.number) ^ (rows.wall_ms() << 20)};
-}
-
 bool is_much_of_set(std::uint64_t count, std::uint64_t size) {
   return count >= size / set_lookup_cost;
 }
@@ -163,7 +159,7 @@ std::string set_pop(const data_command& x, live_rows& rows, const set_limits& mo
   auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return error_reply(wrong_type);
-  auto random = random_for_set(x, rows);
+  auto random = random_for(x, rows);
   auto result = std::string{};
   auto ranks = std::vector<std::uint64_t>{};
   const auto size = members.size();
@@ -197,15 +193,7 @@ std::string set_pop(const data_command& x, live_rows& rows, const set_limits& mo
 
 /// SRANDMEMBER key [count]
 std::string read_set_random(request_arguments request, data_command&) {
-  if (request.size() != 3)
-    return request.size() > 3 ? options_are_wrong : "";
-  const auto count = parse_integer(request[2]);
-  if (!count)
-    return not_an_integer;
-  return *count == std::numeric_limits<std::int64_t>::min()
-           ? "ERR value is out of range, value must between -9223372036854775807 and "
-             "9223372036854775807"
-           : "";
+  return request.size() > 3 ? options_are_wrong : check_random_count(request, {});
 }
 
 void set_random(
@@ -213,7 +201,7 @@ void set_random(
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
-  auto random = random_for_set(x, rows);
+  auto random = random_for(x, rows);
   const auto size = members.size();
   if (x.arguments.size() == 1)
     return size == 0 ? put_null(out, x.protocol())
@@ -243,47 +231,12 @@ void set_random(
 
 // -- SSCAN
 
-/// Like `strtoul`, with which Redis reads it: a sign is allowed, and an empty text is 0.
-std::optional<std::uint64_t> parse_set_cursor(std::string_view text) {
-  auto result = std::uint64_t{0};
-  if (text.empty())
-    return result;
-  const auto is_negative = text.front() == '-';
-  text.remove_prefix(is_negative || text.front() == '+' ? 1 : 0);
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::nullopt;
-  return is_negative ? 0 - result : result;
-}
-
-std::string read_set_cursor(request_arguments request, data_command&) {
-  return parse_set_cursor(request[2]) ? "" : "ERR invalid cursor";
-}
-
 /// One call of SSCAN.
 class set_scan_part {
 public:
-  set_scan_part(live_rows& rows, const set_limits& most)
-      : rows_{rows}, bytes_max_{most.reply_max.bytes / 2} {}
-
-  /// Returns Redis's error, or "" if there is none.
-  std::string read_options(request_arguments words) {
-    for (auto i = std::size_t{0}; i < words.size(); i += 2) {
-      const auto is_count = equals_ignoring_case(words[i], "count");
-      if (i + 1 == words.size() || !(is_count || equals_ignoring_case(words[i], "match")))
-        return options_are_wrong;
-      if (!is_count) {
-        pattern_ = words[i + 1];
-        continue;
-      }
-      const auto count = parse_integer(words[i + 1]);
-      if (!count || *count < 1)
-        return count ? options_are_wrong : not_an_integer;
-      count_ = std::min(static_cast<std::uint64_t>(*count), count_max);
-    }
-    return {};
-  }
+  set_scan_part(const scan_options& options, live_rows& rows, const set_limits& most)
+      : pattern_{options.pattern}, count_{options.count}, rows_{rows},
+        bytes_max_{most.reply_max.bytes / 2} {}
 
   void put(std::string& out, const stored_set& members, std::uint32_t from) {
     auto next = std::uint32_t{0};
@@ -293,14 +246,11 @@ public:
       return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
     put_array(out, 2);
     put_bulk(out, std::to_string(next));
-    put_array(out, found_.size());
-    for (const auto x : found_)
-      put_bulk(out, x);
+    put_bulk_array(out, found_);
   }
 
 private:
-  // These bound how long a scan holds up its shard.
-  static constexpr auto count_max = std::uint64_t{100'000};
+  // Bounds how long a scan holds up its shard.
   static constexpr auto steps_max = std::size_t{20'000'000};
 
   /// Returns whether the part has room for more.
@@ -328,8 +278,8 @@ private:
     return true;
   }
 
-  std::string_view pattern_ = "*";
-  std::uint64_t count_ = 10;
+  std::string_view pattern_;
+  std::uint64_t count_;
   live_rows& rows_;
   std::uint64_t bytes_max_;
   std::vector<std::string_view> found_;
@@ -345,18 +295,13 @@ void set_scan(
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
-  auto part = set_scan_part{rows, most};
+  auto options = scan_options{};
   if (members.size() > 0)
-    if (const auto failure = part.read_options(x.from(2)); !failure.empty())
+    if (const auto failure = read_scan_options(x.from(2), options); !failure.empty())
       return put_error(out, failure);
-  part.put(
+  set_scan_part{options, rows, most}.put(
     out, members,
-    static_cast<std::uint32_t>(parse_set_cursor(x.arguments[1]).value_or(0)));
-}
-
-constexpr command_spec seeded_set_spec(command_spec x) {
-  x.is_random = true;
-  return x;
+    static_cast<std::uint32_t>(parse_scan_cursor(x.arguments[1]).value_or(0)));
 }
 
 constexpr auto set_command_rows = std::to_array<command_spec>({
@@ -372,12 +317,12 @@ constexpr auto set_command_rows = std::to_array<command_spec>({
   data_spec(
     "smembers", 263, 2, "readonly", one_key, "set", "1.0.0", "Get all members of a set",
     set_members),
-  seeded_set_spec(data_spec(
+  with_seed(data_spec(
     "srandmember", 264, -2, "readonly", one_key, "set", "1.0.0",
     "Get random members of a set", set_random, read_set_random)),
   data_spec(
     "sscan", 265, -3, "readonly", one_key, "set", "2.8.0",
-    "Get the members of a set in parts", set_scan, read_set_cursor),
+    "Get the members of a set in parts", set_scan, check_scan_cursor),
   data_spec(
     "sadd", 530, -3, "write denyoom fast", one_key, "set", "1.0.0",
     "Add members to a set", set_add),
@@ -387,7 +332,7 @@ constexpr auto set_command_rows = std::to_array<command_spec>({
   data_spec(
     "smove", 532, 4, "write fast", {1, 2, 1}, "set", "1.0.0",
     "Move a member from one set to another", set_move),
-  seeded_set_spec(data_spec(
+  with_seed(data_spec(
     "spop", 533, -2, "write fast", one_key, "set", "1.0.0",
     "Take random members from a set", set_pop, read_set_pop)),
 });

@@ -123,25 +123,12 @@ std::string bzpop(const data_command& x, live_rows& rows, const limits& most) {
 
 /// numkeys key [key ...] MIN|MAX [COUNT count]
 std::string read_zmpop(request_arguments words, zpop_request& out) {
-  const auto key_count = parse_integer(words[0]).value_or(0);
-  if (key_count < 1)
-    return key_count_is_wrong;
-  if (static_cast<std::uint64_t>(key_count) + 1 >= words.size())
-    return "ERR syntax error";
-  out.keys = words.subspan(1, static_cast<std::size_t>(key_count));
-  const auto rest = words.subspan(1 + out.keys.size());
-  out.takes_max = equals_ignoring_case(rest[0], "max");
-  if (!out.takes_max && !equals_ignoring_case(rest[0], "min"))
-    return "ERR syntax error";
-  if (rest.size() == 1)
-    return {};
-  if (rest.size() == 2 || !equals_ignoring_case(rest[1], "count"))
-    return "ERR syntax error";
-  const auto count = parse_integer(rest[2]).value_or(0);
-  if (count < 1)
-    return "ERR count should be greater than 0";
-  out.count = static_cast<std::uint64_t>(count);
-  return rest.size() == 3 ? "" : "ERR syntax error";
+  auto options = multi_pop_options{};
+  auto failure = read_multi_pop(words, "min", "max", options);
+  out.keys = options.keys;
+  out.takes_max = options.is_from_back;
+  out.count = options.count;
+  return failure;
 }
 
 // `Skipped` is 1 for the timeout of BZMPOP.

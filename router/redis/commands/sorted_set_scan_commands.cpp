@@ -5,6 +5,7 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/element_limits.hpp"
+#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/sorted_set_text.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -26,46 +27,12 @@ using limits = string_evaluator_config;
 
 // -- ZSCAN
 
-/// Like `strtoul`, with which Redis reads it: a sign is allowed, and an empty text is 0.
-std::optional<std::uint64_t> parse_zscan_cursor(std::string_view text) {
-  auto result = std::uint64_t{0};
-  if (text.empty())
-    return result;
-  const auto is_negative = text.starts_with('-');
-  text.remove_prefix(is_negative || text.starts_with('+') ? 1 : 0);
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::nullopt;
-  return is_negative ? 0 - result : result;
-}
-
-std::string check_zscan(request_arguments request, data_command&) {
-  return parse_zscan_cursor(request[2]) ? "" : "ERR invalid cursor";
-}
-
 /// One call of ZSCAN.
 class zscan_part {
 public:
-  zscan_part(live_rows& rows, const limits& most)
-      : rows_{rows}, bytes_max_{most.reply_max.bytes} {}
-
-  /// Returns Redis's error, or "" if there is none.
-  std::string read_options(request_arguments words) {
-    for (; !words.empty(); words = words.subspan(2)) {
-      if (words.size() >= 2 && equals_ignoring_case(words[0], "match")) {
-        pattern_ = words[1];
-        continue;
-      }
-      if (words.size() < 2 || !equals_ignoring_case(words[0], "count"))
-        return "ERR syntax error";
-      const auto count = parse_integer(words[1]);
-      if (!count || *count < 1)
-        return count ? "ERR syntax error" : not_an_integer;
-      count_ = std::min(static_cast<std::uint64_t>(*count), count_max);
-    }
-    return {};
-  }
+  zscan_part(const scan_options& options, live_rows& rows, const limits& most)
+      : pattern_{options.pattern}, count_{options.count}, rows_{rows},
+        bytes_max_{most.reply_max.bytes} {}
 
   void put(std::string& out, const stored_sorted_set& set, std::uint32_t from) {
     // Redis returns a small set in one part and in order, from any cursor.
@@ -92,8 +59,7 @@ public:
 private:
   static constexpr auto whole_count_max = std::uint64_t{128};
 
-  // These bound how long a scan holds up its shard.
-  static constexpr auto count_max = std::uint64_t{100'000};
+  // Bounds how long a scan holds up its shard.
   static constexpr auto steps_max = std::size_t{20'000'000};
 
   /// Returns whether the part has room for more.
@@ -114,8 +80,8 @@ private:
            || (++seen_ < count_ && seen_bytes_ < bytes_max_ / 2 && steps() < steps_max / 2);
   }
 
-  std::string_view pattern_ = "*";
-  std::uint64_t count_ = 10;
+  std::string_view pattern_;
+  std::uint64_t count_;
   live_rows& rows_;
   std::uint64_t bytes_max_;
   bool is_whole_ = false;
@@ -132,32 +98,19 @@ void zscan(const data_command& x, live_rows& rows, const limits& most, std::stri
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
-  auto part = zscan_part{rows, most};
+  auto options = scan_options{};
   if (set.size() > 0)
-    if (const auto failure = part.read_options(x.from(2)); !failure.empty())
+    if (const auto failure = read_scan_options(x.from(2), options); !failure.empty())
       return put_error(out, failure);
-  part.put(
-    out, set, static_cast<std::uint32_t>(parse_zscan_cursor(x.arguments[1]).value_or(0)));
+  zscan_part{options, rows, most}.put(
+    out, set, static_cast<std::uint32_t>(parse_scan_cursor(x.arguments[1]).value_or(0)));
 }
 
 // -- ZRANDMEMBER
 
 /// key [count [WITHSCORES]]
 std::string check_zrandmember(request_arguments request, data_command&) {
-  if (request.size() < 3)
-    return {};
-  const auto count = parse_integer(request[2]);
-  if (!count)
-    return not_an_integer;
-  constexpr auto most = std::numeric_limits<std::int64_t>::max();
-  if (*count < -most)
-    return fmt::format(
-      "ERR value is out of range, value must between {} and {}", -most, most);
-  if (request.size() == 3)
-    return {};
-  if (request.size() > 4 || !equals_ignoring_case(request[3], "withscores"))
-    return "ERR syntax error";
-  return *count < -most / 2 || *count > most / 2 ? "ERR value is out of range" : "";
+  return check_random_count(request, "withscores");
 }
 
 /// Source: Bentley and Floyd, "A Sample of Brilliance", 1987.
@@ -180,8 +133,7 @@ void zrandmember(
     return put_error(out, wrong_type);
   if (set.size() == 0)
     return x.arguments.size() == 1 ? put_null(out, x.protocol()) : put_array(out, 0);
-  auto random
-    = random_source{static_cast<std::uint64_t>(x.number) ^ (rows.wall_ms() << 20)};
+  auto random = random_for(x, rows);
   if (x.arguments.size() == 1) {
     const auto rank = random.below(set.size());
     for (const auto& drawn : set.copy({rank, rank + 1}))
@@ -213,19 +165,13 @@ void zrandmember(
     replace_by_error(out, begin, reply_size_refusal(most));
 }
 
-constexpr command_spec zrandmember_spec() {
-  auto result = data_spec(
-    "zrandmember", 317, -2, "readonly", one_key, "sorted-set", "6.2.0",
-    "Get random members of a sorted set", zrandmember, check_zrandmember);
-  result.is_random = true;
-  return result;
-}
-
 constexpr auto sorted_set_scan_rows = std::to_array<command_spec>({
-  zrandmember_spec(),
+  with_seed(data_spec(
+    "zrandmember", 317, -2, "readonly", one_key, "sorted-set", "6.2.0",
+    "Get random members of a sorted set", zrandmember, check_zrandmember)),
   data_spec(
     "zscan", 318, -3, "readonly", one_key, "sorted-set", "2.8.0",
-    "Get the members of a sorted set in parts", zscan, check_zscan),
+    "Get the members of a sorted set in parts", zscan, check_scan_cursor),
 });
 
 } // namespace

@@ -167,9 +167,7 @@ void xgroup_help(const data_command&, live_rows&, const limits&, std::string& ou
     "HELP",
     "    Shows this text.",
   });
-  put_array(out, lines.size());
-  for (const auto line : lines)
-    put_simple(out, line);
+  put_lines(out, lines);
 }
 
 constexpr auto xgroup_key = key_positions{2, 2, 1};

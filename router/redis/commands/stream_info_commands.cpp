@@ -78,8 +78,7 @@ public:
 
 private:
   void put_number(std::string_view name, std::uint64_t x) {
-    put_bulk(out_, name);
-    put_integer(out_, static_cast<std::int64_t>(x));
+    put_number_pair(out_, name, x);
   }
 
   void put_if_known(std::string_view name, std::optional<std::int64_t> x) {
@@ -97,8 +96,7 @@ private:
 
   void put_named(std::size_t pair_count, std::string_view name) {
     put_map(out_, in_, pair_count);
-    put_bulk(out_, "name");
-    put_bulk(out_, name);
+    put_pair(out_, "name", name);
   }
 
   void put_head(std::size_t pair_count) {
@@ -231,9 +229,7 @@ void xinfo_help(const data_command&, live_rows&, const limits&, std::string& out
     "HELP",
     "    Shows this text.",
   });
-  put_array(out, lines.size());
-  for (const auto line : lines)
-    put_simple(out, line);
+  put_lines(out, lines);
 }
 
 constexpr auto xinfo_key = key_positions{2, 2, 1};

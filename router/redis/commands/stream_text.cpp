@@ -97,9 +97,7 @@ void put_stream_id(std::string& out, stream_id x) {
 void put_stream_entry(std::string& out, stream_id id, stream_fields fields) {
   put_array(out, 2);
   put_stream_id(out, id);
-  put_array(out, fields.size());
-  for (const auto x : fields)
-    put_bulk(out, x);
+  put_bulk_array(out, fields);
 }
 
 void put_stream_entry_at(

@@ -89,9 +89,7 @@ std::string client_filter::reply(std::size_t count, const std::string& lines) co
     return count > 0 ? simple_reply("OK") : error_reply("ERR No such client");
   if (kills_)
     return integer_reply(static_cast<std::int64_t>(count));
-  auto result = std::string{};
-  put_verbatim(result, by_.origin.protocol, lines);
-  return result;
+  return verbatim_reply(by_.origin.protocol, lines);
 }
 
 } // namespace troupe::router::redis

@@ -28,20 +28,14 @@ void put_shard_node(
   std::string& out, resp_version in, const std::string& id, const shown_endpoint& resp,
   std::string_view role) {
   put_map(out, in, 7);
-  put_bulk(out, "id");
-  put_bulk(out, id);
-  put_bulk(out, "port");
-  put_integer(out, resp.port);
-  put_bulk(out, "ip");
-  put_bulk(out, resp.host);
-  put_bulk(out, "endpoint");
-  put_bulk(out, resp.host);
-  put_bulk(out, "role");
-  put_bulk(out, role);
-  put_bulk(out, "replication-offset");
-  put_integer(out, 0); // A node has a position in each shard, not one.
-  put_bulk(out, "health");
-  put_bulk(out, "online");
+  put_pair(out, "id", id);
+  put_number_pair(out, "port", resp.port);
+  put_pair(out, "ip", resp.host);
+  put_pair(out, "endpoint", resp.host);
+  put_pair(out, "role", role);
+  put_number_pair(
+    out, "replication-offset", 0); // A node has a position in each shard, not one.
+  put_pair(out, "health", "online");
 }
 
 /// The replicas of a master, as CLUSTER NODES shows them. Each address occurs once.
@@ -136,9 +130,7 @@ std::string cluster_nodes_reply(const cluster_view& x, resp_version in) {
   for (const auto& shard : x.shards())
     for (const auto& slave : shard.slaves)
       lines += line_of(slave, *x.find(shard.master));
-  auto result = std::string{};
-  put_verbatim(result, in, lines);
-  return result;
+  return verbatim_reply(in, lines);
 }
 
 std::string cluster_info_reply(const cluster_view& x, resp_version in) {
@@ -158,9 +150,7 @@ std::string cluster_info_reply(const cluster_view& x, resp_version in) {
   text += "\r\ncluster_size:" + to_string(x.master_count());
   text += "\r\ncluster_current_epoch:" + to_string(highest);
   text += "\r\ncluster_my_epoch:" + to_string(mine);
-  auto result = std::string{};
-  put_verbatim(result, in, text + "\r\n");
-  return result;
+  return verbatim_reply(in, text + "\r\n");
 }
 
 std::string moved_reply(slot in, const shown_endpoint& to) {

@@ -95,12 +95,9 @@ void put_info(std::string& out, resp_version in, const command_spec& x) {
 void put_docs(std::string& out, resp_version in, const command_spec& x) {
   put_bulk(out, x.name);
   put_map(out, in, x.subcommands.empty() ? 3 : 4);
-  put_bulk(out, "summary");
-  put_bulk(out, x.summary);
-  put_bulk(out, "since");
-  put_bulk(out, x.since);
-  put_bulk(out, "group");
-  put_bulk(out, x.group);
+  put_pair(out, "summary", x.summary);
+  put_pair(out, "since", x.since);
+  put_pair(out, "group", x.group);
   if (x.subcommands.empty())
     return;
   put_bulk(out, "subcommands");
@@ -197,9 +194,7 @@ std::string command_list_reply(request_arguments filter) {
         names.push_back(sub.name);
   }
   auto result = std::string{};
-  put_array(result, names.size());
-  for (const auto& name : names)
-    put_bulk(result, name);
+  put_bulk_array(result, names);
   return result;
 }
 
@@ -217,9 +212,7 @@ std::string command_getkeys_reply(request_arguments request) {
   if (keys.empty() && found.spec->group != "scripting")
     return error_reply("ERR Invalid arguments specified for command");
   auto result = std::string{};
-  put_array(result, keys.size());
-  for (const auto& key : keys)
-    put_bulk(result, key);
+  put_bulk_array(result, keys);
   return result;
 }
 

@@ -118,10 +118,8 @@ std::string config_get_reply(
   });
   auto result = std::string{};
   put_map(result, client.protocol, known.size());
-  for (const auto& [name, entry] : known) {
-    put_bulk(result, name);
-    put_bulk(result, entry.value);
-  }
+  for (const auto& [name, entry] : known)
+    put_pair(result, name, entry.value);
   return result;
 }
 

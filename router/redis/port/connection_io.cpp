@@ -184,7 +184,7 @@ void resp_connection::perform(resp_pipeline::output& out) {
   for (auto& x : out.calls)
     ask(std::move(x));
   for (auto& x : out.errands)
-    ask(x);
+    x.start(reply_to(x.ticket));
   if (out.requests.empty() && out.waits.empty())
     return;
   const auto now = clients_.recent();
@@ -245,8 +245,6 @@ void resp_connection::ask(pipeline_call x) {
   else
     done(error_reply("ERR this port calls no services"));
 }
-
-void resp_connection::ask(pipeline_errand& x) { x.start(reply_to(x.ticket)); }
 
 task_done resp_connection::reply_to(std::uint64_t ticket) {
   return sure_reply(
@@ -476,12 +474,10 @@ void resp_connection::say_goodbye() {
     return close();
   phase_ = phase::leaving;
   stream_.end_output();
-  remind(goodbye, &resp_connection::expired);
+  remind(goodbye, &resp_connection::close);
 }
 
 // -- the end
-
-void resp_connection::expired() { close(); }
 
 void resp_connection::close() {
   if (phase_ == phase::closed)

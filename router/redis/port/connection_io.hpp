@@ -99,7 +99,6 @@ private:
   void ask(pipeline_request& x, time_point now);
   void ask(const pipeline_wait& x, time_point now);
   void ask(pipeline_call x);
-  void ask(pipeline_errand& x);
   /// Returns a function that passes a reply to `called`, from any thread.
   [[nodiscard]] task_done reply_to(std::uint64_t ticket);
   void called(std::uint64_t ticket, std::string reply);
@@ -128,9 +127,6 @@ private:
 
   /// Closes the connection if a command is unfinished for too long.
   void look_at_command();
-
-  /// Closes the connection after the time for its last reply.
-  void expired();
 
   void leave_if_idle();
 

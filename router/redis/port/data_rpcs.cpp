@@ -75,25 +75,19 @@ expected<database_place> place_of_command(
 
 void execute(
   const parts::rpc_context& in, const v1::DataCommand& x, const execute_answer& to) {
-  if (x.words().empty()) {
-    reply_with(to, error_reply("ERR no command"));
-    return;
-  }
+  if (x.words().empty())
+    return reply_with(to, error_reply("ERR no command"));
   const auto words = std::vector<std::string_view>{x.words().begin(), x.words().end()};
   const auto found = look_up_command(words);
-  if (found.spec == nullptr || !found.spec->is_data()) {
-    reply_with(
+  if (found.spec == nullptr || !found.spec->is_data())
+    return reply_with(
       to,
       error_reply(
         found.spec == nullptr ? found.failure
                               : "ERR '" + x.words(0) + "' does not read or write data"));
-    return;
-  }
   auto parsed = parse_data_command(*found.spec, words);
-  if (const auto* wrong = std::get_if<command_syntax_error>(&parsed)) {
-    reply_with(to, error_reply(wrong->text));
-    return;
-  }
+  if (const auto* wrong = std::get_if<command_syntax_error>(&parsed))
+    return reply_with(to, error_reply(wrong->text));
   auto& command = std::get<data_command>(parsed);
   const auto place = place_of_command(in, x, *found.spec);
   if (!place)
@@ -102,18 +96,14 @@ void execute(
   command.drop(data_flag::blocks);
   if (const auto refusal
       = refusal_of(command, parts::rights_of(in.who, in.node->locator));
-      !refusal.empty()) {
-    reply_with(to, refusal);
-    return;
-  }
+      !refusal.empty())
+    return reply_with(to, refusal);
   const auto in_slot = place->home ? place->home : common_slot(command);
-  if (!in_slot) {
-    reply_with(
+  if (!in_slot)
+    return reply_with(
       to,
       error_reply(
         "CROSSSLOT Keys in request don't hash to the same slot; give the keys the same {tag}"));
-    return;
-  }
   if (is_write(found.spec->id)) {
     auto request = data_write_request{};
     request.mode = place->ack;

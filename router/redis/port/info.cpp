@@ -209,9 +209,7 @@ std::string info_reply(
     text += fmt::format("{}# {}\r\n", text.empty() ? "" : "\r\n", x.heading);
     x.put(text, {info, client, statistics});
   }
-  auto result = std::string{};
-  put_verbatim(result, client.origin.protocol, text);
-  return result;
+  return verbatim_reply(client.origin.protocol, text);
 }
 
 std::string memory_stats_reply(
@@ -221,8 +219,7 @@ std::string memory_stats_reply(
     key_count += x.size.keys;
   auto result = std::string{};
   const auto put = [&result](std::string_view name, std::uint64_t number) {
-    put_bulk(result, name);
-    put_integer(result, static_cast<std::int64_t>(number));
+    put_number_pair(result, name, number);
   };
   // Nobody counts the bytes of the spread database.
   put_map(result, client.origin.protocol, client.home ? 4 : 3);

@@ -121,18 +121,12 @@ std::string answer_for_monitors(const command_spec& spec, resp_version protocol)
 std::string greeting(const client_state& client) {
   auto out = std::string{};
   put_map(out, client.protocol, 7);
-  put_bulk(out, "server");
-  put_bulk(out, "redis");
-  put_bulk(out, "version");
-  put_bulk(out, redis_version);
-  put_bulk(out, "proto");
-  put_integer(out, static_cast<std::int64_t>(client.protocol));
-  put_bulk(out, "id");
-  put_integer(out, static_cast<std::int64_t>(client.id));
-  put_bulk(out, "mode");
-  put_bulk(out, client.is_standalone() ? "standalone" : "cluster");
-  put_bulk(out, "role");
-  put_bulk(out, "master"); // Each node accepts writes.
+  put_pair(out, "server", "redis");
+  put_pair(out, "version", redis_version);
+  put_number_pair(out, "proto", static_cast<std::uint64_t>(client.protocol));
+  put_number_pair(out, "id", client.id);
+  put_pair(out, "mode", client.is_standalone() ? "standalone" : "cluster");
+  put_pair(out, "role", "master"); // Each node accepts writes.
   put_bulk(out, "modules");
   put_array(out, 0);
   return out;
@@ -305,11 +299,8 @@ std::string answer_at_port(
       return client.name.empty() ? null_reply(client.protocol) : bulk_reply(client.name);
     case id::client_id:
       return integer_reply(static_cast<std::int64_t>(client.id));
-    case id::client_info: {
-      auto out = std::string{};
-      put_verbatim(out, client.protocol, client_line(client, activity, in.now));
-      return out;
-    }
+    case id::client_info:
+      return verbatim_reply(client.protocol, client_line(client, activity, in.now));
     case id::client_no_evict:
     case id::client_tracking:
       return switch_of_client(spec, request[2]);

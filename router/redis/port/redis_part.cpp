@@ -77,15 +77,11 @@ void call_service(
   const parts::environment& in, pipeline_call x,
   const std::function<void(std::string)>& done) {
   const auto calls = in.get<external_calls_actor>();
-  if (!calls) {
-    done(error_reply("TRYAGAIN this node is not ready"));
-    return;
-  }
+  if (!calls)
+    return done(error_reply("TRYAGAIN this node is not ready"));
   auto options = parse_call_options(x.options);
-  if (!options) {
-    done(error_reply("ERR " + troupe::sentence_of(options.error())));
-    return;
-  }
+  if (!options)
+    return done(error_reply("ERR " + troupe::sentence_of(options.error())));
   caf::anon_send(
     calls, external_request{
              {.service = std::move(x.service),

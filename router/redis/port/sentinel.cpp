@@ -87,10 +87,8 @@ void put_instance(
     {"down-after-milliseconds", "0"}};
   fields.insert(fields.end(), further.begin(), further.end());
   put_map(out, in, fields.size());
-  for (const auto& [field, value] : fields) {
-    put_bulk(out, field);
-    put_bulk(out, value);
-  }
+  for (const auto& [field, value] : fields)
+    put_pair(out, field, value);
 }
 
 std::string sentinel_master_reply(

@@ -56,6 +56,22 @@ void put_array(std::string& out, std::size_t count) {
   put_number_line(out, '*', static_cast<std::int64_t>(count));
 }
 
+void put_lines(std::string& out, std::span<const std::string_view> lines) {
+  put_array(out, lines.size());
+  for (const auto x : lines)
+    put_simple(out, x);
+}
+
+void put_pair(std::string& out, std::string_view name, std::string_view value) {
+  put_bulk(out, name);
+  put_bulk(out, value);
+}
+
+void put_number_pair(std::string& out, std::string_view name, std::uint64_t value) {
+  put_bulk(out, name);
+  put_integer(out, static_cast<std::int64_t>(value));
+}
+
 void put_null(std::string& out, resp_version in) {
   out += in == resp_version::two ? "$-1\r\n" : "_\r\n";
 }
@@ -136,6 +152,12 @@ std::string bulk_reply(std::string_view bytes) {
   auto result = std::string{};
   result.reserve(bytes.size() + 32);
   put_bulk(result, bytes);
+  return result;
+}
+
+std::string verbatim_reply(resp_version in, std::string_view text) {
+  auto result = std::string{};
+  put_verbatim(result, in, text);
   return result;
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -30,6 +31,21 @@ void put_nil(std::string& out);
 
 /// `*count`. The caller appends that many replies.
 void put_array(std::string& out, std::size_t count);
+
+/// Appends an array of bulk strings.
+template <class Texts>
+void put_bulk_array(std::string& out, const Texts& texts) {
+  put_array(out, texts.size());
+  for (const auto& x : texts)
+    put_bulk(out, x);
+}
+
+/// Appends an array of simple strings, as HELP has it.
+void put_lines(std::string& out, std::span<const std::string_view> lines);
+
+/// Appends one name and its value to a map.
+void put_pair(std::string& out, std::string_view name, std::string_view value);
+void put_number_pair(std::string& out, std::string_view name, std::uint64_t value);
 
 // These have types of their own in RESP3. The caller appends the elements.
 
@@ -57,5 +73,6 @@ void put_verbatim(std::string& out, resp_version in, std::string_view text);
 [[nodiscard]] std::string integer_reply(std::int64_t number);
 [[nodiscard]] std::string bulk_reply(std::string_view bytes);
 [[nodiscard]] std::string nil_reply();
+[[nodiscard]] std::string verbatim_reply(resp_version in, std::string_view text);
 
 } // namespace troupe::router::redis

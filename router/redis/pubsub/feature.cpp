@@ -96,9 +96,7 @@ std::string answer_pubsub(const pubsub_hub& hub, const port_task& task) {
     return integer_reply(
       static_cast<std::int64_t>(topics_for(hub, task, topic_kind::pattern).size()));
   auto result = std::string{};
-  put_array(result, pubsub_help.size());
-  for (const auto line : pubsub_help)
-    put_simple(result, line);
+  put_lines(result, pubsub_help);
   return result;
 }
 

@@ -36,9 +36,7 @@ std::string script_help() {
      "LOAD <script>", "    Keep a script for all nodes, and return its digest.", "HELP",
      "    Prints this help."});
   auto result = std::string{};
-  put_array(result, lines.size());
-  for (const auto x : lines)
-    put_simple(result, x);
+  put_lines(result, lines);
   return result;
 }
 

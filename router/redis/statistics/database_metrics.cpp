@@ -24,26 +24,21 @@ void database_metrics::show_counts(
     const auto growth = growth_of(shown_[id], now);
     shown_[id] = now;
     const auto labels = labels_of_database(list.sets()[set], id % databases_per_set);
-    registry_
-      .make_counter(
-        "troupe_router_redis_hits_total", "Keys that reads have found on this node.",
-        labels)
-      .add(growth.hits);
-    registry_
-      .make_counter(
-        "troupe_router_redis_misses_total",
-        "Keys that reads have not found on this node.", labels)
-      .add(growth.misses);
-    registry_
-      .make_counter(
-        "troupe_router_redis_expired_keys_total",
-        "Expired keys that this node has deleted.", labels)
-      .add(growth.expired);
-    registry_
-      .make_counter(
-        "troupe_router_redis_evicted_keys_total",
-        "Keys that this node has deleted to keep a budget.", labels)
-      .add(growth.evicted);
+    const auto add = [&](std::uint64_t count, const char* name, const char* help) {
+      registry_.make_counter(name, help, labels).add(count);
+    };
+    add(
+      growth.hits, "troupe_router_redis_hits_total",
+      "Keys that reads have found on this node.");
+    add(
+      growth.misses, "troupe_router_redis_misses_total",
+      "Keys that reads have not found on this node.");
+    add(
+      growth.expired, "troupe_router_redis_expired_keys_total",
+      "Expired keys that this node has deleted.");
+    add(
+      growth.evicted, "troupe_router_redis_evicted_keys_total",
+      "Keys that this node has deleted to keep a budget.");
   }
 }
 
@@ -60,21 +55,18 @@ void database_metrics::show_sizes(
     if (!sized_.contains(place->terms.id))
       continue;
     const auto labels = labels_of_database(set, number);
-    registry_
-      .make_gauge(
-        "troupe_router_redis_database_keys", "Keys of a database that lives in one slot.",
-        labels)
-      .set(static_cast<double>(size.keys));
-    registry_
-      .make_gauge(
-        "troupe_router_redis_database_bytes",
-        "What counts against the budget of a database.", labels)
-      .set(static_cast<double>(size.bytes));
-    registry_
-      .make_gauge(
-        "troupe_router_redis_database_max_bytes", "The budget of a database; 0 is none.",
-        labels)
-      .set(static_cast<double>(place->terms.bytes_max));
+    const auto show = [&](std::uint64_t value, const char* name, const char* help) {
+      registry_.make_gauge(name, help, labels).set(static_cast<double>(value));
+    };
+    show(
+      size.keys, "troupe_router_redis_database_keys",
+      "Keys of a database that lives in one slot.");
+    show(
+      size.bytes, "troupe_router_redis_database_bytes",
+      "What counts against the budget of a database.");
+    show(
+      place->terms.bytes_max, "troupe_router_redis_database_max_bytes",
+      "The budget of a database; 0 is none.");
   }
 }
 
