@@ -29,6 +29,7 @@ troupe_library(NAME router_redis_port
     port_commands.cpp
     port_config.cpp
     port_io.cpp
+    pubsub_session.cpp
     reply_queue.cpp
     resp_metrics.cpp
     sentinel.cpp

@@ -37,6 +37,9 @@ struct connection_terms {
   std::function<void()> wake{};
 };
 
+/// The setting of CLIENT REPLY.
+enum class reply_mode : std::uint8_t { on, off, skip_next };
+
 struct client_state {
   std::uint64_t id = 0; ///< Each process counts from a random number.
   std::string peer;     ///< "host:port"
@@ -62,6 +65,7 @@ struct client_state {
 
   const command_spec* last_command = nullptr;
   time_point active_at{};
+  reply_mode replies = reply_mode::on;
 
   /// Whether it sees one plain Redis instead of a cluster.
   [[nodiscard]] bool is_standalone() const {

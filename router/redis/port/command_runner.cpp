@@ -125,9 +125,9 @@ void command_runner::refuse_input(
 
 // The queue stays muted until the next command begins, because a job answers later.
 void command_runner::apply_reply_mode() {
-  queue_.mute(reply_mode_ != reply_mode::on);
-  if (reply_mode_ == reply_mode::skip_next)
-    reply_mode_ = reply_mode::on;
+  queue_.mute(client_.replies != reply_mode::on);
+  if (client_.replies == reply_mode::skip_next)
+    client_.replies = reply_mode::on;
 }
 
 void command_runner::look_up_and_execute(
@@ -151,10 +151,11 @@ void command_runner::look_up_and_execute(
   const auto c = context{spec, request, in, out};
   if (!admit(c))
     return;
-  if (const auto reply = only_subscribes() ? answer_subscriber(spec, request) : "";
+  if (const auto reply
+      = pubsub_.only_subscribes() ? answer_subscriber(spec, request) : "";
       !reply.empty())
     return answer(reply, c);
-  if (spec.is_data() && is_monitor())
+  if (spec.is_data() && pubsub_.is_monitor())
     return refuse(error_reply("ERR Replica can't interact with the keyspace"), c);
   if (!client_.has_database && !reach_database(c))
     return;
@@ -175,9 +176,9 @@ void command_runner::dispatch(const context& c) {
   else
     execute_at_port(c);
   if (
-    is_monitored() && held_.empty()
+    pubsub_.is_monitored() && held_.empty()
     && c.out.rejected_count + c.out.redirect_count == refused_before)
-    show_to_monitors(c);
+    pubsub_.show_to_monitors(c.spec, c.request, c.in);
 }
 
 bool command_runner::try_parsed(
@@ -301,10 +302,7 @@ command_runner::execute_data(parsed_command& x, const context& c) {
     return prepare_and_send(x, what, c);
   count_call(c.spec, c.in);
   if (blocks && client_.terms.hub != nullptr) {
-    auto begun = pubsub_client::output{};
-    pubsub().block(command, x.in, client_.id, begun);
-    perform(std::move(begun), c.out);
-    serve_pubsub(c.in, c.out);
+    pubsub_.block(x, c.in, c.out);
   } else {
     command.drop(data_flag::blocks);
     send(x, what, c);
@@ -433,8 +431,8 @@ void command_runner::ended(
 void command_runner::go_on(const port_environment& in, pipeline_output& out) {
   if (client_.database_version != in.database_version)
     find_database(client_, in);
-  if (pubsub_)
-    serve_pubsub(in, out);
+  if (pubsub_.is_open())
+    pubsub_.serve(in, out);
   if (job_)
     advance_job(in, out);
   else if (!held_.empty() && !is_stalled_ && !awaits_all_)
@@ -501,16 +499,16 @@ void command_runner::abandon() {
 }
 
 client_activity command_runner::activity() const {
-  const auto counts = pubsub_ ? pubsub_->counts() : pubsub_client::subscription_counts{};
+  const auto counts = pubsub_.counts();
   return {
     counts.channels,
     counts.patterns,
     counts.shard_channels,
     transaction_.is_open() ? std::optional{transaction_.commands().size()} : std::nullopt,
-    is_waiting(),
+    pubsub_.is_waiting(),
     queue_.reply_bytes(),
     held_bytes(),
-    is_monitor()};
+    pubsub_.is_monitor()};
 }
 
 } // namespace troupe::router::redis

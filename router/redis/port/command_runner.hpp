@@ -9,9 +9,9 @@
 #pragma once
 
 #include "router/redis/port/port_job.hpp"
+#include "router/redis/port/pubsub_session.hpp"
 #include "router/redis/port/reply_queue.hpp"
 #include "router/redis/port/transaction.hpp"
-#include "router/redis/pubsub/client.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -43,23 +43,17 @@ public:
   void
   refuse_input(std::string_view why, const port_environment& in, pipeline_output& out);
 
-  /// Call `go_on` after these three.
+  /// Call `go_on` afterwards.
   void ended(std::uint64_t ticket, data_outcome&& outcome, pipeline_output& out);
-  void woken() { is_woken_ = true; }
-  void stop_blocking() { may_block_ = false; }
 
   /// Continues the command that it has begun, and passes messages on.
   void go_on(const port_environment& in, pipeline_output& out);
-
-  /// Returns whether it has added messages to the replies.
-  [[nodiscard]] bool announce(const sentinel_event& x);
 
   void abandon();
 
   /// Whether the next command must wait.
   [[nodiscard]] bool is_busy() const {
-    return is_stalled_ || awaits_all_ || job_ || !held_.empty()
-           || (pubsub_ && pubsub_->is_busy());
+    return is_stalled_ || awaits_all_ || job_ || !held_.empty() || pubsub_.is_busy();
   }
 
   /// Whether the limits allow another request. Missing replies count with their expected size.
@@ -70,13 +64,10 @@ public:
   }
 
   [[nodiscard]] bool takes_batches() const {
-    return client_.has_database && !transaction_.is_open() && !only_subscribes()
-           && !queue_.is_muted() && !is_monitored();
+    return client_.has_database && !transaction_.is_open() && !pubsub_.only_subscribes()
+           && !queue_.is_muted() && !pubsub_.is_monitored();
   }
   [[nodiscard]] bool has_quit() const { return has_quit_; }
-  [[nodiscard]] bool is_blocked() const { return pubsub_ && pubsub_->is_blocked(); }
-  [[nodiscard]] bool is_waiting() const { return pubsub_ && pubsub_->is_waiting(); }
-  [[nodiscard]] bool has_messages() const { return pubsub_ && pubsub_->has_messages(); }
 
   [[nodiscard]] std::size_t held_bytes() const {
     return queue_.held_bytes() + held_bytes_ + transaction_.held_bytes()
@@ -88,11 +79,12 @@ public:
   [[nodiscard]] const client_state& client() const { return client_; }
   [[nodiscard]] reply_queue& queue() { return queue_; }
   [[nodiscard]] const reply_queue& queue() const { return queue_; }
+  [[nodiscard]] pubsub_session& pubsub() { return pubsub_; }
+  [[nodiscard]] const pubsub_session& pubsub() const { return pubsub_; }
 
 private:
   class steps;
   enum class progress : std::uint8_t { taken, must_wait, needs_task };
-  enum class reply_mode : std::uint8_t { on, off, skip_next };
 
   /// Where the messages of a command begin: PUBLISH, or a script or transaction.
   enum class message_source : std::uint8_t { none, this_node, master };
@@ -106,7 +98,7 @@ private:
     reply_route to = reply_route::client;
   };
 
-  // command_runner.cpp: the choice of the way, commands on data, and what is under way.
+  // Dispatch, commands on data, and what is under way.
   void apply_reply_mode();
   void look_up_and_execute(
     request_arguments request, const port_environment& in, pipeline_output& out);
@@ -141,7 +133,7 @@ private:
   void begin_job(std::unique_ptr<port_job> job, const context& c);
   void advance_job(const port_environment& in, pipeline_output& out);
 
-  // command_runner_port.cpp: the commands that are not on data.
+  // Commands that are not on data.
   [[nodiscard]] bool needs_idle_queue(const context& c) const;
   void execute_at_port(const context& c);
   [[nodiscard]] std::function<void(task_done)> task_for(const context& c) const;
@@ -154,22 +146,10 @@ private:
   void execute_watch(const context& c);
   void execute_exec(const context& c);
 
-  [[nodiscard]] bool only_subscribes() const {
-    return pubsub_ && client_.protocol == resp_version::two && pubsub_->is_subscribed();
-  }
-  [[nodiscard]] pubsub_client& pubsub();
-  [[nodiscard]] pubsub_caller caller() const;
   [[nodiscard]] message_source source_of_messages(const command_spec& x) const;
   /// Returns whether it holds the command, because its messages could overtake earlier ones.
   [[nodiscard]] bool awaits_earlier_messages(const context& c);
   void execute_pubsub(const context& c);
-  void serve_pubsub(const port_environment& in, pipeline_output& out);
-  void perform(pubsub_client::output&& x, pipeline_output& out);
-  void push_only_messages(std::string_view replies);
-
-  [[nodiscard]] bool is_monitor() const { return pubsub_ && pubsub_->is_monitor(); }
-  [[nodiscard]] bool is_monitored() const;
-  void show_to_monitors(const context& c) const;
 
   resp_pipeline_config config_;
   client_state client_;
@@ -180,7 +160,6 @@ private:
   bool is_stalled_ = false; // The next command waits until another has ended.
   bool awaits_all_ = false; // It waits until all have ended.
   bool has_quit_ = false;
-  reply_mode reply_mode_ = reply_mode::on;
 
   std::vector<std::string> held_; // A command that has not begun.
   std::size_t held_bytes_ = 0;
@@ -192,10 +171,8 @@ private:
   const command_spec* job_spec_ = nullptr;
   bool job_has_begun_ = false;
 
-  std::unique_ptr<pubsub_client> pubsub_; // Null until a command needs it.
+  pubsub_session pubsub_{client_, queue_, config_.output_max.bytes};
   message_source last_source_ = message_source::none;
-  bool is_woken_ = false;
-  bool may_block_ = true;
 };
 
 } // namespace troupe::router::redis

@@ -3,11 +3,9 @@
 #include "router/redis/port/call_options.hpp"
 #include "router/redis/port/command_runner.hpp"
 #include "router/redis/port/config_commands.hpp"
-#include "router/redis/port/monitor_line.hpp"
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/port/transaction_jobs.hpp"
 #include "router/redis/protocol/integer.hpp"
-#include "router/redis/protocol/reply_parts.hpp"
 #include "router/redis/pubsub/hub.hpp"
 
 #include <algorithm>
@@ -18,9 +16,6 @@
 namespace troupe::router::redis {
 
 namespace {
-
-/// Further messages stay with their `pubsub_client`, which shares and bounds them.
-constexpr auto pushed_bytes_max = std::size_t{256} << 10;
 
 /// Which scripts publish is known only when they have run.
 bool may_publish(const command_spec& x) {
@@ -35,7 +30,7 @@ bool command_runner::needs_idle_queue(const context& c) const {
   return c.spec.id == id::auth || c.spec.id == id::hello || c.spec.id == id::call
          || c.spec.id == id::reset || c.spec.id == id::select || c.spec.id == id::wait
          || c.spec.id == id::monitor || c.in.feature_of(c.spec) != nullptr
-         || is_pubsub_command(c.spec) || (c.spec.id == id::quit && pubsub_);
+         || is_pubsub_command(c.spec) || (c.spec.id == id::quit && pubsub_.is_open());
 }
 
 void command_runner::execute_at_port(const context& c) {
@@ -130,15 +125,15 @@ void command_runner::set_reply_mode(const context& c) {
   if (word != "on" && c.to == reply_route::inner)
     return answer(error_reply("ERR Command not allowed inside a transaction"), c);
   if (word != "skip")
-    reply_mode_ = word == "on" ? reply_mode::on : reply_mode::off;
-  else if (reply_mode_ == reply_mode::on)
-    reply_mode_ = reply_mode::skip_next;
+    client_.replies = word == "on" ? reply_mode::on : reply_mode::off;
+  else if (client_.replies == reply_mode::on)
+    client_.replies = reply_mode::skip_next;
   queue_.mute(word != "on");
   answer(simple_reply("OK"), c);
 }
 
 void command_runner::reset(const context& c) {
-  if (std::exchange(reply_mode_, reply_mode::on) == reply_mode::off)
+  if (std::exchange(client_.replies, reply_mode::on) == reply_mode::off)
     queue_.mute(false);
   transaction_ = {};
   pubsub_.reset();
@@ -221,9 +216,9 @@ void command_runner::execute_exec(const context& c) {
     return answer(plan.refusal, c);
   for (const auto index : plan.in_record)
     count_call(*ended.commands()[index].spec, c.in);
-  if (is_monitored())
+  if (pubsub_.is_monitored())
     for (const auto& x : ended.commands())
-      show_to_monitors({*x.spec, views_of_words(x.words), c.in, c.out});
+      pubsub_.show_to_monitors(*x.spec, views_of_words(x.words), c.in);
   if (is_one_request)
     send_write(*std::move(plan.record), in, c);
   else
@@ -231,17 +226,7 @@ void command_runner::execute_exec(const context& c) {
       make_exec_job(std::move(ended), plan, seed, config_.limits.request_max.bytes), c);
 }
 
-// -- subscriptions, and commands that block
-
-pubsub_client& command_runner::pubsub() {
-  if (!pubsub_)
-    pubsub_ = std::make_unique<pubsub_client>(*client_.terms.hub, client_.terms.wake);
-  return *pubsub_;
-}
-
-pubsub_caller command_runner::caller() const {
-  return {client_.protocol, client_.database.terms.id, client_.who.rights};
-}
+// -- channels
 
 command_runner::message_source
 command_runner::source_of_messages(const command_spec& x) const {
@@ -284,94 +269,7 @@ void command_runner::execute_pubsub(const context& c) {
     return answer(error_reply("ERR this port has no channels"), c);
   if (c.spec.id == command_id::monitor && c.to == reply_route::inner)
     return answer(error_reply("ERR MONITOR isn't allowed for DENY BLOCKING client"), c);
-  auto begun = pubsub_client::output{};
-  if (c.spec.id == command_id::monitor)
-    pubsub().monitor(caller(), begun);
-  else
-    pubsub().execute(c.spec, c.request, caller(), begun);
-  perform(std::move(begun), c.out);
-}
-
-bool command_runner::announce(const sentinel_event& x) {
-  const auto messages = pubsub_ ? pubsub_->announce(x, client_.protocol) : "";
-  queue_.push(messages);
-  return !messages.empty();
-}
-
-void command_runner::serve_pubsub(const port_environment& in, pipeline_output& out) {
-  auto next = pubsub_client::output{};
-  check_key_again(client_, in);
-  if (in.keys != nullptr && client_.who.role == actors::key_role::none) {
-    out.closes = out.closes || pubsub_->is_subscribed(); // Its key was revoked.
-    if (pubsub_->is_blocked())
-      pubsub_->unblock("NOAUTH Authentication required.", next);
-  }
-  if (is_monitor() && !refusal_of(*find_command("monitor"), client_, in).empty())
-    out.closes = true;
-  if (!may_block_ && pubsub_->is_blocked())
-    pubsub_->unblock("", next);
-  if (pubsub_->is_busy())
-    for (auto& x : queue_.take_inner())
-      pubsub_->attempt_ended(x.status, std::move(x.bytes), next);
-  if (!out.closes && (std::exchange(is_woken_, false) || pubsub_->has_messages())) {
-    const auto limit = std::min<std::size_t>(pushed_bytes_max, config_.output_max.bytes);
-    pubsub_->poll(caller(), limit - std::min(limit, queue_.ready().size()), next);
-  }
-  perform(std::move(next), out);
-}
-
-void command_runner::perform(pubsub_client::output&& x, pipeline_output& out) {
-  if (queue_.is_muted())
-    push_only_messages(x.replies);
-  else
-    queue_.push(x.replies);
-  out.closes = out.closes || x.closes;
-  if (!x.attempt)
-    return;
-  auto& attempt = *x.attempt;
-  queue_.send(
-    {.in = attempt.in,
-     .writes = attempt.writes,
-     .what = std::move(attempt.what),
-     .keys = std::move(attempt.keys),
-     .ack = client_.database.ack},
-    attempt.writes ? order_class::take : order_class::read, reply_route::inner, out);
-}
-
-// CLIENT REPLY does not silence subscriptions. In RESP2 their messages are arrays, as the replies
-// of blocked commands are, but a subscriber cannot block.
-void command_runner::push_only_messages(std::string_view replies) {
-  const auto has_arrays = only_subscribes() || !client_.last_command->is_data();
-  const auto has_lines = reply_mode_ != reply_mode::off; // Of MONITOR.
-  while (const auto size = size_of_first_reply(replies)) {
-    const auto x = replies.substr(0, size);
-    if (
-      x[0] == '>' || (x[0] == '*' && has_arrays)
-      || (x[0] == '+' && has_lines && x != "+OK\r\n"))
-      queue_.push(x);
-    replies.remove_prefix(size);
-  }
-}
-
-// -- monitors
-
-bool command_runner::is_monitored() const {
-  const auto* hub = client_.terms.hub;
-  return hub != nullptr
-         && hub->is_monitored(client_.database.terms.id / databases_per_set);
-}
-
-// Until a client has logged in and has its database, it may belong to another set.
-void command_runner::show_to_monitors(const context& c) const {
-  if (
-    c.spec.has_flag("admin") || !client_.has_database
-    || (c.in.keys != nullptr && client_.who.role == actors::key_role::none))
-    return;
-  auto& hub = *client_.terms.hub;
-  auto line = monitor_line(c.spec, c.request, client_, hub.clock().wall_time());
-  hub.use([&](pubsub_hub::access in) {
-    in.core.show(client_.database.terms.id / databases_per_set, std::move(line), in.out);
-  });
+  pubsub_.execute(c.spec, c.request, c.out);
 }
 
 } // namespace troupe::router::redis

@@ -74,29 +74,32 @@ public:
   void resume(const port_environment& in, output& out);
 
   /// Returns whether it has added messages to the replies.
-  [[nodiscard]] bool announce(const sentinel_event& x) { return runner_.announce(x); }
+  [[nodiscard]] bool announce(const sentinel_event& x) {
+    return runner_.pubsub().announce(x);
+  }
 
   /// Call it after `connection_terms::wake`, and then `resume`.
   void woken() {
-    runner_.woken();
+    runner_.pubsub().woken();
     is_drained_ = false;
   }
 
   /// Whether it waits in BLPOP or the like.
-  [[nodiscard]] bool is_blocked() const { return runner_.is_blocked(); }
+  [[nodiscard]] bool is_blocked() const { return runner_.pubsub().is_blocked(); }
   /// Whether that command has its place among the waiting ones.
-  [[nodiscard]] bool is_waiting() const { return runner_.is_waiting(); }
+  [[nodiscard]] bool is_waiting() const { return runner_.pubsub().is_waiting(); }
 
   /// Ends a blocked command and the connection, because the client may be gone. Call `resume` then.
   void give_up_blocked() {
-    runner_.stop_blocking();
+    runner_.pubsub().stop_blocking();
     closing_ = true;
     is_drained_ = false;
   }
 
   /// Whether `resume` would have nothing to do.
   [[nodiscard]] bool is_drained() const {
-    return is_drained_ && pressure_ == memory_pressure::none && !runner_.has_messages();
+    return is_drained_ && pressure_ == memory_pressure::none
+           && !runner_.pubsub().has_messages();
   }
 
   /// The number of the command of which only a part has arrived, or of the login. None if
@@ -128,7 +131,7 @@ public:
   /// Stops taking commands, after the one that has arrived in part. Commands do not block any
   /// more. Call `resume` then.
   void stop() {
-    runner_.stop_blocking();
+    runner_.pubsub().stop_blocking();
     stopping_ = true;
     is_drained_ = false;
   }

@@ -1,0 +1,76 @@
+/// The part of a Redis connection that waits for other clients: its subscriptions, MONITOR, and a
+/// blocking command such as BLPOP.
+///
+/// It creates a `pubsub_client` when a command first needs one, and passes that client's messages
+/// and requests to the connection's `reply_queue`. Not thread-safe.
+#pragma once
+
+#include "router/redis/port/client_state.hpp"
+#include "router/redis/port/reply_queue.hpp"
+#include "router/redis/pubsub/client.hpp"
+
+#include <memory>
+
+namespace troupe::router::redis {
+
+class pubsub_session {
+public:
+  /// @pre `client` and `queue` outlive this object.
+  pubsub_session(client_state& client, reply_queue& queue, std::size_t output_bytes_max)
+      : client_{client}, queue_{queue}, output_bytes_max_{output_bytes_max} {}
+  pubsub_session(const pubsub_session&) = delete;
+  pubsub_session& operator=(const pubsub_session&) = delete;
+
+  /// Begins MONITOR or a command on channels.
+  /// @pre the port has a hub, here and in `block`.
+  void execute(const command_spec& spec, request_arguments request, pipeline_output& out);
+  void block(const parsed_command& x, const port_environment& in, pipeline_output& out);
+
+  /// Continues the current command, and delivers messages. Call it after the next two functions.
+  /// @pre `is_open()`
+  void serve(const port_environment& in, pipeline_output& out);
+  void woken() { is_woken_ = true; }
+  void stop_blocking() { may_block_ = false; }
+
+  /// Returns whether it has added messages to the replies.
+  bool announce(const sentinel_event& x);
+
+  /// Ends all subscriptions and the blocked command.
+  void reset() { pubsub_.reset(); }
+
+  [[nodiscard]] bool is_open() const { return pubsub_ != nullptr; }
+  [[nodiscard]] bool is_busy() const { return pubsub_ && pubsub_->is_busy(); }
+  [[nodiscard]] bool is_blocked() const { return pubsub_ && pubsub_->is_blocked(); }
+  [[nodiscard]] bool is_waiting() const { return pubsub_ && pubsub_->is_waiting(); }
+  [[nodiscard]] bool has_messages() const { return pubsub_ && pubsub_->has_messages(); }
+  [[nodiscard]] bool is_monitor() const { return pubsub_ && pubsub_->is_monitor(); }
+  [[nodiscard]] pubsub_client::subscription_counts counts() const {
+    return pubsub_ ? pubsub_->counts() : pubsub_client::subscription_counts{};
+  }
+
+  /// Whether the client is in the subscriber mode of RESP2, which allows few commands.
+  [[nodiscard]] bool only_subscribes() const {
+    return pubsub_ && client_.protocol == resp_version::two && pubsub_->is_subscribed();
+  }
+
+  /// Whether a client of any node may have sent MONITOR for this client's databases.
+  [[nodiscard]] bool is_monitored() const;
+  void show_to_monitors(
+    const command_spec& spec, request_arguments request,
+    const port_environment& in) const;
+
+private:
+  [[nodiscard]] pubsub_client& pubsub();
+  [[nodiscard]] pubsub_caller caller() const;
+  void perform(pubsub_client::output&& x, pipeline_output& out);
+  void push_only_messages(std::string_view replies);
+
+  client_state& client_;
+  reply_queue& queue_;
+  std::size_t output_bytes_max_;
+  std::unique_ptr<pubsub_client> pubsub_; // Null until a command needs it.
+  bool is_woken_ = false;
+  bool may_block_ = true;
+};
+
+} // namespace troupe::router::redis
