@@ -11,7 +11,6 @@ troupe_library(NAME router_redis_port
     command_order.cpp
     command_replies.cpp
     command_runner.cpp
-    command_runner_port.cpp
     command_stats.cpp
     config_commands.cpp
     connection_io.cpp

@@ -3,9 +3,6 @@ troupe_library(NAME router_redis_pubsub
     blocked_command.cpp
     client.cpp
     core.cpp
-    core_blocked.cpp
-    core_order.cpp
-    core_peers.cpp
     event_flags.cpp
     feature.cpp
     hub.cpp

@@ -5,6 +5,9 @@
 #include "router/redis/values/database.hpp"
 
 #include <algorithm>
+#include <memory>
+#include <tuple>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -253,6 +256,405 @@ void pubsub_core::drop(const note& x, time_point now, output& out) {
       if (!peer.exchange.has_told_all())
         peer.exchange.lose_any();
   }
+}
+
+// -- blocked clients
+
+void pubsub_core::wait(
+  listener_id who, std::span<const pubsub_topic> lines, std::uint64_t since_us) {
+  auto& client = listeners_[who];
+  client.since_us = since_us;
+  for (const auto& x : lines)
+    if (
+      x.name.size() + x.line.size() <= topic_name_bytes_max && fits(1, x.bytes())
+      && client.lines.insert(x).second)
+      enter(x, {since_us, who});
+}
+
+void pubsub_core::end_wait(listener_id who, output& out) {
+  remind(who, time_point::max());
+  auto& client = listeners_[who];
+  for (const auto& x : std::exchange(client.lines, {})) {
+    leave(x, {client.since_us, who});
+    if (client.wakes_next)
+      wake_here({x}, out);
+  }
+  client.wakes_next = false;
+  client.barrier = 0;
+  client.turns.clear();
+}
+
+std::vector<std::string> pubsub_core::take_turns(listener_id who) {
+  return std::exchange(listeners_[who].turns, {});
+}
+
+void pubsub_core::look_again(output& out) {
+  // Each blocked client has an alarm, also beyond the limits.
+  for (const auto& [at, who] : alarms_)
+    out.signals.emplace_back(who, pubsub_signal::look);
+}
+
+void pubsub_core::give_turns(time_point now, output& out) {
+  waiting_.heard_from(info_.self);
+  const auto due = waiting_.advance(now);
+  out.missed_turn_count += due.missed_count;
+  for (const auto& x : due.turns)
+    tell_blocked(x, letter_of_turn, out);
+}
+
+void pubsub_core::wake(const note& x, output& out) {
+  const auto key = pubsub_topic{topic_kind::key, x.database, std::string{x.name}};
+  for (const auto& match : info_.interests.matches(key, out.steps_left))
+    for (const auto& by : *match.by)
+      tell_blocked({by.node, *match.of}, {}, out);
+}
+
+void pubsub_core::tell_blocked(
+  const waiting_lines::address& to, std::string_view text, output& out) {
+  auto letter = pubsub_message{to.topic, std::string{text}, true};
+  if (const auto peer = peers_.find(to.node); peer == peers_.end())
+    wake_here(letter, out);
+  else // If the queue is full, the client finds the element when it polls.
+    std::ignore = peer->second.exchange.add(
+      std::make_shared<const pubsub_message>(std::move(letter)));
+}
+
+void pubsub_core::wake_here(const pubsub_message& x, output& out) {
+  // A master of release 0.3 wakes every place. Only the first of them needs to look.
+  const auto first
+    = x.text.empty() ? waiting_.first_competitor({info_.self, x.to}) : std::nullopt;
+  const auto found = local_.find(first.value_or(x.to));
+  if (found == local_.end())
+    return;
+  const auto signal = x.text == letter_of_turn      ? pubsub_signal::woken
+                      : x.text == letter_of_timeout ? pubsub_signal::unblock
+                      : x.text == letter_of_error   ? pubsub_signal::unblock_with_error
+                                                    : pubsub_signal::look;
+  for (const auto& [since, who] : found->second) {
+    listeners_[who].wakes_next |= first.has_value();
+    auto& turns = listeners_[who].turns;
+    if (signal == pubsub_signal::woken && !has_element(turns, x.to.name))
+      turns.push_back(x.to.name);
+    out.signals.emplace_back(who, signal);
+  }
+}
+
+// -- sessions
+
+pubsub_core::peer_record& pubsub_core::peer_of(const node_id& node) {
+  if (const auto found = peers_.find(node); found != peers_.end())
+    return found->second;
+  ++last_mark_.number;
+  auto& result
+    = peers_.emplace(node, peer_record{pubsub_peer{config_, last_mark_}}).first->second;
+  if (has_published_)
+    result.exchange.lose_any(); // It may have had subscribers all along.
+  return result;
+}
+
+void pubsub_core::greet_all(time_point now) {
+  for (auto& [node, peer] : peers_)
+    peer.exchange.greet(now);
+}
+
+void pubsub_core::session_ended(
+  const node_id& node, peer_record& x, bool was_orderly, output& out) {
+  info_.interests.drop(node);
+  waiting_.drop(node);
+  forget_questions_of(node);
+  x.passed_over.clear();
+  x.leaves = false;
+  if (has_published_) // Its interests may have been outdated for some time.
+    x.exchange.lose_any();
+  if (!was_orderly)
+    lose_all(out);
+  look_again(out); // A wake-up may have gone to that node.
+}
+
+void pubsub_core::give_up(
+  const node_id& node, peer_record& x, time_point now, output& out) {
+  if (x.exchange.is_open())
+    session_ended(node, x, x.leaves && !x.exchange.had_more(), out);
+  ++last_mark_.number;
+  x.exchange.give_up(last_mark_, now);
+}
+
+void pubsub_core::member_is_present(
+  const node_id& node, incarnation life, time_point now, output& out) {
+  if (node == info_.self)
+    return;
+  auto& peer = peer_of(node);
+  peer.is_member = true;
+  if (peer.exchange.is_open() && peer.exchange.incarnation() < life.value())
+    give_up(node, peer, now, out);
+  link_is_up(node, now);
+}
+
+void pubsub_core::member_is_gone(
+  const node_id& node, incarnation life, time_point now, output& out) {
+  const auto found = peers_.find(node);
+  if (found == peers_.end() || found->second.exchange.incarnation() > life.value())
+    return;
+  found->second.is_member = false;
+  link_is_down(node, life, now, out);
+}
+
+void pubsub_core::link_is_up(const node_id& node, time_point now) {
+  const auto found = peers_.find(node);
+  if (found == peers_.end())
+    return;
+  found->second.exchange.reachable(now);
+  if (!local_.empty())
+    found->second.exchange.greet(now);
+}
+
+void pubsub_core::link_is_down(
+  const node_id& node, incarnation life, time_point now, output& out) {
+  const auto found = peers_.find(node);
+  if (found == peers_.end() || found->second.exchange.incarnation() > life.value())
+    return;
+  auto& peer = found->second;
+  // Without a session the link was not pinned, and may only have been idle.
+  if (peer.exchange.is_open())
+    give_up(node, peer, now, out);
+  if (!peer.is_member)
+    peers_.erase(found);
+  open_barriers(now, out);
+}
+
+void pubsub_core::leaves(const node_id& node) {
+  if (const auto found = peers_.find(node); found != peers_.end())
+    found->second.leaves = true;
+}
+
+// -- packets
+
+void pubsub_core::forward(
+  const message_ptr& x, std::span<const interest_table::match> matches, output& out) {
+  auto wanting = std::set<node_id>{};
+  for (const auto& match : matches)
+    for (const auto& by : *match.by)
+      if (match.is_sure && by.node != info_.self)
+        wanting.insert(by.node);
+  auto missed = std::set<node_id>{};
+  for (auto& [node, peer] : peers_) {
+    auto& exchange = peer.exchange;
+    // A node gets all messages until it has told all its interests.
+    if ((exchange.has_told_all() && !wanting.contains(node)) || exchange.add(x))
+      continue;
+    if (exchange.has_told_all())
+      missed.insert(node);
+    else
+      exchange.lose_any();
+  }
+  if (missed.empty())
+    return;
+  out.dropped_count += missed.size();
+  for (const auto& match : matches)
+    for (const auto& by : *match.by)
+      if (missed.contains(by.node))
+        lose(by.node, *match.of, out);
+}
+
+void pubsub_core::received(
+  const node_id& from, const pubsub_packet& x, time_point now, output& out) {
+  if (from == info_.self)
+    return;
+  auto& peer = peer_of(from);
+  waiting_.heard_from(from);
+  const auto was_open = peer.exchange.is_open();
+  const auto was_complete = peer.leaves && !peer.exchange.had_more();
+  const auto arrival = peer.exchange.received(x);
+  if (arrival.has_begun) {
+    // The same process reports by itself what it has dropped.
+    if (was_open)
+      session_ended(from, peer, !arrival.has_restarted || was_complete, out);
+    for (const auto& [topic, by] : local_)
+      peer.exchange.changed(topic);
+  }
+  if (arrival.has_confirmed)
+    for (const auto who : std::exchange(peer.passed_over, {}))
+      if (listeners_.at(who).is_confirmed)
+        lose(who, out);
+  if (arrival.batch != nullptr)
+    apply(from, *arrival.batch, out);
+  if (arrival.batch != nullptr && arrival.batch->question > 0)
+    answer_after_delivery(from, arrival.batch->question, now);
+  open_barriers(now, out);
+}
+
+void pubsub_core::apply(const node_id& from, const pubsub_batch& x, output& out) {
+  for (const auto& setting : x.settings)
+    set_events(setting);
+  for (const auto& change : x.interests) {
+    info_.interests.set(from, change.of, change.now);
+    waiting_.set(from, change.of, change.now);
+  }
+  for (const auto& letter : x.letters)
+    if (letter->to.kind == topic_kind::key)
+      wake_here(*letter, out);
+    else
+      for (const auto& match : info_.interests.matches(letter->to, out.steps_left))
+        deliver(letter, match, out);
+  for (const auto& topic : x.lost)
+    lose(info_.self, topic, out);
+  if (x.has_lost_any)
+    lose_all(out);
+}
+
+// -- commands that wait for other nodes
+
+pubsub_core::readiness pubsub_core::readiness_of_peers() const {
+  auto result = readiness{.confirmed_change = info_.change};
+  for (const auto& [node, peer] : peers_) {
+    const auto& x = peer.exchange;
+    if (!x.is_awaited())
+      continue;
+    result.knows_all = result.knows_all && x.has_told_all();
+    result.has_room = result.has_room && x.has_room();
+    result.confirmed_change = std::min(result.confirmed_change, x.confirmed_change());
+  }
+  return result;
+}
+
+void pubsub_core::confirm(listener_id who, time_point now, output& out) {
+  greet_all(now);
+  listeners_[who].barrier = ++last_barrier_;
+  confirmations_.push_back(
+    {who, last_barrier_, info_.change, now + config_.confirm_deadline});
+  open_barriers(now, out);
+}
+
+bool pubsub_core::await_room(listener_id who, time_point now) {
+  greet_all(now);
+  if (const auto peers = readiness_of_peers(); peers.knows_all && peers.has_room)
+    return true;
+  listeners_[who].barrier = ++last_barrier_;
+  publishers_.push_back({who, last_barrier_, 0, now + config_.confirm_deadline});
+  return false;
+}
+
+void pubsub_core::pass(const barrier& x, output& out) {
+  const auto found = listeners_.find(x.who);
+  if (found == listeners_.end() || found->second.barrier != x.number)
+    return;
+  auto& client = found->second;
+  client.is_confirmed = !client.subscriptions.empty();
+  if (std::exchange(client.has_unconfirmed, false))
+    for (auto& [node, peer] : peers_)
+      if (peer.exchange.is_open() && peer.exchange.confirmed_change() < x.change)
+        peer.passed_over.insert(x.who);
+  out.signals.emplace_back(x.who, pubsub_signal::confirmed);
+}
+
+void pubsub_core::open_barriers(time_point now, output& out) {
+  end_delivery_waits(now, out);
+  if (confirmations_.empty() && publishers_.empty())
+    return;
+  const auto peers = readiness_of_peers();
+  const auto open = [&](std::deque<barrier>& barriers, bool is_ready) {
+    for (; !barriers.empty(); barriers.pop_front()) {
+      const auto& x = barriers.front();
+      if (now < x.deadline && !(is_ready && x.change <= peers.confirmed_change))
+        break;
+      pass(x, out);
+    }
+  };
+  open(confirmations_, peers.knows_all);
+  open(publishers_, peers.knows_all && peers.has_room);
+}
+
+// -- time
+
+std::vector<pubsub_core::addressed_packet>
+pubsub_core::tick(time_point now, output& out) {
+  give_turns(now, out);
+  auto result = std::vector<addressed_packet>{};
+  for (auto& [node, peer] : peers_)
+    if (auto packet = peer.exchange.next_packet(info_, now))
+      result.push_back({node, std::move(*packet)});
+  open_barriers(now, out);
+  while (!alarms_.empty() && alarms_.begin()->first <= now) {
+    const auto who = alarms_.begin()->second;
+    remind(who, time_point::max());
+    out.signals.emplace_back(who, pubsub_signal::alarm);
+  }
+  return result;
+}
+
+time_point pubsub_core::wake_at() const {
+  auto result = alarms_.empty() ? time_point::max() : alarms_.begin()->first;
+  result = std::min(result, waiting_.wake_at());
+  for (const auto* barriers : {&confirmations_, &publishers_})
+    if (!barriers->empty())
+      result = std::min(result, barriers->front().deadline);
+  if (!delivery_waits_.empty())
+    result = std::min(result, delivery_waits_.front().deadline);
+  for (const auto& [node, peer] : peers_)
+    result = std::min(result, peer.exchange.wake_at());
+  return result;
+}
+
+// -- waits for delivery, which keep the order of messages that begin on different nodes
+
+pubsub_core::delivery_wait
+pubsub_core::begin_delivery_wait(bool needs_answers, time_point now) const {
+  auto result = delivery_wait{.deadline = now + config_.confirm_deadline};
+  for (const auto& [node, peer] : peers_) {
+    const auto sent = peer.exchange.sent();
+    result.due.push_back({node, {sent.letters, needs_answers ? sent.questions : 0}});
+  }
+  return result;
+}
+
+void pubsub_core::await_delivery(
+  listener_id who, bool of_all_nodes, time_point now, output& out) {
+  if (of_all_nodes) {
+    greet_all(now);
+    for (auto& [node, peer] : peers_)
+      peer.exchange.ask_for_delivery();
+  }
+  auto added = begin_delivery_wait(of_all_nodes, now);
+  added.who = who;
+  if (!try_to_end(added, now, out))
+    delivery_waits_.push_back(std::move(added));
+}
+
+void pubsub_core::answer_after_delivery(
+  const node_id& node, std::uint64_t question, time_point now) {
+  // Two nodes that ask each other must not wait for each other's answers.
+  auto added = begin_delivery_wait(false, now);
+  added.who = peer_query{node, question};
+  delivery_waits_.push_back(std::move(added));
+}
+
+bool pubsub_core::try_to_end(const delivery_wait& x, time_point now, output& out) {
+  const auto is_late = [this](const auto& due) {
+    const auto peer = peers_.find(due.first);
+    return peer != peers_.end() && peer->second.exchange.is_awaited()
+           && !peer->second.exchange.has_settled(due.second);
+  };
+  if (now < x.deadline && std::ranges::any_of(x.due, is_late))
+    return false;
+  if (const auto* client = std::get_if<listener_id>(&x.who)) {
+    out.signals.emplace_back(*client, pubsub_signal::confirmed);
+    return true;
+  }
+  const auto& [node, question] = std::get<peer_query>(x.who);
+  if (const auto peer = peers_.find(node); peer != peers_.end())
+    peer->second.exchange.answer_delivered(question);
+  return true;
+}
+
+void pubsub_core::end_delivery_waits(time_point now, output& out) {
+  std::erase_if(delivery_waits_, [&](const auto& x) { return try_to_end(x, now, out); });
+}
+
+void pubsub_core::forget_questions_of(const node_id& node) {
+  std::erase_if(delivery_waits_, [&](const delivery_wait& x) {
+    const auto* question = std::get_if<peer_query>(&x.who);
+    return question != nullptr && question->first == node;
+  });
 }
 
 } // namespace troupe::router::redis

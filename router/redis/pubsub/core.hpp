@@ -3,8 +3,7 @@
 /// Each node knows the interests of all others, and sends a letter only where it is wanted.
 /// A node begins its sessions when it first needs them, so an unused core sends nothing.
 ///
-/// Pure. Not thread-safe; see `pubsub_hub`. `core.cpp` has the side of the subscribers,
-/// `core_blocked.cpp` that of blocked clients, and `core_peers.cpp` that of the other nodes.
+/// Pure. Not thread-safe; see `pubsub_hub`.
 #pragma once
 
 #include "actors/base/strong.hpp"

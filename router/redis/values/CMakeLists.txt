@@ -23,6 +23,4 @@ troupe_library(NAME router_redis_values
     stored_sorted_set.cpp
     stored_stream.cpp
     stream_groups.cpp
-    tree_editor.cpp
-    tree_path.cpp
   DEPS troupe::storage_model troupe::router_redis_protocol)
