@@ -5,15 +5,12 @@ troupe_library(NAME apps_redis LEVEL 1
     rdb_writer.cpp
     snapshot.cpp
     steps.cpp
-    stored_database.cpp
     target.cpp
-    translation.cpp
   COLD
     commands.cpp
     data_file.cpp
     database_map.cpp
     export.cpp
-    finish.cpp
     follow.cpp
     import.cpp
     import_run.cpp

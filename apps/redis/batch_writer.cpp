@@ -1,6 +1,6 @@
 #include "apps/redis/batch_writer.hpp"
 
-#include "apps/redis/translation.hpp"
+#include "apps/redis/steps.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/protocol/integer.hpp"
 

@@ -15,7 +15,6 @@
 #include "router/redis/commands/import_commands.hpp"
 #include "router/redis/databases/admin.pb.h"
 #include "router/redis/databases/database_list.hpp"
-#include "router/redis/import/record_place.hpp"
 #include "storage/catalog/placement.hpp"
 #include "storage/catalog/rows.hpp"
 #include "storage/store/rocksdb_copy.hpp"

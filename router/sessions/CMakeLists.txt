@@ -2,15 +2,12 @@ troupe_library(NAME router_sessions LEVEL 1
   SOURCES
     http_session.cpp
     session_exchange.cpp
-    session_search.cpp
-    session_stores.cpp
     stored_value_wire.cpp
     troupe_session.cpp
     web_session.cpp
     web_session_actor.cpp
     web_session_io.cpp
   COLD
-    session_search_actor.cpp
     web_sessions.proto
     web_sessions_part.cpp
   DEPS troupe::router_http troupe::router_data troupe::router_redis_commands)

@@ -1,24 +1,132 @@
 #include "actors/base/config_value.hpp"
 #include "actors/base/text.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/sessions/parts.hpp"
-#include "router/sessions/session_search_actor.hpp"
+#include "router/sessions/web_session.hpp"
 #include "router/sessions/web_session_actor.hpp"
 #include "router/sessions/web_sessions.pb.h"
 #include "storage/model/key_slot.hpp"
+#include "storage/model/store.hpp"
+#include "storage/model/store_opener.hpp"
 #include "storage/shards/parts.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
+#include <mutex>
+#include <string>
 #include <utility>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+struct sessions_found {
+  std::size_t count = 0;
+  std::vector<web_session> sessions; ///< At most `session_filter::kept_max`.
+};
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::session_filter)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::sessions_found)
 
 namespace troupe::router {
 
 namespace {
+
+/// The stores of this node's replicas, for searches that read all their rows.
+///
+/// It keeps what the shards open, and prolongs no store's life. Thread-safe.
+class session_stores {
+public:
+  /// Returns an opener that does the same as `open`, and remembers the stores.
+  /// @pre this object outlives the result.
+  [[nodiscard]] storage::store_opener watch(storage::store_opener open);
+
+  /// Returns null if this node has no replica of the shard.
+  [[nodiscard]] std::shared_ptr<const storage::store> find(shard_id shard) const;
+
+private:
+  mutable std::mutex mutex_;
+  // The name of a replica's directory has the shard (storage/log/replica_files.hpp). While a
+  // store is replaced, a replica has two.
+  using place = std::pair<std::string, storage::store_number>;
+  std::map<place, std::weak_ptr<const storage::store>> stores_;
+};
+
+storage::store_opener session_stores::watch(storage::store_opener open) {
+  return [this, open = std::move(open)](
+           const std::string& directory, storage::store_number number) {
+    auto result = open(directory, number);
+    if (result) {
+      const auto lock = std::lock_guard{mutex_};
+      std::erase_if(stores_, [](const auto& x) { return x.second.expired(); });
+      stores_.insert_or_assign(std::pair{directory, number}, *result);
+    }
+    return result;
+  };
+}
+
+std::shared_ptr<const storage::store> session_stores::find(shard_id shard) const {
+  const auto name = "/shard-" + to_string(shard) + "-";
+  const auto lock = std::lock_guard{mutex_};
+  for (const auto& [where, rows] : stores_)
+    if (has_substring(where.first, name))
+      if (auto result = rows.lock())
+        return result;
+  return nullptr;
+}
+
+/// Searches the shards of which this node is the master for sessions of web servers.
+///
+/// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
+/// read, the actor ends with the error, and with it the node.
+using session_search_actor = caf::typed_actor<
+  // From the node's questions. Rows that were written in the last moments may be missing.
+  caf::replies_to<session_filter>::with<sessions_found>>;
+
+struct session_search_state {
+  static inline constexpr const char* name = "session-search";
+};
+
+session_search_actor::behavior_type make_session_search(
+  session_search_actor::stateful_pointer<session_search_state> self,
+  const actors::actor_context* context, const snapshot_cell* locator,
+  const session_stores* stores, const web_sessions_config& config) {
+  actors::install_defaults(self, context);
+  return {
+    [=](const session_filter& wanted) {
+      const auto search = session_search{config, wanted};
+      const auto wall_ms = storage::to_wall_ms(context->clock->wall_time());
+      const auto now = locator->read();
+      auto result = sessions_found{};
+      for (const auto& [shard, route] : now->map->shards()) {
+        const auto rows = route.master == now->self ? stores->find(shard) : nullptr;
+        if (!rows)
+          continue;
+        for (const auto& range : now->map->slots_of(shard))
+          for (auto in = range.first; in <= range.last; in = in.next()) {
+            const auto before = result.sessions.size();
+            search.visit(*rows, in, wall_ms, result.sessions);
+            result.count += result.sessions.size() - before;
+            if (result.sessions.size() > wanted.kept_max)
+              result.sessions.resize(wanted.kept_max);
+          }
+      }
+      return result;
+    },
+  };
+}
 
 using namespace std::chrono_literals;
 using parts::tone;

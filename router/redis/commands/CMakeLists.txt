@@ -9,7 +9,7 @@ troupe_library(NAME router_redis_commands
     copy_commands.cpp
     data_command.cpp
     database_commands.cpp
-    element_replies.cpp
+    collections.cpp
     execute.cpp
     expiry.cpp
     float_text.cpp
@@ -25,27 +25,23 @@ troupe_library(NAME router_redis_commands
     object_commands.cpp
     port_command_rows.cpp
     pubsub_commands.cpp
-    resumed_commands.cpp
-    script_calls.cpp
     script_commands.cpp
     set_algebra_commands.cpp
     set_commands.cpp
     sort_commands.cpp
-    sorted_set_changes.cpp
     sorted_set_commands.cpp
     sorted_set_pop_commands.cpp
     sorted_set_range_commands.cpp
     sorted_set_scan_commands.cpp
-    sorted_set_text.cpp
+    sorted_sets.cpp
     sorted_set_union_commands.cpp
     stored_items.cpp
     stream_commands.cpp
     stream_group_commands.cpp
     stream_info_commands.cpp
     stream_pending_commands.cpp
-    stream_progress.cpp
     stream_read_commands.cpp
-    stream_text.cpp
+    streams.cpp
     string_bytes.cpp
     string_commands.cpp
     string_evaluator.cpp

@@ -2,7 +2,6 @@
 ///
 /// Source: Redis 7.0, bitops.c.
 #include "actors/base/text.hpp"
-#include "router/redis/commands/bit_offset.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_bytes.hpp"

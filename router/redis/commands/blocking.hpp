@@ -6,6 +6,7 @@
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/values/live_rows.hpp"
 
 #include <cstddef>
@@ -74,5 +75,26 @@ may_serve_line(std::string_view line, const note& event, event_class type);
 [[nodiscard]] bool uses_awaited_key(
   const data_command& x, const awaited_keys& awaited,
   const std::function<bool(std::optional<std::string_view>)>& test);
+
+/// Returns the consumer group that an XREADGROUP names. Defined beside that command.
+[[nodiscard]] std::string_view group_of_xreadgroup(const data_command& x);
+
+// -- resumed commands
+
+// What a master does with a blocking command that has waited (`data_flag::has_waited`).
+//
+// Such a command is served by one of its keys, and ignores keys of other types. Its `number`
+// identifies it to `note_reader`, which learns the result from notes.
+
+/// Returns the command as if it waited only for this key. The result points into `x`'s texts.
+[[nodiscard]] data_command narrowed_to(const data_command& x, std::string_view key);
+
+/// Executes a write.
+[[nodiscard]] std::string
+resume_write(const data_command& x, live_rows& rows, const string_evaluator_config& most);
+
+/// Answers XREAD, or the probe of a write.
+[[nodiscard]] std::string
+resume_read(const data_command& x, live_rows& rows, const string_evaluator_config& most);
 
 } // namespace troupe::router::redis

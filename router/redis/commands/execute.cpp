@@ -1,6 +1,6 @@
 #include "router/redis/commands/execute.hpp"
 
-#include "router/redis/commands/resumed_commands.hpp"
+#include "router/redis/commands/blocking.hpp"
 
 namespace troupe::router::redis {
 

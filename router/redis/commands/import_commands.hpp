@@ -9,6 +9,7 @@
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/stored_items.hpp"
 #include "router/redis/rdb/value_item.hpp"
+#include "storage/model/record.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -68,5 +69,9 @@ struct digest_progress {
 
 /// Returns none for an error.
 [[nodiscard]] std::optional<digest_progress> read_digest_reply(std::string_view reply);
+
+// The progress of an import is a row of `space::app`. Its key is the prefix and a database's id.
+inline constexpr auto import_record_slot = slot{0};
+inline constexpr auto import_record_prefix = "import/";
 
 } // namespace troupe::router::redis

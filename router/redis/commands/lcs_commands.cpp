@@ -7,14 +7,85 @@
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
-#include "router/redis/values/common_subsequence.hpp"
 
 #include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 namespace troupe::router::redis {
 
 namespace {
+
+// The longest common subsequence of two strings. Among several, it is the one that Redis finds.
+//
+// Takes one bit of memory for each pair of bytes, and one step for 64 pairs.
+// Source: Crochemore, Iliopoulos, Pinzon and Reid, "A fast and practical bit-vector algorithm
+// for the longest common subsequence problem", 2001.
+
+/// Bytes of the subsequence that follow each other in both strings.
+struct common_run {
+  std::size_t in_first = 0;
+  std::size_t in_second = 0;
+  std::size_t size = 0;
+};
+
+using lcs_words = std::vector<std::uint64_t>;
+
+/// For each byte value of `first`: a bit for each of its positions in `second`.
+std::array<lcs_words, 256>
+lcs_positions(std::string_view first, std::string_view second, std::size_t width) {
+  auto result = std::array<lcs_words, 256>{};
+  for (const auto x : first)
+    result[static_cast<std::uint8_t>(x)].resize(width);
+  for (auto j = std::size_t{0}; j < second.size(); ++j)
+    if (auto& bits = result[static_cast<std::uint8_t>(second[j])]; !bits.empty())
+      bits[j / 64] |= std::uint64_t{1} << (j % 64);
+  return result;
+}
+
+/// Bit j of row i is 0 if `second[j]` lengthens the subsequence that `first[0..i]` has in
+/// common with the bytes before it.
+lcs_words lcs_table(std::string_view first, std::string_view second, std::size_t width) {
+  const auto positions = lcs_positions(first, second, width);
+  auto result = lcs_words(first.size() * width);
+  for (auto i = std::size_t{0}; i < first.size(); ++i) {
+    const auto& matches = positions[static_cast<std::uint8_t>(first[i])];
+    auto carry = std::uint64_t{0};
+    for (auto w = std::size_t{0}; w < width; ++w) {
+      const auto above = i == 0 ? ~std::uint64_t{0} : result[(i - 1) * width + w];
+      const auto partial = above + (above & matches[w]);
+      const auto sum = partial + carry;
+      carry = partial < above || sum < partial ? 1 : 0;
+      result[i * width + w] = sum | (above & ~matches[w]);
+    }
+  }
+  return result;
+}
+
+/// Returns the runs from the last to the first.
+std::vector<common_run>
+longest_common_subsequence(std::string_view first, std::string_view second) {
+  const auto width = (second.size() + 63) / 64;
+  const auto table = lcs_table(first, second, width);
+  auto result = std::vector<common_run>{};
+  auto i = first.size();
+  auto j = second.size();
+  while (i > 0 && j > 0) {
+    if (first[i - 1] == second[j - 1]) {
+      if (result.empty() || result.back().in_first != i || result.back().in_second != j)
+        result.push_back({});
+      result.back() = {--i, --j, result.back().size + 1};
+    } else if ((table[(i - 1) * width + (j - 1) / 64] >> ((j - 1) % 64) & 1U) == 0) {
+      --i;
+    } else {
+      --j;
+    }
+  }
+  return result;
+}
 
 /// About what Redis accepts by default. The table for two strings of 11 kB then has 16 MiB.
 constexpr auto lcs_pairs_max = std::uint64_t{1} << 27;

@@ -2,8 +2,8 @@
 ///
 /// Source: Redis 7.0, t_list.c.
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/stored_list.hpp"

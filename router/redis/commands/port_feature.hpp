@@ -6,6 +6,7 @@
 
 #include "actors/access/rights.hpp"
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/values/database_statistics.hpp"
 
 #include <cstdint>
 #include <forward_list>
@@ -94,6 +95,36 @@ public:
     const std::string& /*value*/, task_done done) {
     done(error_reply("ERR CONFIG SET failed - can't set immutable config"));
   }
+};
+
+// -- what INFO says about databases, which the port gets from the part that counts them
+
+struct database_report {
+  std::uint32_t number = 0; ///< As SELECT names it.
+  database_terms terms{};
+  database_size size{};
+  key_counts counts{};
+};
+
+/// The databases of one set, ascending by number.
+using keyspace_report = std::vector<database_report>;
+
+/// Thread-safe; no function blocks.
+class keyspace_source {
+public:
+  keyspace_source() = default;
+  keyspace_source(const keyspace_source&) = delete;
+  keyspace_source& operator=(const keyspace_source&) = delete;
+  virtual ~keyspace_source() = default;
+
+  /// Calls `done` once, on any thread, within about a second. It gets the last known numbers of
+  /// nodes and shards that do not answer.
+  virtual void
+  report(const port_client& client, std::function<void(keyspace_report)> done)
+    = 0;
+
+  /// Lets the counts of later reports to such clients begin at 0. Then calls `done`, as above.
+  virtual void reset_counts(const port_client& client, std::function<void()> done) = 0;
 };
 
 } // namespace troupe::router::redis

@@ -2,8 +2,8 @@
 ///
 /// Source: Redis 7.0, t_set.c.
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/values/stored_set.hpp"
 
 #include <algorithm>

@@ -3,8 +3,8 @@
 /// Source: Redis 7.0, t_set.c and db.c.
 #include "actors/base/random.hpp"
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/pattern.hpp"

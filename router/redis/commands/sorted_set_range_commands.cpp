@@ -2,11 +2,10 @@
 ///
 /// Source: Redis 7.0, t_zset.c.
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/sorted_set_changes.hpp"
-#include "router/redis/commands/sorted_set_text.hpp"
+#include "router/redis/commands/sorted_sets.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>

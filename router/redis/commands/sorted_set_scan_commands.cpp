@@ -3,11 +3,10 @@
 /// Source: Redis 7.0, t_zset.c and db.c.
 #include "actors/base/random.hpp"
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
-#include "router/redis/commands/element_replies.hpp"
 #include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/sorted_set_text.hpp"
+#include "router/redis/commands/sorted_sets.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/pattern.hpp"
 

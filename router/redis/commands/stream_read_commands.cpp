@@ -2,16 +2,13 @@
 ///
 /// If the entries do not fit into one reply, these return the first ones, as with a smaller COUNT.
 /// Source: Redis 7.0, t_stream.c.
-#include "router/redis/commands/stream_read_commands.hpp"
 
 #include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/resumed_commands.hpp"
-#include "router/redis/commands/stream_progress.hpp"
-#include "router/redis/commands/stream_text.hpp"
+#include "router/redis/commands/streams.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>

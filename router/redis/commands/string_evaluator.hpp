@@ -9,7 +9,7 @@
 
 #include "actors/base/config.hpp"
 #include "router/redis/commands/absent_watches.hpp"
-#include "router/redis/commands/script_clock.hpp"
+#include "router/redis/commands/script_environment.hpp"
 #include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/notes.hpp"
 #include "router/redis/values/recent_uses.hpp"

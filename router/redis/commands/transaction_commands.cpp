@@ -1,7 +1,7 @@
 #include "router/redis/commands/transaction_commands.hpp"
 
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
 #include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"

@@ -6,7 +6,6 @@ troupe_library(NAME router_redis_databases LEVEL 1
     keyspace_tasks.cpp
     recent_count.cpp
     shard_asker.cpp
-    spread_cursors.cpp
     spread_scan.cpp
   COLD
     actions_wire.cpp

@@ -7,7 +7,7 @@
 #include "router/redis/commands/port_feature.hpp"
 #include "router/redis/databases/database_list.hpp"
 #include "router/redis/databases/shard_asker.hpp"
-#include "router/redis/databases/spread_cursors.hpp"
+#include "router/redis/databases/spread_scan.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,10 +2,10 @@
 // that is followed.
 #include "actors/parts/on_demand.hpp"
 #include "router/data/ask_data.hpp"
+#include "router/redis/commands/import_commands.hpp"
 #include "router/redis/databases/directory.hpp"
+#include "router/redis/databases/parts.hpp"
 #include "router/redis/import/import.pb.h"
-#include "router/redis/import/parts.hpp"
-#include "router/redis/import/record_place.hpp"
 #include "router/redis/protocol/parser.hpp"
 #include "storage/model/row_fetch.hpp"
 

@@ -2,7 +2,6 @@ troupe_library(NAME router_redis_port
   SOURCES
     call_options.cpp
     client_filter.cpp
-    client_list_io.cpp
     client_state.cpp
     clients_io.cpp
     cluster_replies.cpp
@@ -20,11 +19,8 @@ troupe_library(NAME router_redis_port
     info.cpp
     info_feature_io.cpp
     local_shards.cpp
-    mailbox_io.cpp
-    monitor_line.cpp
     outcome_reply.cpp
     pipeline.cpp
-    pipeline_config.cpp
     port_commands.cpp
     port_config.cpp
     port_io.cpp
@@ -32,12 +28,10 @@ troupe_library(NAME router_redis_port
     reply_queue.cpp
     resp_metrics.cpp
     sentinel.cpp
-    split_job.cpp
+    port_job.cpp
     transaction.cpp
-    transaction_jobs.cpp
   COLD
     admin.proto
-    data_rpcs.cpp
     redis_part.cpp
   DEPS troupe::router_calls troupe::router_redis_databases troupe::router_redis_pubsub
     troupe::router_redis_scripts)

@@ -8,8 +8,7 @@
 #include "router/redis/port/config_commands.hpp"
 #include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/port_commands.hpp"
-#include "router/redis/port/split_job.hpp"
-#include "router/redis/port/transaction_jobs.hpp"
+#include "router/redis/port/port_job.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/hub.hpp"
 

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
+#include "router/redis/port/command_batch.hpp"
 #include "router/redis/port/local_shards.hpp"
-#include "router/redis/port/near_rows.hpp"
 #include "router/redis/port/port_info_io.hpp"
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 #include "actors/base/time.hpp"
 #include "router/redis/commands/command_table.hpp"
-#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/port/cluster_view.hpp"
 #include "router/redis/port/command_stats.hpp"
 

@@ -1,7 +1,7 @@
 /// Serves INFO and MEMORY STATS: collects the numbers of the port, the process and the databases.
 #pragma once
 
-#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/port/port_info_io.hpp"
 
 #include <cstdint>

@@ -22,7 +22,7 @@
 #include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/databases/database_ports.hpp"
 #include "router/redis/port/pipeline.hpp"

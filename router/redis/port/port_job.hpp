@@ -6,16 +6,17 @@
 
 #include "router/redis/port/client_state.hpp"
 #include "router/redis/port/pipeline_output.hpp"
+#include "router/redis/port/transaction.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace troupe::router::redis {
-
-class queued_transaction;
 
 /// What a job can do. Each step leads to one `port_job::answered`, in the order of the steps.
 class job_steps {
@@ -71,6 +72,32 @@ public:
 [[nodiscard]] inline std::vector<std::string_view>
 views_of_words(const std::vector<std::string>& words) {
   return {words.begin(), words.end()};
+}
+
+// MGET, MSET, DEL, UNLINK, EXISTS and TOUCH with keys in several slots of the spread database.
+//
+// Each slot gets one command, and all are under way together. So the whole is not atomic.
+
+[[nodiscard]] bool can_split(const command_spec& x);
+
+/// @pre `can_split(*x.spec)`, and the client has the rights for it.
+[[nodiscard]] std::unique_ptr<port_job>
+make_split_job(const data_command& x, std::size_t reply_bytes_max);
+
+// WATCH, and the EXEC of a transaction whose reply the master cannot make alone.
+
+/// @pre `queued_transaction::begin_watch` has succeeded.
+[[nodiscard]] std::unique_ptr<port_job> make_watch_job(request_arguments keys);
+
+/// @param plan of `x`, without a refusal
+[[nodiscard]] std::unique_ptr<port_job> make_exec_job(
+  queued_transaction x, const transaction_plan& plan, std::uint64_t seed,
+  std::size_t reply_bytes_max);
+
+/// The slot whose master executes the record of a plan, or a command without keys.
+[[nodiscard]] inline slot
+slot_for(const client_state& client, std::optional<slot> of_keys) {
+  return client.database.home.value_or(of_keys.value_or(slot{0}));
 }
 
 } // namespace troupe::router::redis

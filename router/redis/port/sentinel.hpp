@@ -12,7 +12,6 @@
 #include "router/redis/databases/database_ports.hpp"
 #include "router/redis/port/cluster_view.hpp"
 #include "router/redis/protocol/reply.hpp"
-#include "router/redis/pubsub/peer_ports.hpp"
 #include "router/redis/pubsub/sentinel_channels.hpp"
 
 #include <map>

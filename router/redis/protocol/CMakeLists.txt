@@ -5,5 +5,4 @@ troupe_library(NAME router_redis_protocol
     parser.cpp
     read_reply.cpp
     reply.cpp
-    reply_parts.cpp
   DEPS troupe::actors_base)

@@ -1,6 +1,7 @@
 /// Parses RESP2 replies for callers in this process. The inverse of `reply.hpp`.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,5 +28,14 @@ using resp_value = std::variant<resp_scalar, resp_array>;
 
 /// Parses `bytes` as exactly one reply. Returns none if they are anything else.
 [[nodiscard]] std::optional<resp_value> read_reply(std::string_view bytes);
+
+// -- splitting replies of RESP2 and RESP3, without copies
+
+/// The size of the reply at the beginning of `bytes`; 0 if there is no whole one.
+[[nodiscard]] std::size_t size_of_first_reply(std::string_view bytes);
+
+/// Returns the replies in an array. None if `reply` is anything else.
+[[nodiscard]] std::optional<std::vector<std::string_view>>
+elements_of_reply(std::string_view reply);
 
 } // namespace troupe::router::redis

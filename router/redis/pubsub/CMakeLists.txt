@@ -10,8 +10,7 @@ troupe_library(NAME router_redis_pubsub
     inboxes.cpp
     interest_table.cpp
     peer.cpp
-    peer_ports.cpp
-    place_in_line.cpp
+    sentinel_channels.cpp
     pubsub.proto
     pubsub_wire.cpp
     waiting_lines.cpp

@@ -1,6 +1,6 @@
 #include "router/redis/pubsub/blocked_command.hpp"
 
-#include "router/redis/commands/resumed_commands.hpp"
+#include "router/redis/commands/blocking.hpp"
 
 #include <algorithm>
 #include <chrono>

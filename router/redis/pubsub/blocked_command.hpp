@@ -10,8 +10,8 @@
 #include "actors/base/time.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/pubsub/client.hpp"
-#include "router/redis/pubsub/place_in_line.hpp"
 #include "router/redis/pubsub/protocol.hpp"
+#include "router/redis/pubsub/waiting_lines.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -9,7 +9,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/inboxes.hpp"
-#include "router/redis/pubsub/peer_ports.hpp"
+#include "router/redis/pubsub/sentinel_channels.hpp"
 #include "router/redis/values/notes.hpp"
 
 #include <atomic>

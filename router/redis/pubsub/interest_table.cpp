@@ -1,7 +1,7 @@
 #include "router/redis/pubsub/interest_table.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/redis/pubsub/place_in_line.hpp"
+#include "router/redis/pubsub/waiting_lines.hpp"
 #include "router/redis/values/database.hpp"
 #include "router/redis/values/pattern.hpp"
 

@@ -3,11 +3,11 @@
 #include "cluster/link/link_config.hpp"
 #include "router/data/snapshot_cell.hpp"
 #include "router/redis/databases/databases_actor.hpp"
+#include "router/redis/databases/parts.hpp"
 #include "router/redis/pubsub/admin.pb.h"
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/pubsub/feature.hpp"
 #include "router/redis/pubsub/hub_actor.hpp"
-#include "router/redis/pubsub/parts.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <array>

@@ -4,7 +4,7 @@
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/hub.hpp"
-#include "router/redis/pubsub/place_in_line.hpp"
+#include "router/redis/pubsub/waiting_lines.hpp"
 
 #include <algorithm>
 #include <cstdint>

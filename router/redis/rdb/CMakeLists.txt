@@ -1,10 +1,9 @@
 troupe_library(NAME router_redis_rdb
   SOURCES
-    checksum.cpp
     dump_payload.cpp
     file_reader.cpp
     input.cpp
-    output.cpp
+    format.cpp
     packed.cpp
     stream_reader.cpp
     value_item.cpp

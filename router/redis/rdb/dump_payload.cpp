@@ -1,9 +1,7 @@
 #include "router/redis/rdb/dump_payload.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "router/redis/rdb/checksum.hpp"
 #include "router/redis/rdb/format.hpp"
-#include "router/redis/rdb/output.hpp"
 #include "router/redis/rdb/value_reader.hpp"
 
 #include <algorithm>

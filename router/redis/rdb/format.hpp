@@ -3,7 +3,11 @@
 /// Source: rdb.h of Redis 7.4 and of Valkey, and the files in tests/data/rdb.
 #pragma once
 
+#include "router/redis/values/stream_id.hpp"
+
 #include <cstdint>
+#include <string>
+#include <string_view>
 
 namespace troupe::router::redis {
 
@@ -65,5 +69,19 @@ enum class rdb_code : std::uint8_t {
 // The flags of an entry of a stream.
 inline constexpr auto entry_is_deleted = std::int64_t{1};
 inline constexpr auto entry_has_same_fields = std::int64_t{2};
+
+// -- writing numbers and strings
+
+void put_rdb_length(std::string& out, std::uint64_t x);
+void put_rdb_text(std::string& out, std::string_view x);
+
+/// As two lengths.
+void put_rdb_id(std::string& out, stream_id x);
+/// As 16 bytes.
+void put_raw_id(std::string& out, stream_id x);
+
+/// CRC-64 with the polynomial of Jones, reflected. To checksum data in pieces, pass the result
+/// of the previous piece as `seed`.
+[[nodiscard]] std::uint64_t rdb_checksum(std::string_view bytes, std::uint64_t seed = 0);
 
 } // namespace troupe::router::redis

@@ -1,6 +1,6 @@
 #include "router/redis/rdb/input.hpp"
 
-#include "router/redis/rdb/checksum.hpp"
+#include "router/redis/rdb/format.hpp"
 
 #include <algorithm>
 

@@ -1,18 +1,74 @@
 #include "actors/base/line_limit.hpp"
-#include "router/redis/commands/script_log.hpp"
-#include "router/redis/scripts/manager_actor.hpp"
-#include "router/redis/scripts/parts.hpp"
+#include "actors/engine/behavior.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/redis/commands/script_environment.hpp"
+#include "router/redis/databases/parts.hpp"
+#include "router/redis/scripts/manager.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <chrono>
 #include <mutex>
+#include <optional>
 #include <utility>
+#include <variant>
 
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router::redis {
+
+struct script_task {
+  port_task task;
+  task_done done;
+};
+
+} // namespace troupe::router::redis
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::script_task)
 
 namespace troupe::router::redis {
 
 namespace {
+
+// The actor around the node's `script_manager`.
+
+using script_manager_actor = caf::typed_actor<
+  // See `script_manager::run`.
+  caf::reacts_to<script_task>>;
+
+struct script_manager_state {
+  static inline constexpr const char* name = "redis-scripts";
+  std::optional<script_manager> core;
+};
+
+script_manager_actor::behavior_type make_script_manager(
+  script_manager_actor::stateful_pointer<script_manager_state> self,
+  const actors::actor_context* context, const data_client_actor& client,
+  script_cache* book) {
+  actors::install_defaults(self, context);
+  const auto ask = [self, client](
+                     const storage::catalog_command& x, duration time_left,
+                     const script_manager_environment::answered& then) {
+    const auto answered = [then](const expected<data_reply>& reply) {
+      then(catalog_reply_of(reply), reply ? reply->at.seq.value() : 0);
+    };
+    if (
+      std::holds_alternative<storage::catalog_put>(x)
+      || std::holds_alternative<storage::catalog_delete>(x))
+      ask_data(self, client, write_catalog(script_entry_prefix, x, time_left), answered);
+    else
+      ask_data(self, client, read_catalog(x, time_left), answered);
+  };
+  self->state.core.emplace(
+    script_manager_environment{ask, [context] { return context->clock->now(); }, book});
+  return {[self](script_task& x) {
+    self->state.core->run(std::move(x.task), std::move(x.done));
+  }};
+}
 
 class script_log_of_node final : public script_log {
 public:

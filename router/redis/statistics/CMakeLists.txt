@@ -4,7 +4,6 @@ troupe_library(NAME router_redis_statistics
     keyspace_totals.cpp
     database_metrics.cpp
   COLD
-    key_rpcs.cpp
     keyspace_actor.cpp
     statistics.proto
     statistics_part.cpp

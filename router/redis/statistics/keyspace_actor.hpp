@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/parts/part.hpp"
-#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/statistics/keyspace_totals.hpp"
 
 #include <chrono>

@@ -2,7 +2,6 @@ troupe_library(NAME router_redis_values
   SOURCES
     bitmap.cpp
     changed_rows.cpp
-    common_subsequence.cpp
     counted_tree.cpp
     database.cpp
     database_statistics.cpp

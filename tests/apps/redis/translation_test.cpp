@@ -1,5 +1,5 @@
 #include "actors/base/text.hpp"
-#include "apps/redis/translation.hpp"
+#include "apps/redis/steps.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
 
 #include <algorithm>

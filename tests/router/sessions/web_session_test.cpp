@@ -1,8 +1,8 @@
 // How sessions of several libraries are read, found, and offered over HTTP.
 #include "router/sessions/http_session.hpp"
 #include "router/sessions/session_exchange.hpp"
-#include "router/sessions/session_search.hpp"
 #include "router/sessions/stored_value_wire.hpp"
+#include "router/sessions/web_session.hpp"
 #include "storage/model/row_fetch.hpp"
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 

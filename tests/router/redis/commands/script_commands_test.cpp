@@ -1,6 +1,5 @@
-#include "router/redis/commands/script_clock.hpp"
 #include "router/redis/commands/script_commands.hpp"
-#include "router/redis/commands/script_log.hpp"
+#include "router/redis/commands/script_environment.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/script_text.hpp"

@@ -1,4 +1,4 @@
-#include "router/redis/protocol/reply_parts.hpp"
+#include "router/redis/protocol/read_reply.hpp"
 
 #include <string>
 

@@ -1,7 +1,7 @@
 #include "actors/base/random.hpp"
 #include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
-#include "router/redis/pubsub/place_in_line.hpp"
+#include "router/redis/pubsub/waiting_lines.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>

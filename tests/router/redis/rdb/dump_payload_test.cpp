@@ -1,6 +1,6 @@
 #include "actors/base/bytes.hpp"
-#include "router/redis/rdb/checksum.hpp"
 #include "router/redis/rdb/dump_payload.hpp"
+#include "router/redis/rdb/format.hpp"
 #include "tests/router/redis/rdb/samples.hpp"
 
 #include <vector>

@@ -1,4 +1,4 @@
-#include "router/redis/pubsub/peer_ports.hpp"
+#include "router/redis/pubsub/sentinel_channels.hpp"
 
 #include "actors/base/containers.hpp"
 #include "cluster/model/member_meta.hpp"

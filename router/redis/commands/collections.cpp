@@ -1,4 +1,4 @@
-#include "router/redis/commands/element_replies.hpp"
+#include "router/redis/commands/collections.hpp"
 
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"

@@ -1,7 +1,4 @@
-/// The time that scripts get from TIME.
-///
-/// Rate limiters use it as a unique name for a request, so no two scripts may see the same time.
-/// Thread-safe.
+/// What Redis scripts use of their node: its log and its clock.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -9,10 +6,30 @@
 #include <chrono>
 #include <functional>
 #include <mutex>
+#include <string_view>
 #include <utility>
 
 namespace troupe::router::redis {
 
+/// Gets the lines of `redis.log`, and reports of stopped scripts. Thread-safe; nothing blocks.
+class script_log {
+public:
+  script_log() = default;
+  script_log(const script_log&) = delete;
+  script_log& operator=(const script_log&) = delete;
+  virtual ~script_log() = default;
+
+  /// @param level from 0, `redis.LOG_DEBUG`, to 3, `redis.LOG_WARNING`
+  virtual void write(int level, std::string_view digest, std::string_view text) = 0;
+
+  /// The script has passed a limit.
+  virtual void stopped(std::string_view digest) = 0;
+};
+
+/// The time that scripts get from TIME.
+///
+/// Rate limiters use it as a unique name for a request, so no two scripts may see the same time.
+/// Thread-safe.
 class script_clock {
 public:
   /// Without `source`, it goes by the times of the commands.

@@ -1,6 +1,8 @@
-#include "router/redis/rdb/output.hpp"
+#include "router/redis/rdb/format.hpp"
 
 #include "actors/base/bytes.hpp"
+
+#include <isa-l/crc64.h>
 
 namespace troupe::router::redis {
 
@@ -29,6 +31,14 @@ void put_rdb_id(std::string& out, stream_id x) {
 void put_raw_id(std::string& out, stream_id x) {
   append_big_endian(out, x.ms, 8);
   append_big_endian(out, x.sequence, 8);
+}
+
+std::uint64_t rdb_checksum(std::string_view bytes, std::uint64_t seed) {
+  if (bytes.empty())
+    return seed;
+  // ISA-L inverts the state at both ends, and Redis does not.
+  return ~crc64_jones_refl(
+    ~seed, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
 }
 
 } // namespace troupe::router::redis

@@ -1,6 +1,6 @@
-/// Ids and entries in the requests and replies of streams.
+/// What the Redis commands on streams share: they parse ids, write entries to replies, and track
+/// consumer groups. The `read_` functions return Redis's error, or "" if there is none.
 ///
-/// Functions that return a string return Redis's error, or "" if there is none.
 /// Source: Redis 7.0, t_stream.c.
 #pragma once
 
@@ -69,5 +69,35 @@ struct counted_replies {
 [[nodiscard]] std::string no_such_group(std::string_view key, std::string_view group);
 /// @param x a subcommand of XGROUP or XINFO
 [[nodiscard]] std::string bad_stream_subcommand(const data_command& x);
+
+// -- consumer groups
+
+/// Computes how far a consumer group has read. That is often unknown after XDEL or XSETID.
+/// Valid while no entry is added or removed.
+class stream_progress {
+public:
+  explicit stream_progress(const stored_stream& stream)
+      : history_{stream.history()}, size_{stream.size()}, first_id_{stream.first_id()} {}
+
+  /// Moves the group to the next entry, which is `id`.
+  void advance(stream_group& group, stream_id id) const;
+
+  /// Returns how many entries the group has not read yet.
+  [[nodiscard]] std::optional<std::int64_t> lag_of(const stream_group& group) const;
+
+private:
+  [[nodiscard]] bool has_gap_from(stream_id first) const;
+  /// Counts all entries that were ever added, up to this id. Returns -1 if that is not known.
+  [[nodiscard]] std::int64_t added_up_to(stream_id id) const;
+
+  stream_history history_;
+  std::uint64_t size_;
+  stream_id first_id_;
+};
+
+/// Returns the consumer, which was seen now. Creates it if it is new, and notifies that.
+stream_consumer meet_consumer(
+  stored_stream& stream, const stream_group& group, std::string_view name,
+  live_rows& rows, std::string_view key);
 
 } // namespace troupe::router::redis
