@@ -1,7 +1,6 @@
 troupe_library(NAME router_redis_commands
   SOURCES
     absent_watches.cpp
-    bitfield_commands.cpp
     bitmap_commands.cpp
     blocking.cpp
     command_rights.cpp
@@ -10,35 +9,28 @@ troupe_library(NAME router_redis_commands
     data_command.cpp
     database_commands.cpp
     collections.cpp
-    execute.cpp
     expiry.cpp
     float_text.cpp
     hash_commands.cpp
-    hash_scan_commands.cpp
     hyperloglog_commands.cpp
     import_commands.cpp
     key_commands.cpp
     lcs_commands.cpp
     lease_commands.cpp
     list_commands.cpp
-    list_pop_commands.cpp
     object_commands.cpp
     port_command_rows.cpp
     pubsub_commands.cpp
     script_commands.cpp
-    set_algebra_commands.cpp
     set_commands.cpp
     sort_commands.cpp
     sorted_set_commands.cpp
-    sorted_set_pop_commands.cpp
     sorted_set_range_commands.cpp
-    sorted_set_scan_commands.cpp
     sorted_sets.cpp
     sorted_set_union_commands.cpp
     stored_items.cpp
     stream_commands.cpp
     stream_group_commands.cpp
-    stream_info_commands.cpp
     stream_pending_commands.cpp
     stream_read_commands.cpp
     streams.cpp

@@ -218,6 +218,205 @@ std::string bitop(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(size);
 }
 
+// -- BITFIELD, which uses a string as integers of any width
+
+using limits = string_evaluator_config;
+
+/// Signed types have up to 64 bits and unsigned ones 63, so each value fits into a reply.
+struct bitfield_type {
+  bool is_signed = false;
+  unsigned width = 0;
+
+  [[nodiscard]] std::int64_t highest() const {
+    return static_cast<std::int64_t>(
+      (std::uint64_t{1} << (width - (is_signed ? 1 : 0))) - 1);
+  }
+  [[nodiscard]] std::int64_t lowest() const { return is_signed ? -highest() - 1 : 0; }
+
+  /// Returns the value of the lowest `width` bits.
+  [[nodiscard]] std::int64_t value_of(std::uint64_t bits) const {
+    const auto unused = 64 - width;
+    return is_signed ? static_cast<std::int64_t>(bits << unused) >> unused
+                     : static_cast<std::int64_t>(bits << unused >> unused);
+  }
+};
+
+enum class bitfield_action : std::uint8_t { read, replace, increment };
+enum class bitfield_overflow : std::uint8_t { wrap, saturate, fail };
+
+struct bitfield_step {
+  bitfield_action action{};
+  bitfield_overflow overflow{};
+  bitfield_type type{};
+  std::uint64_t offset = 0;
+  std::int64_t operand = 0;
+
+  [[nodiscard]] std::int64_t read(std::string_view bytes) const {
+    return type.value_of(read_bits(bytes, offset, type.width));
+  }
+
+  /// Returns the value that replaces `old`; none if it does not fit, and must.
+  [[nodiscard]] std::optional<std::int64_t> result_of(std::int64_t old) const {
+    const auto base = action == bitfield_action::increment ? old : 0;
+    auto sum = std::int64_t{};
+    const auto exceeds_64_bits = __builtin_add_overflow(base, operand, &sum);
+    if (!exceeds_64_bits && sum >= type.lowest() && sum <= type.highest())
+      return sum;
+    if (overflow == bitfield_overflow::fail)
+      return std::nullopt;
+    if (overflow == bitfield_overflow::wrap)
+      return type.value_of(static_cast<std::uint64_t>(sum));
+    // Redis takes the operand of an unsigned SET as unsigned, so a negative one is too high.
+    const auto is_too_high
+      = operand > 0 || (action == bitfield_action::replace && !type.is_signed);
+    return is_too_high ? type.highest() : type.lowest();
+  }
+};
+
+struct bitfield_plan {
+  std::vector<bitfield_step> steps;
+  std::uint64_t size_min
+    = 0; ///< Bytes up to the last one that is written. 0: it only reads.
+};
+
+std::optional<bitfield_type> parse_bitfield_type(std::string_view text) {
+  const auto is_signed = text.starts_with('i');
+  if (!is_signed && !text.starts_with('u'))
+    return std::nullopt;
+  const auto width = parse_integer(text.substr(1)).value_or(0);
+  if (width < 1 || width > (is_signed ? 64 : 63))
+    return std::nullopt;
+  return bitfield_type{is_signed, static_cast<unsigned>(width)};
+}
+
+std::optional<bitfield_overflow> parse_bitfield_overflow(std::string_view text) {
+  if (equals_ignoring_case(text, "wrap"))
+    return bitfield_overflow::wrap;
+  if (equals_ignoring_case(text, "sat"))
+    return bitfield_overflow::saturate;
+  if (equals_ignoring_case(text, "fail"))
+    return bitfield_overflow::fail;
+  return std::nullopt;
+}
+
+/// Reads the step at the beginning of `words`, and removes it. Returns Redis's error, or "" if
+/// there is none.
+std::string_view read_bitfield_step(request_arguments& words, bitfield_step& out) {
+  if (equals_ignoring_case(words[0], "set"))
+    out.action = bitfield_action::replace;
+  else if (equals_ignoring_case(words[0], "incrby"))
+    out.action = bitfield_action::increment;
+  else if (!equals_ignoring_case(words[0], "get"))
+    return "ERR syntax error";
+  const auto count = std::size_t{out.action == bitfield_action::read ? 3U : 4U};
+  if (words.size() < count)
+    return "ERR syntax error";
+  const auto type = parse_bitfield_type(words[1]);
+  if (!type)
+    return "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not "
+           "supported but i64 is.";
+  const auto offset = words[2].starts_with('#')
+                        ? parse_bit_offset(words[2].substr(1), type->width)
+                        : parse_bit_offset(words[2]);
+  if (!offset)
+    return bad_bit_offset;
+  const auto operand = parse_integer(count == 4 ? words[3] : "0");
+  if (!operand)
+    return not_an_integer;
+  out.type = *type;
+  out.offset = *offset;
+  out.operand = *operand;
+  words = words.subspan(count);
+  return {};
+}
+
+/// Returns Redis's error, or "" if there is none.
+std::string_view read_bitfield_plan(request_arguments words, bitfield_plan& out) {
+  auto overflow = bitfield_overflow::wrap;
+  while (!words.empty()) {
+    if (words.size() >= 2 && equals_ignoring_case(words[0], "overflow")) {
+      const auto given = parse_bitfield_overflow(words[1]);
+      if (!given)
+        return "ERR Invalid OVERFLOW type specified";
+      overflow = *given;
+      words = words.subspan(2);
+      continue;
+    }
+    auto step = bitfield_step{.overflow = overflow};
+    if (const auto failure = read_bitfield_step(words, step); !failure.empty())
+      return failure;
+    if (step.action != bitfield_action::read)
+      out.size_min = std::max(out.size_min, (step.offset + step.type.width + 7) / 8);
+    out.steps.push_back(step);
+  }
+  return {};
+}
+
+void put_bitfield_reads(
+  std::string& out, const bitfield_plan& plan,
+  const std::optional<storage::row_ref>& found) {
+  if (found && !is_string(*found))
+    return put_error(out, wrong_type);
+  put_array(out, plan.steps.size());
+  for (const auto& x : plan.steps)
+    put_integer(out, found ? x.read(found->bytes) : 0);
+}
+
+/// Appends the reply. Returns whether Redis counts that as a change.
+bool run_bitfield_plan(
+  const bitfield_plan& plan, std::string& bytes, bool has_grown, resp_version protocol,
+  std::string& out) {
+  auto has_changed = false;
+  put_array(out, plan.steps.size());
+  for (const auto& x : plan.steps) {
+    const auto old = x.read(bytes);
+    if (x.action == bitfield_action::read) {
+      put_integer(out, old);
+    } else if (const auto value = x.result_of(old)) {
+      write_bits(bytes, x.offset, x.type.width, static_cast<std::uint64_t>(*value));
+      put_integer(out, x.action == bitfield_action::replace ? old : *value);
+      has_changed = has_changed || has_grown || *value != old;
+    } else {
+      put_null(out, protocol);
+    }
+  }
+  return has_changed;
+}
+
+void bitfield_ro(
+  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  auto plan = bitfield_plan{};
+  if (const auto failure = read_bitfield_plan(x.from(1), plan); !failure.empty())
+    return put_error(out, failure);
+  if (plan.size_min > 0)
+    return put_error(out, "ERR BITFIELD_RO only supports the GET subcommand");
+  put_bitfield_reads(out, plan, rows.find(x.arguments[0]));
+}
+
+/// BITFIELD key [GET type offset | SET type offset value | INCRBY type offset increment
+///   | OVERFLOW WRAP | SAT | FAIL] ...
+std::string bitfield(const data_command& x, live_rows& rows, const limits& most) {
+  auto plan = bitfield_plan{};
+  if (const auto failure = read_bitfield_plan(x.from(1), plan); !failure.empty())
+    return error_reply(failure);
+  const auto key = x.arguments[0];
+  const auto found = rows.find(key);
+  auto reply = std::string{};
+  if (plan.size_min == 0) {
+    put_bitfield_reads(reply, plan, found);
+    return reply;
+  }
+  if (found && !is_string(*found))
+    return error_reply(wrong_type);
+  if (plan.size_min > most.value_max.bytes)
+    return error_reply(string_too_long);
+  const auto grows = !found || found->bytes.size() < plan.size_min;
+  auto& bytes = revise_string(rows, key, found, plan.size_min);
+  if (run_bitfield_plan(plan, bytes, grows, x.protocol(), reply))
+    rows.notify(event_class::string, "setbit", key);
+  return reply;
+}
+
 constexpr auto bitmap_rows = std::to_array<command_spec>({
   data_spec(
     "getbit", 363, 3, "readonly fast", one_key, "bitmap", "2.2.0",
@@ -234,6 +433,12 @@ constexpr auto bitmap_rows = std::to_array<command_spec>({
   data_spec(
     "bitop", 653, -4, "write denyoom", key_positions{2, -1, 1}, "bitmap", "2.6.0",
     "Combine strings bit by bit, and store the result", bitop),
+  data_spec(
+    "bitfield_ro", 366, -2, "readonly fast", one_key, "bitmap", "6.0.0",
+    "Get integers of any width from a string", bitfield_ro),
+  data_spec(
+    "bitfield", 654, -2, "write denyoom", one_key, "bitmap", "3.2.0",
+    "Get, set and increment integers of any width in a string", bitfield),
 });
 
 } // namespace

@@ -68,35 +68,28 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 }
 
 // The rows of each file.
-[[nodiscard]] std::span<const command_spec> bitfield_commands();
 [[nodiscard]] std::span<const command_spec> bitmap_commands();
 [[nodiscard]] std::span<const command_spec> blocking_commands();
 [[nodiscard]] std::span<const command_spec> copy_commands();
 [[nodiscard]] std::span<const command_spec> database_commands();
 [[nodiscard]] std::span<const command_spec> hash_commands();
-[[nodiscard]] std::span<const command_spec> hash_scan_commands();
 [[nodiscard]] std::span<const command_spec> hyperloglog_commands();
 [[nodiscard]] std::span<const command_spec> import_commands();
 [[nodiscard]] std::span<const command_spec> key_commands();
 [[nodiscard]] std::span<const command_spec> lcs_commands();
 [[nodiscard]] std::span<const command_spec> lease_commands();
 [[nodiscard]] std::span<const command_spec> list_commands();
-[[nodiscard]] std::span<const command_spec> list_pop_commands();
 [[nodiscard]] std::span<const command_spec> object_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
 [[nodiscard]] std::span<const command_spec> pubsub_commands();
 [[nodiscard]] std::span<const command_spec> script_commands();
-[[nodiscard]] std::span<const command_spec> set_algebra_commands();
 [[nodiscard]] std::span<const command_spec> set_commands();
 [[nodiscard]] std::span<const command_spec> sort_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_commands();
-[[nodiscard]] std::span<const command_spec> sorted_set_pop_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_range_commands();
-[[nodiscard]] std::span<const command_spec> sorted_set_scan_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_union_commands();
 [[nodiscard]] std::span<const command_spec> stream_commands();
 [[nodiscard]] std::span<const command_spec> stream_group_commands();
-[[nodiscard]] std::span<const command_spec> stream_info_commands();
 [[nodiscard]] std::span<const command_spec> stream_pending_commands();
 [[nodiscard]] std::span<const command_spec> stream_read_commands();
 [[nodiscard]] std::span<const command_spec> string_commands();

@@ -1,17 +1,27 @@
-/// Commands on single fields of hashes.
+/// Commands on hashes.
 ///
-/// Source: Redis 7.0, t_hash.c.
+/// Source: Redis 7.0, t_hash.c and db.c.
+#include "actors/base/random.hpp"
+#include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/float_text.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
+#include "router/redis/values/pattern.hpp"
 #include "router/redis/values/stored_hash.hpp"
 
+#include <algorithm>
 #include <array>
+#include <charconv>
 #include <cmath>
+#include <limits>
+#include <set>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router::redis {
 
@@ -207,6 +217,272 @@ std::string hincrbyfloat(const data_command& x, live_rows& rows, const limits&) 
   return bulk_reply(text);
 }
 
+// -- all fields
+
+using limits = string_evaluator_config;
+
+/// What a reply has of each field. Only RESP3 has maps and arrays of pairs.
+enum class field_parts : std::uint8_t { names, values, both, map, pairs };
+
+void put_fields_head(std::string& out, field_parts parts, std::size_t count) {
+  if (parts == field_parts::map)
+    put_map(out, resp_version::three, count);
+  else
+    put_array(out, count * (parts == field_parts::both ? 2 : 1));
+}
+
+using field_names = std::vector<std::string_view>;
+
+std::string too_large(std::string_view what, const limits& most) {
+  return fmt::format(
+    "ERR {} exceeds {} (resp.request_max) or {} fields (resp.hash_fields_max); read it in "
+    "parts with HSCAN and a small COUNT",
+    what, to_text(most.reply_max), most.hash_fields_max);
+}
+
+/// Appends an array with the fields of these names. Returns false, with `out` as it was, if
+/// they exceed `bytes_max`.
+bool put_fields(
+  std::string& out, const stored_hash& hash, const field_names& names, field_parts parts,
+  std::size_t bytes_max) {
+  const auto begin = out.size();
+  put_fields_head(out, parts, names.size());
+  const auto body = out.size();
+  for (auto i = std::size_t{0}; i < names.size(); ++i) {
+    if (parts == field_parts::pairs)
+      put_array(out, 2);
+    if (parts != field_parts::values)
+      put_bulk(out, names[i]);
+    if (parts != field_parts::names)
+      put_bulk(out, hash.find(names, i).value_or(""));
+    if (out.size() - body > bytes_max) {
+      out.resize(begin);
+      return false;
+    }
+  }
+  return true;
+}
+
+void put_fields_or_error(
+  std::string& out, const stored_hash& hash, const field_names& names, field_parts parts,
+  const limits& most) {
+  if (!put_fields(out, hash, names, parts, most.reply_max.bytes))
+    put_error(out, too_large("the reply", most));
+}
+
+/// HGETALL, HKEYS and HVALS.
+template <field_parts Parts>
+void whole_hash(
+  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const auto hash = stored_hash{rows, x.arguments[0]};
+  if (hash.is_other())
+    return put_error(out, wrong_type);
+  const auto size = hash.size();
+  if (size > most.hash_fields_max)
+    return put_error(out, too_large("the hash", most));
+  const auto is_map = Parts == field_parts::both && x.protocol() == resp_version::three;
+  const auto parts = is_map ? field_parts::map : Parts;
+  if (!hash.is_small())
+    return put_fields_or_error(out, hash, hash.all_names(), parts, most);
+  const auto begin = out.size();
+  put_fields_head(out, parts, size);
+  const auto body = out.size();
+  for (auto in = hash.small_fields(); !in.at_end();) {
+    const auto field = in.next();
+    if (Parts != field_parts::values)
+      put_bulk(out, field.name);
+    if (Parts != field_parts::names)
+      put_bulk(out, field.value);
+  }
+  if (out.size() - body > most.reply_max.bytes)
+    replace_by_error(out, begin, too_large("the reply", most));
+}
+
+// -- HSCAN
+
+std::string read_hscan(request_arguments request, data_command&) {
+  return parse_number<std::uint64_t>(request[2]) ? "" : "ERR invalid cursor";
+}
+
+// Bounds how long a scan holds up its shard. Only long patterns behind a `*` need more for
+// a page.
+constexpr auto match_steps_max = std::size_t{20'000'000};
+
+/// A part of a scan: names, and the position at which the next part begins. 0 is the end.
+struct scanned_names {
+  field_names names;
+  std::uint32_t next = 0;
+};
+
+/// Returns none if the pattern takes too long.
+std::optional<scanned_names> scan_names(
+  const stored_hash& hash, std::uint32_t from, const scan_options& options,
+  live_rows& rows) {
+  auto steps_left = match_steps_max;
+  auto result = scanned_names{};
+  const auto add_if_it_matches = [&](std::string_view name) {
+    rows.add_work(pattern_steps(options.pattern, name, steps_left));
+    if (matches_pattern(options.pattern, name, steps_left))
+      result.names.push_back(name);
+  };
+  // All at once, from any cursor. So no scan is under way when the hash becomes a family.
+  if (hash.is_small()) {
+    std::ranges::for_each(hash.all_names(), add_if_it_matches);
+  } else {
+    // A page has 8 to 32 names, so this reads about as many names as were asked for.
+    auto pages_left = std::min(options.count, std::uint64_t{10'000}) / 16 + 1;
+    result.next = from;
+    do {
+      const auto page = hash.page_at(result.next);
+      for (const auto name : hash.names_in(page))
+        if (hash.position_of(name) >= result.next)
+          add_if_it_matches(name);
+      result.next = hash.position_behind(page);
+    } while (result.next != 0 && --pages_left > 0 && steps_left > match_steps_max / 2);
+  }
+  return steps_left == 0 ? std::nullopt : std::optional{std::move(result)};
+}
+
+/// Leaves the later half of the names to the next part. Returns false if that cannot be done.
+bool halve(const stored_hash& hash, scanned_names& x) {
+  if (x.names.size() <= 1)
+    return false;
+  const auto position_of
+    = [&hash](std::string_view name) { return hash.position_of(name); };
+  std::ranges::sort(x.names, {}, position_of);
+  const auto kept = x.names.size() / 2;
+  x.next = position_of(x.names[kept]);
+  x.names.resize(kept);
+  return x.next != position_of(x.names[0]); // Else the next call would return the same.
+}
+
+/// HSCAN key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if
+/// there is such a hash.
+void hscan(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const auto hash = stored_hash{rows, x.arguments[0]};
+  if (hash.is_other())
+    return put_error(out, wrong_type);
+  auto options = scan_options{};
+  if (hash.size() > 0)
+    if (const auto failure = read_scan_options(x.from(2), options); !failure.empty())
+      return put_error(out, failure);
+  const auto from
+    = static_cast<std::uint32_t>(parse_number<std::uint64_t>(x.arguments[1]).value_or(0));
+  auto part = scan_names(hash, from, options, rows);
+  if (!part)
+    return put_error(out, "ERR MATCH takes too long; use a shorter pattern");
+  const auto bytes_max
+    = hash.is_small() ? std::numeric_limits<std::size_t>::max() : most.reply_max.bytes;
+  const auto begin = out.size();
+  do {
+    out.resize(begin);
+    put_array(out, 2);
+    put_bulk(out, std::to_string(part->next));
+    if (put_fields(out, hash, part->names, field_parts::both, bytes_max))
+      return;
+  } while (halve(hash, *part));
+  replace_by_error(out, begin, too_large("the reply", most));
+}
+
+// -- HRANDFIELD
+
+/// Draws a field; each has the same chance. Returns none if the names are not in memory.
+std::optional<std::string_view>
+draw_field(const stored_hash& hash, random_source& random) {
+  if (hash.page_count() <= 1) {
+    const auto names = hash.all_names();
+    return names.empty() ? std::nullopt
+                         : std::optional{names[random.below(names.size())]};
+  }
+  // Pages have different sizes. So draw a page and a place, until that place has a name.
+  // Hardly any page has more names than this, and hardly any is empty.
+  constexpr auto places = std::uint64_t{64};
+  constexpr auto empty_pages_max = 20;
+  for (auto empty_pages = 0; empty_pages < empty_pages_max;) {
+    const auto names
+      = hash.names_in(static_cast<std::uint32_t>(random.below(hash.page_count())));
+    if (const auto place = random.below(places); place < names.size())
+      return names[place];
+    empty_pages += names.empty() ? 1 : 0;
+  }
+  return std::nullopt;
+}
+
+field_names draw_any(
+  const stored_hash& hash, std::uint64_t count, random_source& random,
+  const limits& most) {
+  auto result = field_names{};
+  // Each draw reads some pages, so many draws take longer than reading all names once.
+  if (
+    hash.is_small()
+    || (count > hash.page_count() && hash.size() <= most.hash_fields_max)) {
+    const auto names = hash.all_names();
+    while (!names.empty() && result.size() < count)
+      result.push_back(names[random.below(names.size())]);
+    return result;
+  }
+  while (result.size() < count) {
+    const auto name = draw_field(hash, random);
+    if (!name)
+      break;
+    result.push_back(*name);
+  }
+  return result;
+}
+
+/// Draws `count` fields without repetition.
+field_names
+draw_different(const stored_hash& hash, std::uint64_t count, random_source& random) {
+  constexpr auto few = 3; // Draws are rarely repeated if there are three times as many.
+  if (!hash.is_small() && count * few < hash.size()) {
+    auto result = std::set<std::string_view>{};
+    while (result.size() < count) {
+      const auto name = draw_field(hash, random);
+      if (!name)
+        break;
+      result.insert(*name);
+    }
+    return {result.begin(), result.end()};
+  }
+  auto result = hash.all_names();
+  if (count >= result.size())
+    return result;
+  for (std::size_t i = 0; i < count; ++i)
+    std::swap(result[i], result[i + random.below(result.size() - i)]);
+  result.resize(count);
+  return result;
+}
+
+/// HRANDFIELD key [count [WITHVALUES]]
+std::string read_hrandfield(request_arguments request, data_command&) {
+  return check_random_count(request, "withvalues");
+}
+
+void hrandfield(
+  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const auto hash = stored_hash{rows, x.arguments[0]};
+  if (hash.is_other())
+    return put_error(out, wrong_type);
+  auto random = random_for(x, rows);
+  if (x.arguments.size() == 1) {
+    const auto name = hash.size() == 0 ? std::nullopt : draw_field(hash, random);
+    return name ? put_bulk(out, *name) : put_null(out, x.protocol());
+  }
+  const auto count = parse_integer(x.arguments[1]).value_or(0);
+  const auto wanted = static_cast<std::uint64_t>(count < 0 ? -(count + 1) + 1 : count);
+  const auto with_values
+    = x.protocol() == resp_version::three ? field_parts::pairs : field_parts::both;
+  const auto parts = x.arguments.size() > 2 ? with_values : field_parts::names;
+  if (hash.size() == 0 || count == 0)
+    return put_array(out, 0);
+  if ((count < 0 ? wanted : std::min(wanted, hash.size())) > most.hash_fields_max)
+    return put_error(out, too_large("the reply", most));
+  rows.add_work(16 * std::min(wanted, most.hash_fields_max));
+  const auto names = count < 0 ? draw_any(hash, wanted, random, most)
+                               : draw_different(hash, wanted, random);
+  put_fields_or_error(out, hash, names, parts, most);
+}
+
 constexpr auto hash_rows = std::to_array<command_spec>({
   data_spec(
     "hget", 11, 3, "readonly fast", one_key, "hash", "2.0.0",
@@ -248,6 +524,21 @@ constexpr auto hash_rows = std::to_array<command_spec>({
     "hincrbyfloat", 58, 4, "write denyoom fast", one_key, "hash", "2.6.0",
     "Increment the float value of a hash field by the given amount", hincrbyfloat,
     read_hincrbyfloat),
+  data_spec(
+    "hgetall", 16, 2, "readonly", one_key, "hash", "2.0.0",
+    "Get all the fields and values in a hash", whole_hash<field_parts::both>),
+  data_spec(
+    "hkeys", 17, 2, "readonly", one_key, "hash", "2.0.0", "Get all the fields in a hash",
+    whole_hash<field_parts::names>),
+  data_spec(
+    "hvals", 18, 2, "readonly", one_key, "hash", "2.0.0", "Get all the values in a hash",
+    whole_hash<field_parts::values>),
+  data_spec(
+    "hscan", 19, -3, "readonly", one_key, "hash", "2.8.0",
+    "Incrementally iterate hash fields and associated values", hscan, read_hscan),
+  with_seed(data_spec(
+    "hrandfield", 20, -2, "readonly", one_key, "hash", "6.2.0",
+    "Get one or multiple random fields from a hash", hrandfield, read_hrandfield)),
 });
 
 } // namespace

@@ -2,8 +2,8 @@
 
 #include "actors/base/bytes.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/expiry.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/rdb/packed.hpp"
 #include "storage/model/key_slot.hpp"

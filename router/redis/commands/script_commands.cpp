@@ -4,7 +4,6 @@
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/script_environment.hpp"
 #include "router/redis/commands/string_evaluator.hpp"

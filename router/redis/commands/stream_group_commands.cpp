@@ -1,4 +1,4 @@
-/// XGROUP: the consumer groups of a stream, and their consumers.
+/// XGROUP and XINFO: manage and describe a stream's consumer groups and their consumers.
 ///
 /// Source: Redis 7.0, t_stream.c.
 #include "actors/base/text.hpp"
@@ -8,7 +8,9 @@
 #include "router/redis/commands/streams.hpp"
 #include "router/redis/protocol/integer.hpp"
 
+#include <algorithm>
 #include <array>
+#include <limits>
 #include <optional>
 
 namespace troupe::router::redis {
@@ -193,10 +195,246 @@ constexpr auto xgroup_rows = std::to_array<command_spec>({
     "Set the id behind which a group continues", xgroup<xgroup_setid>),
 });
 
+// -- XINFO
+
+using limits = string_evaluator_config;
+
+/// Writes the reply of a subcommand. Its lists end early if the reply no longer `fits`.
+class xinfo_writer {
+public:
+  xinfo_writer(
+    std::string& out, const stored_stream& stream, resp_version in, const limits& most)
+      : out_{out}, stream_{stream}, groups_{stream.groups()}, progress_{stream}, in_{in},
+        size_max_{out.size() + most.reply_max.bytes} {}
+
+  [[nodiscard]] bool fits() const { return out_.size() <= size_max_; }
+
+  void put_stream() {
+    put_head(10);
+    put_number("groups", groups_.size());
+    put_bulk(out_, "first-entry");
+    put_stream_entry_at(out_, stream_, 0, in_);
+    put_bulk(out_, "last-entry");
+    put_stream_entry_at(out_, stream_, stream_.size() - 1, in_);
+  }
+
+  /// @param count of entries, and of each list of pending entries
+  void put_full_stream(std::uint64_t count) {
+    put_head(9);
+    put_bulk(out_, "entries");
+    if (!put_stream_entries(
+          out_, stream_, 0, std::min(count, stream_.size()), tree_direction::forward,
+          size_max_))
+      return;
+    put_bulk(out_, "groups");
+    put_array(out_, groups_.size());
+    groups_.visit([&](const stream_group& x) {
+      put_full_group(x, count);
+      return fits();
+    });
+  }
+
+  void put_groups() {
+    put_array(out_, groups_.size());
+    groups_.visit([&](const stream_group& x) {
+      put_named(6, x.name);
+      put_number("consumers", groups_.consumer_count(x));
+      put_number("pending", groups_.pending_count(x));
+      put_progress(x);
+      return fits();
+    });
+  }
+
+  void put_consumers(const stream_group& group, std::uint64_t wall_ms) {
+    put_array(out_, groups_.consumer_count(group));
+    groups_.visit_consumers(group, [&](const stream_consumer& x) {
+      put_named(3, x.name);
+      put_number("pending", groups_.pending_count(group, x));
+      put_number("idle", wall_ms - std::min(wall_ms, x.seen_ms));
+      return fits();
+    });
+  }
+
+private:
+  void put_number(std::string_view name, std::uint64_t x) {
+    put_number_pair(out_, name, x);
+  }
+
+  void put_if_known(std::string_view name, std::optional<std::int64_t> x) {
+    put_bulk(out_, name);
+    if (x)
+      put_integer(out_, *x);
+    else
+      put_null(out_, in_);
+  }
+
+  void put_id(std::string_view name, stream_id x) {
+    put_bulk(out_, name);
+    put_stream_id(out_, x);
+  }
+
+  void put_named(std::size_t pair_count, std::string_view name) {
+    put_map(out_, in_, pair_count);
+    put_pair(out_, "name", name);
+  }
+
+  void put_head(std::size_t pair_count) {
+    const auto nodes = stream_.node_count();
+    put_map(out_, in_, pair_count);
+    put_number("length", stream_.size());
+    put_number("radix-tree-keys", nodes);
+    put_number(
+      "radix-tree-nodes", nodes + 1); // There is no such tree, but clients expect it.
+    put_id("last-generated-id", stream_.history().last_id);
+    put_id("max-deleted-entry-id", stream_.history().max_deleted_id);
+    put_number("entries-added", stream_.history().entries_added);
+    put_id("recorded-first-entry-id", stream_.first_id());
+  }
+
+  void put_progress(const stream_group& x) {
+    put_id("last-delivered-id", x.last_id);
+    put_if_known(
+      "entries-read",
+      x.entries_read == -1 ? std::nullopt : std::optional{x.entries_read});
+    put_if_known("lag", progress_.lag_of(x));
+  }
+
+  /// @param owner null for those of the whole group
+  void put_pending(
+    const stream_group& group, const stream_consumer* owner, std::uint64_t count) {
+    const auto all = owner != nullptr ? groups_.pending_count(group, *owner)
+                                      : groups_.pending_count(group);
+    put_number("pel-count", all);
+    put_bulk(out_, "pending");
+    put_array(out_, std::min(all, count));
+    const auto put = [&](const pending_entry& x) {
+      put_array(out_, owner != nullptr ? 3 : 4);
+      put_stream_id(out_, x.id);
+      if (owner == nullptr)
+        put_bulk(out_, groups_.owner_name(group, x));
+      put_integer(out_, static_cast<std::int64_t>(x.delivered_ms));
+      put_integer(out_, static_cast<std::int64_t>(x.delivery_count));
+      return --count > 0 && fits();
+    };
+    if (owner != nullptr)
+      groups_.visit_pending(group, *owner, {}, put);
+    else
+      groups_.visit_pending(group, {}, put);
+  }
+
+  void put_full_group(const stream_group& group, std::uint64_t count) {
+    put_named(7, group.name);
+    put_progress(group);
+    put_pending(group, nullptr, count);
+    put_bulk(out_, "consumers");
+    put_array(out_, groups_.consumer_count(group));
+    groups_.visit_consumers(group, [&](const stream_consumer& x) {
+      put_named(4, x.name);
+      put_number("seen-time", x.seen_ms);
+      put_pending(group, &x, count);
+      return fits();
+    });
+  }
+
+  std::string& out_;
+  const stored_stream& stream_;
+  const stream_groups& groups_;
+  stream_progress progress_;
+  resp_version in_;
+  std::size_t size_max_;
+};
+
+// These return Redis's error, or "" after they have written the reply.
+
+/// STREAM key [FULL [COUNT count]]
+std::string xinfo_stream(
+  const data_command& x, const live_rows&, const stored_stream&, xinfo_writer& out) {
+  const auto options = x.from(2);
+  if (options.empty()) {
+    out.put_stream();
+    return {};
+  }
+  const auto has_count = options.size() == 3 && equals_ignoring_case(options[1], "count");
+  if (!equals_ignoring_case(options[0], "full") || (options.size() > 1 && !has_count))
+    return bad_stream_subcommand(x);
+  constexpr auto default_count = std::int64_t{10};
+  const auto count = has_count ? parse_integer(options[2]) : std::optional{default_count};
+  if (!count)
+    return not_an_integer;
+  out.put_full_stream(
+    *count == 0 ? std::numeric_limits<std::uint64_t>::max()
+                : static_cast<std::uint64_t>(*count < 0 ? default_count : *count));
+  return {};
+}
+
+std::string xinfo_groups(
+  const data_command&, const live_rows&, const stored_stream&, xinfo_writer& out) {
+  out.put_groups();
+  return {};
+}
+
+std::string xinfo_consumers(
+  const data_command& x, const live_rows& rows, const stored_stream& stream,
+  xinfo_writer& out) {
+  const auto group = stream.groups().find(x.arguments[2]);
+  if (!group)
+    return no_such_group(x.arguments[1], x.arguments[2]);
+  out.put_consumers(*group, rows.wall_ms());
+  return {};
+}
+
+template <auto Subcommand>
+void xinfo(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const auto stream = stored_stream{rows, x.arguments[1]};
+  if (!stream.exists())
+    return put_error(out, stream.is_other() ? wrong_type : "ERR no such key");
+  const auto begin = out.size();
+  auto writer = xinfo_writer{out, stream, x.protocol(), most};
+  if (const auto failure = Subcommand(x, rows, stream, writer); !failure.empty())
+    put_error(out, failure);
+  else if (!writer.fits())
+    replace_by_error(out, begin, reply_size_refusal(most));
+}
+
+void xinfo_help(const data_command&, live_rows&, const limits&, std::string& out) {
+  constexpr auto lines = std::to_array<std::string_view>({
+    "XINFO has these subcommands:",
+    "CONSUMERS <key> <group>",
+    "    Lists the consumers of a group.",
+    "GROUPS <key>",
+    "    Lists the consumer groups of a stream.",
+    "STREAM <key> [FULL [COUNT <count>]]",
+    "    Describes a stream. FULL adds entries, groups and consumers.",
+    "HELP",
+    "    Shows this text.",
+  });
+  put_lines(out, lines);
+}
+
+constexpr auto xinfo_key = key_positions{2, 2, 1};
+
+constexpr auto xinfo_rows = std::to_array<command_spec>({
+  data_spec(
+    "xinfo|consumers", 336, 4, "readonly", xinfo_key, "stream", "5.0.0",
+    "List the consumers of a group", xinfo<xinfo_consumers>),
+  data_spec(
+    "xinfo|groups", 337, 3, "readonly", xinfo_key, "stream", "5.0.0",
+    "List the consumer groups of a stream", xinfo<xinfo_groups>),
+  data_spec(
+    "xinfo|help", 338, 2, "loading stale", {}, "stream", "5.0.0",
+    "List the subcommands of XINFO", xinfo_help),
+  data_spec(
+    "xinfo|stream", 339, -3, "readonly", xinfo_key, "stream", "5.0.0",
+    "Describe a stream", xinfo<xinfo_stream>),
+});
+
 constexpr auto stream_group_rows = std::to_array<command_spec>({
   container_spec(
     "xgroup", 1040, "stream", "5.0.0", "Manage the consumer groups of a stream",
     xgroup_rows),
+  container_spec(
+    "xinfo", 1041, "stream", "5.0.0", "Get facts about a stream and its groups",
+    xinfo_rows),
 });
 
 } // namespace

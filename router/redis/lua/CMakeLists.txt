@@ -3,7 +3,6 @@ troupe_library(NAME router_redis_lua
     lua_bit.cpp
     lua_interpreter.cpp
     lua_json.cpp
-    lua_json_reader.cpp
     lua_message_pack.cpp
     lua_redis.cpp
     lua_replies.cpp
@@ -13,6 +12,5 @@ troupe_library(NAME router_redis_lua
     lua_struct.cpp
     posix_ticks.cpp
     script_text.cpp
-    text_matcher.cpp
   DEPS troupe::router_redis_protocol Lua::lua51 OpenSSL::Crypto)
 target_compile_definitions(${TROUPE_LIBRARY} PRIVATE ${TROUPE_LUA51_NAMES})

@@ -1,5 +1,5 @@
 // The library `bit`, on signed numbers of 32 bits. Source: Lua BitOp, "API Functions".
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "actors/base/random.hpp"
 #include "router/redis/lua/interpreter.hpp"
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 #include "router/redis/lua/script_text.hpp"
 
 #include <algorithm>

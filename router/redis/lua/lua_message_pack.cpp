@@ -1,7 +1,7 @@
 // The library `cmsgpack`. Like that of Redis, it has neither binary nor extension types.
 // Source: MessagePack specification, "Formats".
 #include "actors/base/bytes.hpp"
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 
 #include <algorithm>
 #include <array>

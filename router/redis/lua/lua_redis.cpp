@@ -1,5 +1,5 @@
 // The library `redis`. Source: Redis Lua API reference, as of Redis 7.0.
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 #include "router/redis/lua/script_text.hpp"
 
 #include <algorithm>

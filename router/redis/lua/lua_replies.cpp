@@ -1,7 +1,7 @@
 // Converts replies to values of Lua and back.
 // Source: Redis Lua API reference, "Data type conversion".
 #include "actors/base/text.hpp"
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>

@@ -110,4 +110,34 @@ void add_functions(lua_State* in, std::span<const luaL_Reg> functions);
 /// Like `luaL_loadbuffer`, but refuses bytecode, and counts as work.
 [[nodiscard]] int compile(lua_State* in, std::string_view text, const char* name);
 
+// -- the libraries
+
+// Each of these pushes the table of a library.
+void push_bit_library(lua_State* in);
+void push_json_library(lua_State* in);
+void push_message_pack_library(lua_State* in);
+void push_redis_library(lua_State* in);
+void push_struct_library(lua_State* in);
+
+/// Replaces the functions of `string`, on top of the stack, that could run without end.
+void limit_string_library(lua_State* in);
+
+/// Opens all libraries, and makes them and the globals read-only. Pushes the table that has the
+/// globals; scripts cannot reach it.
+void open_sandbox(lua_State* in);
+
+/// Pushes the value of a JSON text.
+/// @pre a zero byte follows `text`.
+void push_json(lua_State* in, std::string_view text, const json_settings& settings);
+
+/// Pushes `{err = text}`. A text of one word gets the code ERR.
+void push_error_table(lua_State* in, std::string_view text);
+
+/// Pushes the value of the reply to a command.
+/// @pre `reply` is valid RESP2 or RESP3.
+void push_reply(lua_State* in, std::string_view reply);
+
+/// Pops the result of a script, and appends the reply to its client.
+void pop_reply(lua_State* in, const script_request& to, std::string& out);
+
 } // namespace troupe::router::redis::lua

@@ -1,6 +1,6 @@
 // Debian's Lua has no read-only tables. So scripts see views: empty tables, whose metatable reads
 // from the real one and refuses to write. The functions that bypass metatables know about views.
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 
 #include <algorithm>
 #include <array>

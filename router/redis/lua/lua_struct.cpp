@@ -1,5 +1,5 @@
 // The library `struct`. Source: Redis Lua API reference, "struct library".
-#include "router/redis/lua/lua_libraries.hpp"
+#include "router/redis/lua/lua_run.hpp"
 
 #include <algorithm>
 #include <array>

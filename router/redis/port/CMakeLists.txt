@@ -17,9 +17,7 @@ troupe_library(NAME router_redis_port
     direct_reader_io.cpp
     port_info_io.cpp
     info.cpp
-    info_feature_io.cpp
     local_shards.cpp
-    outcome_reply.cpp
     pipeline.cpp
     port_commands.cpp
     port_config.cpp

@@ -4,7 +4,7 @@
 #include "actors/base/sure_reply.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/port/clients_io.hpp"
-#include "router/redis/port/outcome_reply.hpp"
+#include "router/redis/port/reply_queue.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>

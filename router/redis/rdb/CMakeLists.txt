@@ -5,7 +5,6 @@ troupe_library(NAME router_redis_rdb
     input.cpp
     format.cpp
     packed.cpp
-    stream_reader.cpp
     value_item.cpp
     value_reader.cpp
   DEPS troupe::router_redis_values ISAL::isal)

@@ -2,7 +2,6 @@ troupe_library(NAME router_redis_statistics
   LEVEL 1
   SOURCES
     keyspace_totals.cpp
-    database_metrics.cpp
   COLD
     keyspace_actor.cpp
     statistics.proto

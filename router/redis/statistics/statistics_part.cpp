@@ -11,8 +11,8 @@
 #include "router/redis/databases/parts.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/protocol/read_reply.hpp"
-#include "router/redis/statistics/database_metrics.hpp"
 #include "router/redis/statistics/keyspace_actor.hpp"
+#include "router/redis/statistics/keyspace_totals.hpp"
 #include "router/redis/statistics/statistics.pb.h"
 #include "storage/model/key_slot.hpp"
 

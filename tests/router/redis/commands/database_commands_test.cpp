@@ -1,6 +1,6 @@
 #include "actors/base/random.hpp"
 #include "router/redis/commands/database_commands.hpp"
-#include "router/redis/commands/execute.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "tests/router/redis/commands/evaluator_fixture.hpp"
 

@@ -1,4 +1,3 @@
-#include "router/redis/statistics/database_metrics.hpp"
 #include "router/redis/statistics/keyspace_totals.hpp"
 
 #include <doctest/doctest.h>
