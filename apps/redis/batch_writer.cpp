@@ -10,6 +10,8 @@
 
 namespace troupe::apps::redis {
 
+using namespace router::redis;
+
 namespace {
 
 constexpr auto round_weight = std::size_t{2'048};
@@ -19,9 +21,9 @@ constexpr auto round_bytes = std::size_t{1} << 20;
 constexpr auto round_weight_max = std::size_t{65'536};
 constexpr auto round_bytes_max = std::size_t{4} << 20;
 
-error refusal_of_step(const router::redis::import_step& step, std::string_view why) {
+error refusal_of_step(const import_step& step, std::string_view why) {
   auto what = std::string{"a command"};
-  if (const auto x = router::redis::decode_data_command(step.what.bytes)) {
+  if (const auto x = decode_data_command(step.what.bytes)) {
     auto words = std::vector{x->spec->name};
     x->for_each_key([&words](std::string_view key) { words.push_back(key); });
     if (x->spec->name.starts_with("import."))
@@ -55,7 +57,7 @@ bool batch_writer::is_full() const {
   return weight_ >= round_weight || bytes_ >= round_bytes;
 }
 
-std::span<const router::redis::import_step> batch_writer::batch::next() const {
+std::span<const import_step> batch_writer::batch::next() const {
   return std::span{steps}.subspan(
     done_count, std::min(sent_count_max, steps.size() - done_count));
 }
@@ -67,7 +69,7 @@ error batch_writer::batch::take(std::string_view reply) {
   const auto sent = next();
   auto text = reply.substr(0, reply.find('\r'));
   const auto index_in = [&sent](std::string_view digits, std::size_t end) {
-    const auto x = router::redis::parse_integer(digits).value_or(-1);
+    const auto x = parse_integer(digits).value_or(-1);
     return x >= 0 && static_cast<std::size_t>(x) < sent.size() + end ? x : -1;
   };
   if (text.starts_with(':') && index_in(text.substr(1), 1) > 0) {
@@ -82,7 +84,7 @@ error batch_writer::batch::take(std::string_view reply) {
     const auto space = text.find(' ');
     // One evaluation evicts only so many keys, and a failed batch takes that back.
     needs_room = text.substr(space + 1).starts_with("OOM")
-                 && database.policy != router::redis::eviction_policy::noeviction
+                 && database.policy != eviction_policy::noeviction
                  && ++eviction_count <= eviction_count_max;
     if (needs_room)
       return {};
@@ -105,10 +107,9 @@ error batch_writer::flush() {
     auto calls = std::vector<slot_call>{};
     for (const auto& [place, x] : batches_)
       calls.push_back(
-        {place.second,
-         x.needs_room
-           ? router::redis::database_command(router::redis::make_room_id, x.database)
-           : router::redis::batch_command(x.database, place.second, run_, x.next())});
+        {place.second, x.needs_room
+                         ? database_command(make_room_id, x.database)
+                         : batch_command(x.database, place.second, run_, x.next())});
     const auto replies = send_(calls);
     if (!replies)
       return replies.error();

@@ -9,15 +9,15 @@
 
 namespace troupe::apps::redis {
 
+using namespace router::redis;
+
 namespace {
 
 /// How far the clock of a master may be ahead of ours.
 constexpr auto clock_margin_ms = std::int64_t{2'000};
 
-std::string_view difference_of(
-  const source_value& x, const router::redis::digest_progress& stored,
-  std::int64_t now_ms) {
-  using router::redis::value_type;
+std::string_view
+difference_of(const source_value& x, const digest_progress& stored, std::int64_t now_ms) {
   if (stored.type == value_type::unknown) {
     const auto has_expired
       = x.expire_at_ms != 0
@@ -34,9 +34,8 @@ std::string_view difference_of(
   const auto plain = [](std::uint64_t time) {
     return time == 0 ? 0 : held(static_cast<std::int64_t>(time));
   };
-  const auto ours = stored.expire_at_ms >= router::redis::held_expiry
-                      ? stored.expire_at_ms
-                      : plain(stored.expire_at_ms);
+  const auto ours = stored.expire_at_ms >= held_expiry ? stored.expire_at_ms
+                                                       : plain(stored.expire_at_ms);
   const auto is_same = x.has_exact_expiry ? x.expire_at_ms == stored.expire_at_ms
                                               || plain(x.expire_at_ms) == ours
                                           : (x.expire_at_ms == 0) == (ours == 0);
@@ -45,8 +44,8 @@ std::string_view difference_of(
 
 } // namespace
 
-bool source_value::add(const router::redis::value_item& x) {
-  type = router::redis::value_type_of(x.kind);
+bool source_value::add(const value_item& x) {
+  type = value_type_of(x.kind);
   digest.add(x);
   return true;
 }
@@ -54,7 +53,7 @@ bool source_value::add(const router::redis::value_item& x) {
 expected<std::vector<comparison_result>> compare_values(
   const call_sender& send, const target_database& in,
   std::span<const source_value> values, std::int64_t now_ms) {
-  auto stored = std::vector<router::redis::digest_progress>(values.size());
+  auto stored = std::vector<digest_progress>(values.size());
   auto open = std::vector<std::size_t>(values.size());
   std::iota(open.begin(), open.end(), std::size_t{0});
   while (!open.empty()) {
@@ -62,20 +61,19 @@ expected<std::vector<comparison_result>> compare_values(
     calls.reserve(open.size());
     for (const auto i : open)
       calls.push_back(
-        {in.slot_of(values[i].key),
-         router::redis::digest_command(in.terms, values[i].key, stored[i]), true});
+        {in.slot_of(values[i].key), digest_command(in.terms, values[i].key, stored[i]),
+         true});
     const auto replies = send(calls);
     if (!replies)
       return replies.error();
     auto reply = replies->begin();
     for (const auto i : std::exchange(open, {})) {
-      const auto next = router::redis::read_digest_reply(*reply);
+      const auto next = read_digest_reply(*reply);
       if (!next)
         return fail(
           ec::unexpected_answer, fmt::format(
                                    "cannot compare {}: the cluster says {}",
-                                   router::redis::quoted_name(values[i].key),
-                                   router::redis::quoted_name(*reply)));
+                                   quoted_name(values[i].key), quoted_name(*reply)));
       ++reply;
       // A value that is larger than that of the source may keep growing.
       const auto goes_on = !next->is_done && next->digest.count <= values[i].digest.count
@@ -89,7 +87,7 @@ expected<std::vector<comparison_result>> compare_values(
   result.reserve(values.size());
   for (std::size_t i = 0; i < values.size(); ++i)
     result.push_back(
-      {stored[i].type != router::redis::value_type::unknown,
+      {stored[i].type != value_type::unknown,
        difference_of(values[i], stored[i], now_ms)});
   return result;
 }
@@ -106,8 +104,7 @@ void differences::add(
   if (what.empty())
     return;
   ++count_;
-  note(fmt::format(
-    "database {}: {} {}", to_string(in), router::redis::quoted_name(key), what));
+  note(fmt::format("database {}: {} {}", to_string(in), quoted_name(key), what));
 }
 
 void differences::add_unnamed(const database_name& in, std::uint64_t count) {

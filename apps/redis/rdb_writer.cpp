@@ -15,6 +15,8 @@
 
 namespace troupe::apps::redis {
 
+using namespace router::redis;
+
 namespace {
 
 /// Reads in pages, because `each` may use the view, which the visitor of a scan must not.
@@ -49,24 +51,18 @@ error stored_database::for_each_key(const key_visitor& each) const {
   const auto prefix = std::string{id == 0 ? "" : now.in_one_slot().row_of("")};
   const auto pass = [&](std::string_view row, const storage::row_ref& value) {
     const auto key = row.substr(prefix.size());
-    const auto is_hidden
-      = now.has_expired(value.expire_at_ms) || router::redis::is_staging_key(key);
+    const auto is_hidden = now.has_expired(value.expire_at_ms) || is_staging_key(key);
     return is_hidden ? error{} : each(key, value);
   };
-  if (id != 0 || router::redis::database_in(in) == 0)
+  if (id != 0 || database_in(in) == 0)
     return visit_stored_rows(*this, prefix, storage::key_behind(prefix), pass);
   // The keys of the spread database lie before and behind the rows of the other one.
-  if (auto why = visit_stored_rows(*this, "", router::redis::database_row_prefix, pass))
+  if (auto why = visit_stored_rows(*this, "", database_row_prefix, pass))
     return why;
-  return visit_stored_rows(
-    *this, storage::key_behind(router::redis::database_row_prefix), "", pass);
+  return visit_stored_rows(*this, storage::key_behind(database_row_prefix), "", pass);
 }
 
 namespace {
-
-using router::redis::item_kind;
-using router::redis::rdb_code;
-using router::redis::value_type;
 
 constexpr auto written_bytes_max = std::size_t{256} << 10;
 constexpr auto written_count_max = std::uint64_t{1'024};
@@ -87,27 +83,27 @@ void rdb_writer::flush_if_full() {
 error rdb_writer::add(
   std::uint32_t number, const stored_database& from, std::string_view key,
   const storage::row_ref& value) {
-  const auto type = router::redis::value_type_of(value.type);
+  const auto type = value_type_of(value.type);
   if (type == value_type::unknown)
     return fail(
       ec::version_mismatch,
       fmt::format(
         "the key {} has a type that this program does not know; use the version of the nodes",
-        router::redis::quoted_name(key)));
+        quoted_name(key)));
   if (std::exchange(selected_, number) != number) {
     put_code(rdb_code::select_database);
-    router::redis::put_rdb_length(buffer_, number);
+    put_rdb_length(buffer_, number);
   }
   if (value.expire_at_ms != 0) {
     put_code(rdb_code::expiry_ms);
     append_little_endian(buffer_, value.expire_at_ms, 8);
   }
-  put_code(router::redis::dump_writer::code_of(type));
-  router::redis::put_rdb_text(buffer_, key);
+  put_code(dump_writer::code_of(type));
+  put_rdb_text(buffer_, key);
   from_ = &from;
   key_ = key;
   if (type == value_type::string)
-    router::redis::put_rdb_text(buffer_, value.bytes);
+    put_rdb_text(buffer_, value.bytes);
   else
     put_value(value);
   flush_if_full();
@@ -115,11 +111,11 @@ error rdb_writer::add(
 }
 
 void rdb_writer::put_value(const storage::row_ref& value) {
-  auto at = router::redis::walk_cursor{};
+  auto at = walk_cursor{};
   for (auto is_done = false; !is_done && !failure_;) {
     auto rows = from_->rows();
     auto bytes = std::size_t{0};
-    const auto put = [&](const router::redis::value_item& x) {
+    const auto put = [&](const value_item& x) {
       if (x.kind <= item_kind::history)
         put_element(x);
       if (x.kind >= item_kind::history)
@@ -128,13 +124,13 @@ void rdb_writer::put_value(const storage::row_ref& value) {
       bytes += x.bytes();
       return bytes < written_bytes_max;
     };
-    is_done = router::redis::walk_value(rows, key_, value, at, {written_count_max}, put);
+    is_done = walk_value(rows, key_, value, at, {written_count_max}, put);
   }
-  if (router::redis::value_type_of(value.type) != value_type::stream)
+  if (value_type_of(value.type) != value_type::stream)
     end_elements();
 }
 
-void rdb_writer::put_element(const router::redis::value_item& x) {
+void rdb_writer::put_element(const value_item& x) {
   elements_.add(x);
   if (x.kind == item_kind::history)
     return end_elements();
@@ -142,7 +138,7 @@ void rdb_writer::put_element(const router::redis::value_item& x) {
     return;
   // The count comes first, but is known last. The longest form of a length has room for any.
   if (!count_offset_) {
-    router::redis::put_rdb_length(buffer_, std::numeric_limits<std::uint64_t>::max());
+    put_rdb_length(buffer_, std::numeric_limits<std::uint64_t>::max());
     count_offset_ = file_->size() + buffer_.size() - 8;
   }
   buffer_ += elements_.take_body();
@@ -152,7 +148,7 @@ void rdb_writer::put_element(const router::redis::value_item& x) {
 void rdb_writer::end_elements() {
   auto ended = std::exchange(elements_, {});
   if (const auto offset = std::exchange(count_offset_, std::nullopt); !offset) {
-    router::redis::put_rdb_length(buffer_, ended.count());
+    put_rdb_length(buffer_, ended.count());
   } else if (!failure_) {
     auto bytes = std::string{};
     append_big_endian(bytes, ended.count(), 8);
@@ -163,41 +159,40 @@ void rdb_writer::end_elements() {
 
 /// `dump_writer` would hold a whole group, to count and to sort its pending entries. Here the
 /// stored stream has the counts and the order.
-void rdb_writer::put_group_item(const router::redis::value_item& x) {
+void rdb_writer::put_group_item(const value_item& x) {
   if (x.kind == item_kind::pending)
-    return router::redis::put_raw_id(buffer_, x.id);
+    return put_raw_id(buffer_, x.id);
   auto rows = from_->rows();
-  const auto stream = router::redis::stored_stream{rows, key_};
+  const auto stream = stored_stream{rows, key_};
   const auto& groups = stream.groups();
   if (x.kind == item_kind::history)
-    return router::redis::put_rdb_length(buffer_, groups.size());
+    return put_rdb_length(buffer_, groups.size());
   const auto group = groups.find(x.name).value();
   if (x.kind == item_kind::consumer) {
-    router::redis::put_rdb_text(buffer_, x.value);
+    put_rdb_text(buffer_, x.value);
     append_little_endian(buffer_, x.time_ms, 8);
     const auto consumer = groups.find_consumer(group, x.value).value();
-    return router::redis::put_rdb_length(buffer_, groups.pending_count(group, consumer));
+    return put_rdb_length(buffer_, groups.pending_count(group, consumer));
   }
-  router::redis::put_rdb_text(buffer_, x.name);
-  router::redis::put_rdb_id(buffer_, x.id);
-  router::redis::put_rdb_length(buffer_, x.count);
-  router::redis::put_rdb_length(buffer_, groups.pending_count(group));
+  put_rdb_text(buffer_, x.name);
+  put_rdb_id(buffer_, x.id);
+  put_rdb_length(buffer_, x.count);
+  put_rdb_length(buffer_, groups.pending_count(group));
   put_deliveries(x.name);
-  router::redis::put_rdb_length(buffer_, groups.consumer_count(group));
+  put_rdb_length(buffer_, groups.consumer_count(group));
 }
 
 void rdb_writer::put_deliveries(std::string_view group_name) {
-  for (auto next = std::optional{router::redis::stream_id{}}; next && !failure_;
-       flush_if_full()) {
+  for (auto next = std::optional{stream_id{}}; next && !failure_; flush_if_full()) {
     auto rows = from_->rows();
-    const auto stream = router::redis::stored_stream{rows, key_};
+    const auto stream = stored_stream{rows, key_};
     const auto& groups = stream.groups();
-    const auto put = [&](const router::redis::pending_entry& x) {
-      router::redis::put_raw_id(buffer_, x.id);
+    const auto put = [&](const pending_entry& x) {
+      put_raw_id(buffer_, x.id);
       append_little_endian(buffer_, x.delivered_ms, 8);
-      router::redis::put_rdb_length(buffer_, x.delivery_count);
+      put_rdb_length(buffer_, x.delivery_count);
       if (buffer_.size() >= written_bytes_max)
-        next = router::redis::id_after(x.id);
+        next = id_after(x.id);
       return !next;
     };
     groups.visit_pending(
@@ -213,7 +208,7 @@ error rdb_writer::finish() {
     const auto bytes = file_->read(offset);
     if (!bytes)
       return bytes.error();
-    checksum = router::redis::rdb_checksum(*bytes, checksum);
+    checksum = rdb_checksum(*bytes, checksum);
     offset += bytes->size();
   }
   append_little_endian(buffer_, checksum, 8);

@@ -15,6 +15,8 @@
 
 namespace troupe::apps::redis {
 
+using namespace router::redis;
+
 namespace {
 
 // Some milliseconds of a master. If these change, so must the identity of an import.
@@ -24,15 +26,15 @@ constexpr auto piece_bytes_max = std::size_t{256} << 10;
 } // namespace
 
 std::uint64_t held(std::int64_t expire_at_ms) {
-  constexpr auto latest = static_cast<std::int64_t>(router::redis::held_expiry - 1);
-  return router::redis::held_expiry
+  constexpr auto latest = static_cast<std::int64_t>(held_expiry - 1);
+  return held_expiry
          + static_cast<std::uint64_t>(std::clamp<std::int64_t>(expire_at_ms, 1, latest));
 }
 
-bool value_cutter::add(const router::redis::value_item& x) {
+bool value_cutter::add(const value_item& x) {
   if (count_ == piece_count_max || items_.size() >= piece_bytes_max)
     cut(false);
-  router::redis::put_item(items_, x);
+  put_item(items_, x);
   ++count_;
   return !failure_;
 }
@@ -47,7 +49,7 @@ void value_cutter::cut(bool is_last) {
   piece_.items = items_;
   piece_.is_last = is_last;
   if (!failure_)
-    failure_ = (*to_)({in_, router::redis::piece_command(in_, piece_), count_});
+    failure_ = (*to_)({in_, piece_command(in_, piece_), count_});
   piece_.is_first = false;
   items_.clear();
   count_ = 0;
@@ -57,8 +59,6 @@ void value_cutter::cut(bool is_last) {
 
 namespace {
 
-using router::redis::request_arguments;
-using troupe::equals_ignoring_case;
 using word_list = std::vector<std::string_view>;
 
 constexpr auto part_words_max = std::size_t{8'192};
@@ -161,7 +161,7 @@ private:
 
   [[nodiscard]] std::optional<std::uint64_t>
   held_time(std::string_view text, const time_word& form) const {
-    const auto number = router::redis::parse_integer(text);
+    const auto number = parse_integer(text);
     if (!number)
       return std::nullopt;
     const auto bound = std::numeric_limits<std::int64_t>::max() / 2 / form.unit_ms;
@@ -225,21 +225,19 @@ private:
 
   /// The value goes in pieces, so the payload may have any size.
   error restore() {
-    if (words_.size() < 4 || !router::redis::is_dump(words_[3]))
+    if (words_.size() < 4 || !is_dump(words_[3]))
       return refusal("its payload is damaged");
     const auto time = held_time(words_[2], {"", "", 1, !has_word(4, "absttl")});
     if (!time)
       return refusal("its time is malformed");
-    const auto limits = router::redis::rdb_limits{terms_.value_bytes_max};
-    const auto read = [&](const router::redis::item_sink& each) {
-      return router::redis::read_dump(words_[3], limits, each);
-    };
-    if (const auto why = read([](const router::redis::value_item&) { return true; }))
+    const auto limits = rdb_limits{terms_.value_bytes_max};
+    const auto read
+      = [&](const item_sink& each) { return read_dump(words_[3], limits, each); };
+    if (const auto why = read([](const value_item&) { return true; }))
       return refusal(sentence_of(why));
     auto cutter = value_cutter{
       terms_.into->slot_of(words_[1]), words_[1], words_[2] == "0" ? 0 : *time, to_};
-    const auto why
-      = read([&cutter](const router::redis::value_item& x) { return cutter.add(x); });
+    const auto why = read([&cutter](const value_item& x) { return cutter.add(x); });
     return why ? cutter.trouble() : cutter.finish();
   }
 
@@ -277,20 +275,20 @@ private:
   }
 
   error pass(const word_list& words) {
-    const auto found = router::redis::look_up_command(words);
-    if (found.spec == nullptr && router::redis::find_command(name_) != nullptr)
+    const auto found = look_up_command(words);
+    if (found.spec == nullptr && find_command(name_) != nullptr)
       return refusal(found.failure);
     if (found.spec == nullptr || !found.spec->is_data())
       return refusal("troupe does not have this command");
-    auto x = router::redis::data_command{};
+    auto x = data_command{};
     if (const auto why = parse_data_command(*found.spec, words, x); !why.empty())
       return refusal(why);
-    const auto in = terms_.into->home ? terms_.into->home : router::redis::common_slot(x);
+    const auto in = terms_.into->home ? terms_.into->home : common_slot(x);
     if (!in)
       return refusal(
         "its keys are in several slots of database 0; follow into another database, such as "
         "--into 1, or with --set standalone");
-    return to_({*in, router::redis::encode(x), (words.size() + 1) / 2});
+    return to_({*in, encode(x), (words.size() + 1) / 2});
   }
 
   request_arguments original_;
@@ -304,18 +302,17 @@ private:
 } // namespace
 
 error translate(
-  router::redis::request_arguments words, const translation_terms& terms,
-  const command_sink& to) {
+  request_arguments words, const translation_terms& terms, const command_sink& to) {
   return translator{words, terms, to}.run();
 }
 
-std::string command_description(router::redis::request_arguments words) {
-  auto result = router::redis::quoted_name(upper_case(words.front().substr(0, 100)));
+std::string command_description(request_arguments words) {
+  auto result = quoted_name(upper_case(words.front().substr(0, 100)));
   result = result.substr(1, result.size() - 2);
-  return words.size() > 1 ? result + ' ' + router::redis::quoted_name(words[1]) : result;
+  return words.size() > 1 ? result + ' ' + quoted_name(words[1]) : result;
 }
 
-bool uses_two_databases(router::redis::request_arguments words) {
+bool uses_two_databases(request_arguments words) {
   const auto name = lower_case(words.front());
   for (auto i = std::size_t{3}; name == "copy" && i < words.size(); ++i)
     if (lower_case(words[i]) == "db")

@@ -3,6 +3,7 @@
 #include "apps/backup/shard_copies.hpp"
 #include "router/redis/databases/admin.pb.h"
 #include "router/redis/databases/database_list.hpp"
+#include "router/redis/databases/key_walk.hpp"
 #include "router/redis/import/import.pb.h"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/protocol/read_reply.hpp"
@@ -43,20 +44,11 @@ error read_page(
   std::string_view reply, std::string& cursor, std::vector<std::string>& keys) {
   if (auto why = error_in_reply(reply))
     return why;
-  const auto list_at = reply.find('*', 1);
-  auto malformed = fail(ec::malformed, "the node's list of keys is malformed");
-  if (!reply.starts_with("*2\r\n$") || list_at == std::string_view::npos)
-    return malformed;
-  auto list = router::redis::read_reply(reply.substr(list_at));
-  auto* elements = list ? std::get_if<router::redis::resp_array>(&*list) : nullptr;
-  if (elements == nullptr)
-    return malformed;
-  keys.clear();
-  for (auto& x : *elements)
-    if (auto* key = std::get_if<std::string>(&x))
-      keys.push_back(std::move(*key));
-  const auto head = reply.substr(0, list_at - 2);
-  cursor = head.substr(head.rfind('\n') + 1);
+  auto page = router::redis::read_scan_reply(reply);
+  if (!page)
+    return fail(ec::malformed, "the node's list of keys is malformed");
+  cursor = std::to_string(page->cursor);
+  keys = std::move(page->keys);
   return {};
 }
 

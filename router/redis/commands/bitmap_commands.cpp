@@ -19,11 +19,9 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 // -- single bits
 
-void getbit(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void getbit(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto offset = parse_bit_offset(x.arguments[1]);
   if (!offset)
     return put_error(out, bad_bit_offset);
@@ -33,7 +31,7 @@ void getbit(const data_command& x, live_rows& rows, const limits&, std::string& 
   put_integer(out, found && read_bits(found->bytes, *offset, 1) != 0 ? 1 : 0);
 }
 
-std::string setbit(const data_command& x, live_rows& rows, const limits& most) {
+std::string setbit(const data_command& x, live_rows& rows, const bounds& most) {
   const auto key = x.arguments[0];
   const auto offset = parse_bit_offset(x.arguments[1]);
   if (!offset)
@@ -90,7 +88,7 @@ bool read_bitmap_unit(std::string_view text, bitmap_positions& out) {
 
 /// BITCOUNT key [first last [BYTE | BIT]]. Like Redis, it reads the range only if there is
 /// such a key.
-void bitcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void bitcount(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
     return put_integer(out, 0);
@@ -129,7 +127,7 @@ std::string_view read_bitpos_range(request_arguments words, bitmap_positions& ou
 }
 
 /// BITPOS key bit [first [last [BYTE | BIT]]]
-void bitpos(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void bitpos(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto bit = parse_integer(x.arguments[1]);
   if (!bit)
     return put_error(out, not_an_integer);
@@ -188,7 +186,7 @@ bitop_result(std::vector<std::string_view> sources, std::optional<bit_operation>
 }
 
 /// BITOP AND | OR | XOR | NOT destination key [key ...]
-std::string bitop(const data_command& x, live_rows& rows, const limits&) {
+std::string bitop(const data_command& x, live_rows& rows, const bounds&) {
   const auto how = parse_bit_operation(x.arguments[0]);
   if (!how && !equals_ignoring_case(x.arguments[0], "not"))
     return error_reply("ERR syntax error");
@@ -219,8 +217,6 @@ std::string bitop(const data_command& x, live_rows& rows, const limits&) {
 }
 
 // -- BITFIELD, which uses a string as integers of any width
-
-using limits = string_evaluator_config;
 
 /// Signed types have up to 64 bits and unsigned ones 63, so each value fits into a reply.
 struct bitfield_type {
@@ -384,7 +380,7 @@ bool run_bitfield_plan(
 }
 
 void bitfield_ro(
-  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto plan = bitfield_plan{};
   if (const auto failure = read_bitfield_plan(x.from(1), plan); !failure.empty())
     return put_error(out, failure);
@@ -395,7 +391,7 @@ void bitfield_ro(
 
 /// BITFIELD key [GET type offset | SET type offset value | INCRBY type offset increment
 ///   | OVERFLOW WRAP | SAT | FAIL] ...
-std::string bitfield(const data_command& x, live_rows& rows, const limits& most) {
+std::string bitfield(const data_command& x, live_rows& rows, const bounds& most) {
   auto plan = bitfield_plan{};
   if (const auto failure = read_bitfield_plan(x.from(1), plan); !failure.empty())
     return error_reply(failure);

@@ -22,7 +22,12 @@ namespace troupe::router::redis {
 /// Reads a timeout in seconds, as BLPOP has it. Returns Redis's error, or "" if there is none.
 [[nodiscard]] std::string read_block_seconds(std::string_view text, data_command& out);
 
-/// The same in milliseconds, as XREAD has it.
+/// The `parse_function` of a command whose last argument is that timeout.
+inline std::string read_last_as_timeout(request_arguments request, data_command& out) {
+  return read_block_seconds(request.back(), out);
+}
+
+/// Like `read_block_seconds`, for the milliseconds of XREAD.
 [[nodiscard]] std::string
 read_block_milliseconds(std::string_view text, data_command& out);
 

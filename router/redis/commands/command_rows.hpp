@@ -12,6 +12,9 @@
 
 namespace troupe::router::redis {
 
+/// The limits on values and replies, which the function of each command gets.
+using bounds = string_evaluator_config;
+
 inline constexpr auto one_key = key_positions{1, 1, 1};
 inline constexpr auto all_keys = key_positions{1, -1, 1};
 inline constexpr auto keys_with_values = key_positions{1, -1, 2};

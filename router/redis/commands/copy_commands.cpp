@@ -21,7 +21,6 @@ namespace troupe::router::redis {
 namespace {
 
 using flag = data_flag;
-using limits = string_evaluator_config;
 
 /// What one command may read or build as a whole value. The counts keep that below a second.
 class whole_value_budget {
@@ -73,7 +72,7 @@ too_large_to_copy(std::string_view command, byte_size most, std::string_view set
 
 /// Moves only the row of the key, whatever the size of the value.
 template <bool Replaces>
-std::string rename(const data_command& x, live_rows& rows, const limits&) {
+std::string rename(const data_command& x, live_rows& rows, const bounds&) {
   const auto from = x.arguments[0];
   const auto to = x.arguments[1];
   const auto found = rows.find(from);
@@ -114,7 +113,7 @@ std::string read_copy(request_arguments request, data_command& out) {
   return {};
 }
 
-std::string copy_key(const data_command& x, live_rows& rows, const limits& most) {
+std::string copy_key(const data_command& x, live_rows& rows, const bounds& most) {
   const auto from = x.arguments[0];
   const auto to = x.arguments[1];
   if (x.number != 0 && x.number - 1 != rows.database().id % databases_per_set)
@@ -149,7 +148,7 @@ std::string copy_key(const data_command& x, live_rows& rows, const limits& most)
 // -- DUMP and RESTORE
 
 void dump_key(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
     return put_null(out, x.protocol());
@@ -223,7 +222,7 @@ std::string read_restore(request_arguments request, data_command& out) {
 
 /// Reads the whole payload before anything is changed. Returns an error, or "" if there is none.
 std::string
-piece_of_payload(std::string_view payload, const limits& most, std::string& piece) {
+piece_of_payload(std::string_view payload, const bounds& most, std::string& piece) {
   if (!is_dump(payload))
     return "ERR DUMP payload version or checksum are wrong";
   const auto bytes_max = most.reply_max.bytes;
@@ -242,7 +241,7 @@ piece_of_payload(std::string_view payload, const limits& most, std::string& piec
                               : "ERR Bad data format";
 }
 
-std::string restore(const data_command& x, live_rows& rows, const limits& most) {
+std::string restore(const data_command& x, live_rows& rows, const bounds& most) {
   const auto key = x.arguments[0];
   const auto exists = rows.find(key).has_value();
   if (exists && !x.has(flag::replaces))

@@ -72,8 +72,7 @@ std::uint64_t list_database_part(
 }
 
 void database_scan(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto what = scan_request{};
   if (const auto wrong = read_scan_request(x.from(0), what); !wrong.empty())
     return put_error(out, wrong);
@@ -89,8 +88,7 @@ void database_scan(
 }
 
 void database_keys(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   if (rows.database().is_spread()) {
     out += not_for_spread_database(x);
     return;
@@ -118,8 +116,7 @@ void database_keys(
 }
 
 void database_key_count(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   if (rows.database().is_spread())
     out += not_for_spread_database(x);
   else
@@ -127,8 +124,7 @@ void database_key_count(
 }
 
 void database_counts(
-  const data_command&, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command&, live_rows& rows, const bounds&, std::string& out) {
   const auto size
     = rows.database().is_spread() ? database_size{} : rows.in_one_slot().size();
   put_array(out, 3);
@@ -137,8 +133,7 @@ void database_counts(
 }
 
 void database_random_key(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   if (rows.database().is_spread()) {
     out += not_for_spread_database(x);
     return;
@@ -172,8 +167,7 @@ std::string read_flush_mode(request_arguments request, data_command&) {
   return request.size() == 1 || is_mode ? "" : "ERR syntax error";
 }
 
-std::string
-flush_database(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string flush_database(const data_command& x, live_rows& rows, const bounds&) {
   if (rows.database().is_spread())
     return not_for_spread_database(x);
   rows.in_one_slot().flush();
@@ -182,8 +176,7 @@ flush_database(const data_command& x, live_rows& rows, const string_evaluator_co
   return simple_reply("OK");
 }
 
-std::string
-refuse_flushall(const data_command&, live_rows&, const string_evaluator_config&) {
+std::string refuse_flushall(const data_command&, live_rows&, const bounds&) {
   return error_reply(
     "ERR databases may be on different shards, so a transaction or script cannot use FLUSHALL; use "
     "FLUSHDB");
@@ -203,8 +196,7 @@ bool is_database_number(std::int64_t x) {
   return x >= 0 && x < std::int64_t{databases_per_set};
 }
 
-std::string
-refuse_move(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string refuse_move(const data_command& x, live_rows& rows, const bounds&) {
   const auto to = read_database_number(x.arguments[1]);
   if (!to)
     return error_reply(not_an_integer);
@@ -218,8 +210,7 @@ refuse_move(const data_command& x, live_rows& rows, const string_evaluator_confi
     "ERR MOVE is not supported, because databases may be on different shards; use DUMP and RESTORE");
 }
 
-std::string
-refuse_swapdb(const data_command& x, live_rows&, const string_evaluator_config&) {
+std::string refuse_swapdb(const data_command& x, live_rows&, const bounds&) {
   const auto first = read_database_number(x.arguments[0]);
   const auto second = read_database_number(x.arguments[1]);
   if (!first || !second)
@@ -233,8 +224,7 @@ refuse_swapdb(const data_command& x, live_rows&, const string_evaluator_config&)
     "ERR SWAPDB is not supported, because databases may be on different shards");
 }
 
-std::string expire_stored_rows(
-  const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string expire_stored_rows(const data_command& x, live_rows& rows, const bounds&) {
   // The rows may have to be loaded, so it asks for more of them only when it knows their sizes.
   constexpr auto first_load_count = std::size_t{16};
   auto pending_eviction = std::optional<database_terms>{};
@@ -258,8 +248,7 @@ std::string expire_stored_rows(
   return {};
 }
 
-std::string delete_keys_quietly(
-  const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string delete_keys_quietly(const data_command& x, live_rows& rows, const bounds&) {
   for (const auto key : x.arguments) {
     rows.remove(key);
     rows.tell_waiters(event_class::generic, "del", key);
@@ -267,8 +256,7 @@ std::string delete_keys_quietly(
   return simple_reply("OK");
 }
 
-std::string
-only_make_room(const data_command&, live_rows&, const string_evaluator_config&) {
+std::string only_make_room(const data_command&, live_rows&, const bounds&) {
   return simple_reply("OK");
 }
 

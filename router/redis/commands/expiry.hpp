@@ -13,8 +13,6 @@
 
 namespace troupe::router::redis {
 
-inline constexpr auto not_an_integer = "ERR value is not an integer or out of range";
-
 enum class time_unit : std::uint8_t { seconds, milliseconds };
 inline constexpr auto in_seconds = time_unit::seconds;
 inline constexpr auto in_milliseconds = time_unit::milliseconds;

@@ -27,8 +27,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 std::string long_name() {
   return "ERR the name of a field exceeds 64 KiB; use the value for so much data";
 }
@@ -37,7 +35,7 @@ bool is_long_name(std::string_view x) { return x.size() > field_name_bytes_max; 
 
 // -- reads
 
-void hget(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void hget(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
@@ -48,7 +46,7 @@ void hget(const data_command& x, live_rows& rows, const limits&, std::string& ou
     put_null(out, x.protocol());
 }
 
-void hmget(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void hmget(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
@@ -68,21 +66,21 @@ void hmget(const data_command& x, live_rows& rows, const limits& most, std::stri
   }
 }
 
-void hexists(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void hexists(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
   put_integer(out, hash.find(x.arguments[1]) ? 1 : 0);
 }
 
-void hlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void hlen(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
   put_integer(out, static_cast<std::int64_t>(hash.size()));
 }
 
-void hstrlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void hstrlen(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
@@ -113,12 +111,12 @@ std::optional<std::int64_t> set_fields(const data_command& x, live_rows& rows) {
   return static_cast<std::int64_t>(added);
 }
 
-std::string hset(const data_command& x, live_rows& rows, const limits&) {
+std::string hset(const data_command& x, live_rows& rows, const bounds&) {
   const auto added = set_fields(x, rows);
   return added ? integer_reply(*added) : error_reply(wrong_type);
 }
 
-std::string hmset(const data_command& x, live_rows& rows, const limits&) {
+std::string hmset(const data_command& x, live_rows& rows, const bounds&) {
   return set_fields(x, rows) ? simple_reply("OK") : error_reply(wrong_type);
 }
 
@@ -126,7 +124,7 @@ std::string read_hsetnx(request_arguments request, data_command&) {
   return is_long_name(request[2]) ? long_name() : "";
 }
 
-std::string hsetnx(const data_command& x, live_rows& rows, const limits&) {
+std::string hsetnx(const data_command& x, live_rows& rows, const bounds&) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return error_reply(wrong_type);
@@ -143,7 +141,7 @@ std::string read_hextend(request_arguments request, data_command&) {
 
 /// HEXTEND key present field value. Redis has no such command: there, HSETNX would bring a
 /// hash back that has just expired or was deleted.
-std::string hextend(const data_command& x, live_rows& rows, const limits&) {
+std::string hextend(const data_command& x, live_rows& rows, const bounds&) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return error_reply(wrong_type);
@@ -154,7 +152,7 @@ std::string hextend(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(1);
 }
 
-std::string hdel(const data_command& x, live_rows& rows, const limits&) {
+std::string hdel(const data_command& x, live_rows& rows, const bounds&) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return error_reply(wrong_type);
@@ -177,7 +175,7 @@ std::string read_hincrby(request_arguments request, data_command& out) {
   return is_long_name(request[2]) ? long_name() : "";
 }
 
-std::string hincrby(const data_command& x, live_rows& rows, const limits&) {
+std::string hincrby(const data_command& x, live_rows& rows, const bounds&) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return error_reply(wrong_type);
@@ -201,7 +199,7 @@ std::string read_hincrbyfloat(request_arguments request, data_command&) {
   return is_long_name(request[2]) ? long_name() : "";
 }
 
-std::string hincrbyfloat(const data_command& x, live_rows& rows, const limits&) {
+std::string hincrbyfloat(const data_command& x, live_rows& rows, const bounds&) {
   auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return error_reply(wrong_type);
@@ -219,8 +217,6 @@ std::string hincrbyfloat(const data_command& x, live_rows& rows, const limits&) 
 
 // -- all fields
 
-using limits = string_evaluator_config;
-
 /// What a reply has of each field. Only RESP3 has maps and arrays of pairs.
 enum class field_parts : std::uint8_t { names, values, both, map, pairs };
 
@@ -233,7 +229,7 @@ void put_fields_head(std::string& out, field_parts parts, std::size_t count) {
 
 using field_names = std::vector<std::string_view>;
 
-std::string too_large(std::string_view what, const limits& most) {
+std::string too_large(std::string_view what, const bounds& most) {
   return fmt::format(
     "ERR {} exceeds {} (resp.request_max) or {} fields (resp.hash_fields_max); read it in "
     "parts with HSCAN and a small COUNT",
@@ -265,7 +261,7 @@ bool put_fields(
 
 void put_fields_or_error(
   std::string& out, const stored_hash& hash, const field_names& names, field_parts parts,
-  const limits& most) {
+  const bounds& most) {
   if (!put_fields(out, hash, names, parts, most.reply_max.bytes))
     put_error(out, too_large("the reply", most));
 }
@@ -273,7 +269,7 @@ void put_fields_or_error(
 /// HGETALL, HKEYS and HVALS.
 template <field_parts Parts>
 void whole_hash(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
@@ -358,7 +354,7 @@ bool halve(const stored_hash& hash, scanned_names& x) {
 
 /// HSCAN key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if
 /// there is such a hash.
-void hscan(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void hscan(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);
@@ -410,7 +406,7 @@ draw_field(const stored_hash& hash, random_source& random) {
 
 field_names draw_any(
   const stored_hash& hash, std::uint64_t count, random_source& random,
-  const limits& most) {
+  const bounds& most) {
   auto result = field_names{};
   // Each draw reads some pages, so many draws take longer than reading all names once.
   if (
@@ -459,7 +455,7 @@ std::string read_hrandfield(request_arguments request, data_command&) {
 }
 
 void hrandfield(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto hash = stored_hash{rows, x.arguments[0]};
   if (hash.is_other())
     return put_error(out, wrong_type);

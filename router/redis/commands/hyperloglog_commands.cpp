@@ -15,8 +15,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 constexpr auto corrupt_hll = "INVALIDOBJ Corrupted HLL object detected";
 
 /// Each key has 16384 registers, so this bounds how long a command holds up its shard.
@@ -54,7 +52,7 @@ hll_change raise_hll_of(live_rows& rows, storage::row& value, hll_mark x) {
 }
 
 /// PFADD key [element ...]
-std::string pfadd(const data_command& x, live_rows& rows, const limits&) {
+std::string pfadd(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (const auto failure = hll_failure(found); !failure.empty())
     return error_reply(failure);
@@ -106,7 +104,7 @@ std::string read_hll_union(const data_command& x, live_rows& rows, hll_union& ou
 
 /// PFCOUNT key [key ...]. Redis stores the count of a single key in its value. Here that would
 /// turn a read into a record of the log, which costs more than to count again.
-void pfcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void pfcount(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto all = hll_union{};
   if (const auto failure = read_hll_union(x, rows, all); !failure.empty())
     return put_error(out, failure);
@@ -114,7 +112,7 @@ void pfcount(const data_command& x, live_rows& rows, const limits&, std::string&
 }
 
 /// PFMERGE destination [key ...]
-std::string pfmerge(const data_command& x, live_rows& rows, const limits&) {
+std::string pfmerge(const data_command& x, live_rows& rows, const bounds&) {
   auto all = hll_union{};
   if (const auto failure = read_hll_union(x, rows, all); !failure.empty())
     return error_reply(failure);

@@ -59,7 +59,7 @@ std::string import_position_key(const database_terms& database) {
 /// Returns the error of a step, or "" if there is none.
 std::string execute_import_step(
   std::string_view bytes, const command_origin& origin, live_rows& rows,
-  const string_evaluator_config& most) {
+  const bounds& most) {
   auto x = decode_data_command(bytes);
   if (!x || x->spec->id == command_id{import_batch_id})
     return "ERR the master does not know this command";
@@ -70,8 +70,7 @@ std::string execute_import_step(
   return reply.starts_with('-') ? reply.substr(1, reply.size() - 3) : std::string{};
 }
 
-std::string import_batch(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string import_batch(const data_command& x, live_rows& rows, const bounds& most) {
   const auto run = static_cast<std::uint64_t>(x.number);
   const auto key = import_position_key(rows.database());
   auto done = std::uint64_t{0};
@@ -113,8 +112,7 @@ std::string import_batch(
 // -- steps
 
 /// Arguments: key, staging key, items.
-std::string
-import_piece(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string import_piece(const data_command& x, live_rows& rows, const bounds&) {
   const auto key = x.arguments[0];
   const auto is_whole = !x.has(follows_a_piece) && x.has(completes_the_value);
   const auto growing = is_whole ? key : x.arguments[1];
@@ -139,8 +137,7 @@ import_piece(const data_command& x, live_rows& rows, const string_evaluator_conf
   return simple_reply("OK");
 }
 
-std::string
-import_release(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string import_release(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && found->expire_at_ms >= held_expiry)
     put_until(
@@ -187,8 +184,7 @@ std::optional<digest_progress> digest_in(std::string_view bytes) {
 }
 
 void import_digest(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto result = digest_in(x.arguments[1]);
   if (!result)
     return put_error(out, "ERR the cursor of a digest is malformed");

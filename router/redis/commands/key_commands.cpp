@@ -17,9 +17,8 @@ namespace troupe::router::redis {
 namespace {
 
 using flag = data_flag;
-using limits = string_evaluator_config;
 
-std::string del(const data_command& x, live_rows& rows, const limits&) {
+std::string del(const data_command& x, live_rows& rows, const bounds&) {
   auto count = std::int64_t{0};
   for (const auto& key : x.arguments) {
     if (rows.find(key)) {
@@ -31,13 +30,13 @@ std::string del(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(count);
 }
 
-void exists(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void exists(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   put_integer(out, std::ranges::count_if(x.arguments, [&](const auto& key) {
                 return rows.find(key).has_value();
               }));
 }
 
-void type(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void type(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   put_simple(out, found ? to_string(value_type_of(found->type)) : "none");
 }
@@ -94,7 +93,7 @@ bool may_expire(const data_command& x, const storage::row_ref& found, std::int64
   return !x.has(flag::if_earlier) || !expires || at < now;
 }
 
-std::string expire(const data_command& x, live_rows& rows, const limits&) {
+std::string expire(const data_command& x, live_rows& rows, const bounds&) {
   const auto at = expiry_of(x, rows);
   if (!at)
     return error_reply(bad_expiry(x));
@@ -105,7 +104,7 @@ std::string expire(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(1);
 }
 
-std::string persist(const data_command& x, live_rows& rows, const limits&) {
+std::string persist(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (!found || found->expire_at_ms == 0)
     return integer_reply(0);
@@ -116,7 +115,7 @@ std::string persist(const data_command& x, live_rows& rows, const limits&) {
 /// -2: there is no such key; -1: it does not expire.
 template <time_unit In, bool FromNow>
 void time_to_live(
-  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
     return put_integer(out, -2);

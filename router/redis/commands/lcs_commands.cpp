@@ -139,9 +139,7 @@ void put_lcs_runs(
 }
 
 /// LCS key key [LEN] [IDX] [MINMATCHLEN size] [WITHMATCHLEN]
-void lcs(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+void lcs(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   constexpr auto empty = storage::row_ref{string_row, 0, 0, {}};
   const auto first = rows.find(x.arguments[0]).value_or(empty);
   const auto second = rows.find(x.arguments[1]).value_or(empty);

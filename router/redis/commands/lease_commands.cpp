@@ -90,8 +90,7 @@ std::uint64_t end_of_lease(
 }
 
 /// GETLEASE key milliseconds [EARLY milliseconds] [TIMEOUT milliseconds | NOWAIT]
-std::string
-getlease(const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string getlease(const data_command& x, live_rows& rows, const bounds& most) {
   auto wanted = lease_request{};
   if (const auto wrong = read_lease_request(x.from(1), wanted); !wrong.empty())
     return error_reply(wrong);
@@ -126,8 +125,7 @@ std::string parse_dellease(request_arguments request, data_command& out) {
 }
 
 /// DELLEASE key token
-std::string
-dellease(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string dellease(const data_command& x, live_rows& rows, const bounds&) {
   const auto key = x.arguments[0];
   const auto until_ms = end_of_lease(rows, key, rows.find(key));
   if (until_ms == 0 || until_ms != static_cast<std::uint64_t>(x.number))

@@ -20,8 +20,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using list_limits = string_evaluator_config;
-
 std::uint64_t list_distance_of(std::int64_t x) {
   const auto bits = static_cast<std::uint64_t>(x);
   return x < 0 ? 0 - bits : bits;
@@ -37,7 +35,7 @@ std::string list_size_reply(const stored_list& list) {
 }
 
 template <list_end At, bool Creates>
-std::string list_push(const data_command& x, live_rows& rows, const list_limits&) {
+std::string list_push(const data_command& x, live_rows& rows, const bounds&) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -49,7 +47,7 @@ std::string list_push(const data_command& x, live_rows& rows, const list_limits&
 }
 
 void list_length(
-  const data_command& x, live_rows& rows, const list_limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return put_error(out, wrong_type);
@@ -66,8 +64,7 @@ std::optional<std::uint64_t> list_place_of(std::int64_t index, std::uint64_t siz
   return index < 0 ? size - distance : distance;
 }
 
-void list_index(
-  const data_command& x, live_rows& rows, const list_limits&, std::string& out) {
+void list_index(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return put_error(out, wrong_type);
@@ -78,7 +75,7 @@ void list_index(
   return place ? put_bulk(out, list.at(*place)) : put_null(out, x.protocol());
 }
 
-std::string list_set(const data_command& x, live_rows& rows, const list_limits&) {
+std::string list_set(const data_command& x, live_rows& rows, const bounds&) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -118,7 +115,7 @@ list_stretch list_stretch_of(const data_command& x, std::uint64_t size) {
 }
 
 void list_range(
-  const data_command& x, live_rows& rows, const list_limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return put_error(out, wrong_type);
@@ -132,7 +129,7 @@ void list_range(
   writer.finish("read the list in smaller ranges");
 }
 
-std::string list_trim(const data_command& x, live_rows& rows, const list_limits&) {
+std::string list_trim(const data_command& x, live_rows& rows, const bounds&) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -194,7 +191,7 @@ std::string read_list_remove(request_arguments request, data_command&) {
   return parse_integer(request[2]) ? "" : not_an_integer;
 }
 
-std::string list_remove(const data_command& x, live_rows& rows, const list_limits&) {
+std::string list_remove(const data_command& x, live_rows& rows, const bounds&) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -225,7 +222,7 @@ std::string read_list_insert(request_arguments request, data_command&) {
            : options_are_wrong;
 }
 
-std::string list_insert(const data_command& x, live_rows& rows, const list_limits&) {
+std::string list_insert(const data_command& x, live_rows& rows, const bounds&) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -282,7 +279,7 @@ std::string read_list_position(request_arguments words, list_position_options& o
 }
 
 void list_position(
-  const data_command& x, live_rows& rows, const list_limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto options = list_position_options{};
   if (const auto failure = read_list_position(x.from(0), options); !failure.empty())
     return put_error(out, failure);
@@ -310,8 +307,6 @@ void list_position(
 
 // -- pops, and their blocking forms
 
-using pop_limits = string_evaluator_config;
-
 std::optional<list_end> parse_list_end(std::string_view text) {
   if (equals_ignoring_case(text, "left"))
     return list_end::left;
@@ -337,7 +332,7 @@ void drop_popped(stored_list& list, list_end at, std::uint64_t count, live_rows&
 /// @param with_key whether the reply is a pair of the key and that array
 std::string pop_list_elements(
   stored_list& list, list_end at, std::uint64_t count, bool with_key, live_rows& rows,
-  const pop_limits& most) {
+  const bounds& most) {
   auto result = std::string{};
   auto writer = element_writer{result, most};
   if (with_key) {
@@ -365,7 +360,7 @@ std::string read_list_pop(request_arguments request, data_command& out) {
 }
 
 template <list_end At>
-std::string list_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
+std::string list_pop(const data_command& x, live_rows& rows, const bounds& most) {
   auto list = stored_list{rows, x.arguments[0]};
   if (list.is_other())
     return error_reply(wrong_type);
@@ -380,13 +375,9 @@ std::string list_pop(const data_command& x, live_rows& rows, const pop_limits& m
   return result;
 }
 
-std::string read_list_timeout(request_arguments request, data_command& out) {
-  return read_block_seconds(request.back(), out);
-}
-
 /// BLPOP key [key ...] timeout
 template <list_end At>
-std::string list_blocking_pop(const data_command& x, live_rows& rows, const pop_limits&) {
+std::string list_blocking_pop(const data_command& x, live_rows& rows, const bounds&) {
   for (const auto key : x.from(0).first(x.arguments.size() - 1)) {
     auto list = stored_list{rows, key};
     if (list.is_other())
@@ -417,8 +408,7 @@ std::string read_list_blocking_multi_pop(request_arguments request, data_command
 }
 
 template <bool Blocks>
-std::string
-list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
+std::string list_multi_pop(const data_command& x, live_rows& rows, const bounds& most) {
   auto options = multi_pop_options{};
   if (const auto failure = read_list_multi_pop(x.from(Blocks ? 1 : 0), options);
       !failure.empty())
@@ -441,12 +431,12 @@ list_multi_pop(const data_command& x, live_rows& rows, const pop_limits& most) {
 std::string read_list_move(request_arguments request, data_command& out) {
   if (!parse_list_end(request[3]) || !parse_list_end(request[4]))
     return options_are_wrong;
-  return request.size() > 5 ? read_list_timeout(request, out) : std::string{};
+  return request.size() > 5 ? read_last_as_timeout(request, out) : std::string{};
 }
 
 /// Also RPOPLPUSH, which names no ends.
 template <bool Blocks>
-std::string list_move(const data_command& x, live_rows& rows, const pop_limits&) {
+std::string list_move(const data_command& x, live_rows& rows, const bounds&) {
   const auto end_at = [&x](std::size_t index, list_end otherwise) {
     return x.arguments.size() > 3 ? parse_list_end(x.arguments[index]).value_or(otherwise)
                                   : otherwise;
@@ -525,11 +515,11 @@ constexpr auto list_command_rows = std::to_array<command_spec>({
   data_spec(
     "blpop", 522, -3, "write noscript blocking", list_keys_and_timeout, "list", "2.0.0",
     "Take an element from the left end of one of several lists, or wait for one",
-    list_blocking_pop<list_end::left>, read_list_timeout),
+    list_blocking_pop<list_end::left>, read_last_as_timeout),
   data_spec(
     "brpop", 523, -3, "write noscript blocking", list_keys_and_timeout, "list", "2.0.0",
     "Take an element from the right end of one of several lists, or wait for one",
-    list_blocking_pop<list_end::right>, read_list_timeout),
+    list_blocking_pop<list_end::right>, read_last_as_timeout),
   with_keys(
     keys_behind_count<0>,
     data_spec(
@@ -555,7 +545,7 @@ constexpr auto list_command_rows = std::to_array<command_spec>({
   data_spec(
     "brpoplpush", 529, 4, "write denyoom noscript blocking", two_list_keys, "list",
     "2.2.0", "Move the last element of a list to the front of another, or wait for one",
-    list_move<true>, read_list_timeout),
+    list_move<true>, read_last_as_timeout),
 });
 
 } // namespace

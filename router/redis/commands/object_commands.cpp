@@ -18,8 +18,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 // -- OBJECT
 
 /// Returns the name of the closest encoding of Redis 7.0, because tools know only those.
@@ -48,14 +46,14 @@ std::string_view object_encoding_of(const storage::row_ref& x) {
 }
 
 void object_encoding(
-  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto found = rows.peek(x.arguments[1]);
   return found ? put_bulk(out, object_encoding_of(*found)) : put_null(out, x.protocol());
 }
 
 /// Keys never share a value.
 void object_refcount(
-  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   return rows.peek(x.arguments[1]) ? put_integer(out, 1) : put_null(out, x.protocol());
 }
 
@@ -71,7 +69,7 @@ constexpr auto object_policy_hint
 
 /// No time of use is kept. With 0, a job that deletes idle keys deletes none by mistake.
 void object_idletime(
-  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   if (!rows.peek(x.arguments[1]))
     return put_null(out, x.protocol());
   if (evicts_by_frequency(rows))
@@ -82,7 +80,7 @@ void object_idletime(
 }
 
 void object_freq(
-  const data_command& x, live_rows& rows, const limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   if (!rows.peek(x.arguments[1]))
     return put_null(out, x.protocol());
   if (!evicts_by_frequency(rows))
@@ -97,7 +95,7 @@ void object_freq(
 }
 
 /// HELP of any container: its subcommands with their summaries.
-void container_help(const data_command& x, live_rows&, const limits&, std::string& out) {
+void container_help(const data_command& x, live_rows&, const bounds&, std::string& out) {
   const auto name = x.spec->name.substr(0, x.spec->name.find('|'));
   const auto subcommands = find_command(name)->subcommands;
   put_array(out, 1 + 2 * subcommands.size());
@@ -116,7 +114,7 @@ void container_help(const data_command& x, live_rows&, const limits&, std::strin
 class usage_sampler {
 public:
   usage_sampler(
-    live_rows& rows, const limits& most, std::string_view key, value_type type)
+    live_rows& rows, const bounds& most, std::string_view key, value_type type)
       : rows_{&rows}, most_{&most}, key_{key}, type_{type} {}
 
   [[nodiscard]] std::int64_t bytes_of_elements(std::int64_t sample_count) const {
@@ -170,7 +168,7 @@ private:
   }
 
   live_rows* rows_;
-  const limits* most_;
+  const bounds* most_;
   std::string_view key_;
   value_type type_;
 };
@@ -192,7 +190,7 @@ std::string read_memory_usage(request_arguments request, data_command& out) {
 }
 
 void memory_usage(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   constexpr auto row_head_bytes = std::size_t{48};
   constexpr auto samples_max = std::int64_t{1'000};
   const auto key = x.arguments[1];

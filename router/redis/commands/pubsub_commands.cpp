@@ -12,8 +12,8 @@ namespace troupe::router::redis {
 namespace {
 
 template <note_kind Kind>
-std::string publish_after_commit(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string
+publish_after_commit(const data_command& x, live_rows& rows, const bounds& most) {
   const auto message = note{Kind, rows.database().id, x.arguments[0], x.arguments[1]};
   rows.add_note(message);
   return integer_reply(

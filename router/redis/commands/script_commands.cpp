@@ -43,7 +43,7 @@ public:
   /// @pre all arguments outlive it.
   script_calls(
     const data_command& script, const script_caller& caller, bool is_read_only,
-    live_rows& rows, const string_evaluator_config& limits)
+    live_rows& rows, const bounds& limits)
       : script_{script}, caller_{caller}, is_read_only_{is_read_only}, rows_{rows},
         limits_{limits}, changed_before_{rows.changed_bytes()} {}
 
@@ -68,7 +68,7 @@ private:
   const script_caller& caller_;
   bool is_read_only_;
   live_rows& rows_;
-  const string_evaluator_config& limits_;
+  const bounds& limits_;
   std::size_t changed_before_;
 
   data_command command_; // A member to reuse its memory.
@@ -250,7 +250,7 @@ std::vector<std::size_t> script_key_indexes(request_arguments arguments) {
   return result;
 }
 
-std::string script_stop_reply(script_stop why, const string_evaluator_config& most) {
+std::string script_stop_reply(script_stop why, const bounds& most) {
   auto text = std::string{"it ran too long"};
   if (why == script_stop::memory)
     text = "it needs more than " + to_text(byte_size{script_memory_bytes_max});
@@ -276,8 +276,7 @@ std::string_view script_refusal(
   return {};
 }
 
-std::string script_evaluate(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string script_evaluate(const data_command& x, live_rows& rows, const bounds& most) {
   const auto caller
     = has_script(x) ? decode_script_caller(x.arguments.back()) : std::nullopt;
   if (!caller)
@@ -322,8 +321,7 @@ std::string script_evaluate(
 }
 
 void script_answer(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   out += script_evaluate(x, rows, most);
 }
 

@@ -22,8 +22,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using set_limits = string_evaluator_config;
-
 void notify_set_removal(
   const stored_set& members, std::string_view event, live_rows& rows) {
   rows.notify(event_class::set, event, members.key());
@@ -31,7 +29,7 @@ void notify_set_removal(
     rows.notify(event_class::generic, "del", members.key());
 }
 
-std::string set_add(const data_command& x, live_rows& rows, const set_limits&) {
+std::string set_add(const data_command& x, live_rows& rows, const bounds&) {
   auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return error_reply(wrong_type);
@@ -41,7 +39,7 @@ std::string set_add(const data_command& x, live_rows& rows, const set_limits&) {
   return integer_reply(static_cast<std::int64_t>(count));
 }
 
-std::string set_remove(const data_command& x, live_rows& rows, const set_limits&) {
+std::string set_remove(const data_command& x, live_rows& rows, const bounds&) {
   auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return error_reply(wrong_type);
@@ -51,7 +49,7 @@ std::string set_remove(const data_command& x, live_rows& rows, const set_limits&
   return integer_reply(static_cast<std::int64_t>(count));
 }
 
-std::string set_move(const data_command& x, live_rows& rows, const set_limits&) {
+std::string set_move(const data_command& x, live_rows& rows, const bounds&) {
   auto source = stored_set{rows, x.arguments[0]};
   auto target = stored_set{rows, x.arguments[1]};
   if (!source.is_other() && source.size() == 0)
@@ -68,8 +66,7 @@ std::string set_move(const data_command& x, live_rows& rows, const set_limits&) 
   return integer_reply(1);
 }
 
-void set_size(
-  const data_command& x, live_rows& rows, const set_limits&, std::string& out) {
+void set_size(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
@@ -79,7 +76,7 @@ void set_size(
 /// SISMEMBER and SMISMEMBER.
 template <bool IsArray>
 void set_contains(
-  const data_command& x, live_rows& rows, const set_limits&, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
@@ -91,7 +88,7 @@ void set_contains(
 
 /// Returns false, with an error in `out`, if the reply is too large.
 bool put_whole_set(
-  std::string& out, resp_version in, const stored_set& members, const set_limits& most) {
+  std::string& out, resp_version in, const stored_set& members, const bounds& most) {
   if (members.size() <= ordered_integers_max)
     return put_members(out, in, members.members(), most);
   auto writer = element_writer{out, most};
@@ -102,7 +99,7 @@ bool put_whole_set(
 }
 
 void set_members(
-  const data_command& x, live_rows& rows, const set_limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
@@ -156,7 +153,7 @@ std::string read_set_pop(request_arguments request, data_command&) {
   return request.size() == 3 && !parse_at_least(request[2], 0) ? count_is_negative : "";
 }
 
-std::string set_pop(const data_command& x, live_rows& rows, const set_limits& most) {
+std::string set_pop(const data_command& x, live_rows& rows, const bounds& most) {
   auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return error_reply(wrong_type);
@@ -198,7 +195,7 @@ std::string read_set_random(request_arguments request, data_command&) {
 }
 
 void set_random(
-  const data_command& x, live_rows& rows, const set_limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
@@ -235,7 +232,7 @@ void set_random(
 /// One call of SSCAN.
 class set_scan_part {
 public:
-  set_scan_part(const scan_options& options, live_rows& rows, const set_limits& most)
+  set_scan_part(const scan_options& options, live_rows& rows, const bounds& most)
       : pattern_{options.pattern}, count_{options.count}, rows_{rows},
         bytes_max_{most.reply_max.bytes / 2} {}
 
@@ -292,7 +289,7 @@ private:
 /// SSCAN key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if there
 /// is such a set.
 void set_scan(
-  const data_command& x, live_rows& rows, const set_limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto members = stored_set{rows, x.arguments[0]};
   if (members.is_other())
     return put_error(out, wrong_type);
@@ -410,8 +407,7 @@ private:
 
 template <set_operation Operation>
 void set_combine(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto operands = set_operands{rows, x.from(0)};
   if (operands.has_other())
     return put_error(out, wrong_type);
@@ -422,8 +418,7 @@ void set_combine(
 }
 
 template <set_operation Operation>
-std::string
-set_store(const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string set_store(const data_command& x, live_rows& rows, const bounds& most) {
   const auto key = x.arguments[0];
   const auto existed = rows.find(key).has_value();
   auto operands = set_operands{rows, x.from(1)};
@@ -482,8 +477,7 @@ std::string read_set_count(request_arguments words, set_count_options& out) {
 }
 
 void set_count_common(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto options = set_count_options{};
   if (const auto failure = read_set_count(x.from(0), options); !failure.empty())
     return put_error(out, failure);

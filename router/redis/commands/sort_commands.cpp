@@ -294,8 +294,8 @@ private:
 using sort_values = std::vector<std::optional<std::string_view>>;
 
 void store_sort_values(
-  std::string_view key, const sort_values& values, live_rows& rows,
-  const string_evaluator_config& most, std::string& out) {
+  std::string_view key, const sort_values& values, live_rows& rows, const bounds& most,
+  std::string& out) {
   auto bytes = std::uint64_t{0};
   for (const auto& x : values)
     bytes += x.value_or("").size() + 2;
@@ -322,8 +322,7 @@ void store_sort_values(
 }
 
 void put_sort_values(
-  const sort_values& values, resp_version in, const string_evaluator_config& most,
-  std::string& out) {
+  const sort_values& values, resp_version in, const bounds& most, std::string& out) {
   auto writer = element_writer{out, most};
   put_array(out, values.size());
   for (const auto& x : values) {
@@ -337,8 +336,7 @@ void put_sort_values(
 
 template <bool MayStore>
 void sort_answer(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto options = sort_options{};
   if (const auto failure = read_sort<MayStore>(x.from(0), options); !failure.empty())
     return put_error(out, failure);
@@ -363,8 +361,7 @@ void sort_answer(
   rows.end_command(); // The keys that patterns have made end with `run`.
 }
 
-std::string sort_evaluate(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string sort_evaluate(const data_command& x, live_rows& rows, const bounds& most) {
   auto result = std::string{};
   sort_answer<true>(x, rows, most, result);
   return result;

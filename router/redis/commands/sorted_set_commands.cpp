@@ -28,8 +28,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 struct zadd_request {
   bool increments = false;
   bool only_new = false;
@@ -96,7 +94,7 @@ zadd_score(const zadd_request& asked, double given, std::optional<double> old) {
 }
 
 template <bool Increments>
-std::string zadd(const data_command& x, live_rows& rows, const limits&) {
+std::string zadd(const data_command& x, live_rows& rows, const bounds&) {
   auto asked = zadd_request{.increments = Increments};
   if (const auto failure = read_zadd(x.from(0), asked); !failure.empty())
     return error_reply(failure);
@@ -129,7 +127,7 @@ std::string zadd(const data_command& x, live_rows& rows, const limits&) {
   return result;
 }
 
-std::string zrem(const data_command& x, live_rows& rows, const limits&) {
+std::string zrem(const data_command& x, live_rows& rows, const bounds&) {
   if (x.from(1).size() > one_command_elements_max)
     return error_reply(one_command_refusal("members"));
   auto set = stored_sorted_set{rows, x.arguments[0]};
@@ -143,7 +141,7 @@ std::string zrem(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(removed);
 }
 
-void zcard(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void zcard(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
@@ -153,7 +151,7 @@ void zcard(const data_command& x, live_rows& rows, const limits&, std::string& o
 /// ZSCORE and ZMSCORE.
 template <bool IsArray>
 void zscore(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   if (x.from(1).size() > one_command_elements_max)
     return put_error(out, one_command_refusal("members"));
   const auto set = stored_sorted_set{rows, x.arguments[0]};
@@ -173,7 +171,7 @@ void zscore(
 }
 
 template <bool IsReverse>
-void zrank(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void zrank(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
@@ -184,8 +182,6 @@ void zrank(const data_command& x, live_rows& rows, const limits&, std::string& o
 }
 
 // -- pops
-
-using limits = string_evaluator_config;
 
 enum class zpop_reply : std::uint8_t {
   members,         // ZPOPMIN
@@ -204,7 +200,7 @@ struct zpop_request {
 /// Returns false if the members exceed the limit of replies.
 bool put_zpopped(
   std::string& out, const stored_sorted_set& set, std::string_view key, rank_range ranks,
-  const zpop_request& asked, resp_version in, const limits& most) {
+  const zpop_request& asked, resp_version in, const bounds& most) {
   if (asked.reply != zpop_reply::members) {
     put_array(out, asked.reply == zpop_reply::key_and_member ? 3 : 2);
     put_bulk(out, key);
@@ -222,7 +218,7 @@ bool put_zpopped(
 
 /// Pops from the first key that exists. Returns none if there is none.
 std::optional<std::string> zpop_first(
-  const zpop_request& asked, resp_version in, live_rows& rows, const limits& most) {
+  const zpop_request& asked, resp_version in, live_rows& rows, const bounds& most) {
   for (const auto key : asked.keys) {
     auto set = stored_sorted_set{rows, key};
     if (set.is_other())
@@ -260,7 +256,7 @@ std::string read_zpop(request_arguments words, zpop_request& out) {
 }
 
 template <bool TakesMax>
-std::string zpop(const data_command& x, live_rows& rows, const limits& most) {
+std::string zpop(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked = zpop_request{.takes_max = TakesMax};
   if (const auto failure = read_zpop(x.from(0), asked); !failure.empty())
     return error_reply(failure);
@@ -271,13 +267,9 @@ std::string zpop(const data_command& x, live_rows& rows, const limits& most) {
 
 // -- BZPOPMIN, BZPOPMAX
 
-std::string check_bzpop(request_arguments request, data_command& out) {
-  return read_block_seconds(request.back(), out);
-}
-
 /// key [key ...] timeout
 template <bool TakesMax>
-std::string bzpop(const data_command& x, live_rows& rows, const limits& most) {
+std::string bzpop(const data_command& x, live_rows& rows, const bounds& most) {
   const auto asked = zpop_request{
     x.from(0).first(x.arguments.size() - 1), TakesMax, 1, zpop_reply::key_and_member};
   if (auto result = zpop_first(asked, x.protocol(), rows, most))
@@ -307,7 +299,7 @@ std::string check_zmpop(request_arguments request, data_command& out) {
 }
 
 template <std::size_t Skipped>
-std::string zmpop(const data_command& x, live_rows& rows, const limits& most) {
+std::string zmpop(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked
     = zpop_request{.reply = zpop_reply::key_and_members, .form = member_form::pair};
   if (const auto failure = read_zmpop(x.from(Skipped), asked); !failure.empty())
@@ -317,14 +309,12 @@ std::string zmpop(const data_command& x, live_rows& rows, const limits& most) {
   return nothing_yet(x, rows, null_array_reply(x.protocol()));
 }
 
-using limits = string_evaluator_config;
-
 // -- ZSCAN
 
 /// One call of ZSCAN.
 class zscan_part {
 public:
-  zscan_part(const scan_options& options, live_rows& rows, const limits& most)
+  zscan_part(const scan_options& options, live_rows& rows, const bounds& most)
       : pattern_{options.pattern}, count_{options.count}, rows_{rows},
         bytes_max_{most.reply_max.bytes} {}
 
@@ -388,7 +378,7 @@ private:
 
 /// key cursor [MATCH pattern] [COUNT count]. Like Redis, it reads the options only if there is
 /// such a set.
-void zscan(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void zscan(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
@@ -421,7 +411,7 @@ draw_different_zranks(std::uint64_t count, std::uint64_t size, random_source& ra
 }
 
 void zrandmember(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto set = stored_sorted_set{rows, x.arguments[0]};
   if (set.is_other())
     return put_error(out, wrong_type);
@@ -495,11 +485,11 @@ constexpr auto sorted_set_rows = std::to_array<command_spec>({
   data_spec(
     "bzpopmin", 579, -3, "write noscript blocking fast", {1, -2, 1}, "sorted-set",
     "5.0.0", "Remove and get the member with the lowest score, or wait for one",
-    bzpop<false>, check_bzpop),
+    bzpop<false>, read_last_as_timeout),
   data_spec(
     "bzpopmax", 580, -3, "write noscript blocking fast", {1, -2, 1}, "sorted-set",
     "5.0.0", "Remove and get the member with the highest score, or wait for one",
-    bzpop<true>, check_bzpop),
+    bzpop<true>, read_last_as_timeout),
   with_keys(
     keys_behind_count<0>,
     data_spec(

@@ -15,8 +15,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 /// What the name of a command decides.
 struct zrange_form {
   range_kind kind = range_kind::rank;
@@ -106,7 +104,7 @@ rank_range zrange_ranks(const stored_sorted_set& set, const zrange_request& aske
 
 template <const zrange_form& Form>
 void zrange(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto asked = zrange_request{};
   if (const auto failure = read_zrange(x.from(0), Form, asked); !failure.empty())
     return put_error(out, failure);
@@ -124,7 +122,7 @@ void zrange(
     replace_by_error(out, begin, reply_size_refusal(most));
 }
 
-std::string zrangestore(const data_command& x, live_rows& rows, const limits& most) {
+std::string zrangestore(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked = zrange_request{};
   if (const auto failure = read_zrange(x.from(0), zrange_stores, asked); !failure.empty())
     return error_reply(failure);
@@ -144,7 +142,7 @@ std::string check_member_range(request_arguments request, data_command&) {
 }
 
 template <range_kind Kind>
-void zcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void zcount(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto range = member_range{Kind};
   if (const auto failure = range.read(x.arguments[1], x.arguments[2]); !failure.empty())
     return put_error(out, failure);
@@ -155,7 +153,7 @@ void zcount(const data_command& x, live_rows& rows, const limits&, std::string& 
 }
 
 template <range_kind Kind>
-std::string zremrange(const data_command& x, live_rows& rows, const limits& most) {
+std::string zremrange(const data_command& x, live_rows& rows, const bounds& most) {
   auto range = member_range{Kind};
   if (const auto failure = range.read(x.arguments[1], x.arguments[2]); !failure.empty())
     return error_reply(failure);

@@ -22,8 +22,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 enum class zcombination : std::uint8_t { unite, intersect, subtract };
 enum class zcombined_to : std::uint8_t { reply, key, count };
 enum class zaggregate : std::uint8_t { sum, min, max };
@@ -280,7 +278,7 @@ zcombine(const data_command& x, live_rows& rows, zcombination how, zcombined_to 
 
 template <zcombination How>
 void zcombine_reply(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto done = zcombine(x, rows, How, zcombined_to::reply);
   if (!done.failure.empty())
     return put_error(out, done.failure);
@@ -294,14 +292,14 @@ void zcombine_reply(
 }
 
 template <zcombination How>
-std::string zcombine_store(const data_command& x, live_rows& rows, const limits&) {
+std::string zcombine_store(const data_command& x, live_rows& rows, const bounds&) {
   const auto done = zcombine(x, rows, How, zcombined_to::key);
   if (!done.failure.empty())
     return error_reply(done.failure);
   return store_sorted_set(rows, x.arguments[0], done.members, x.spec->name);
 }
 
-void zintercard(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void zintercard(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto done = zcombine(x, rows, zcombination::intersect, zcombined_to::count);
   if (!done.failure.empty())
     return put_error(out, done.failure);

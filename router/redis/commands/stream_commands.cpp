@@ -17,8 +17,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 // -- XADD, XTRIM
 
 /// With `~` and without LIMIT, as in Redis.
@@ -177,7 +175,7 @@ xadd_id(const xadd_request& asked, stream_id last, std::uint64_t wall_ms) {
   return result > last ? std::optional{result} : std::nullopt;
 }
 
-std::string xadd(const data_command& x, live_rows& rows, const limits&) {
+std::string xadd(const data_command& x, live_rows& rows, const bounds&) {
   auto asked = xadd_request{};
   if (const auto failure = read_xadd(x.from(0), asked); !failure.empty())
     return error_reply(failure);
@@ -208,7 +206,7 @@ std::string xadd(const data_command& x, live_rows& rows, const limits&) {
   return result;
 }
 
-std::string xtrim(const data_command& x, live_rows& rows, const limits&) {
+std::string xtrim(const data_command& x, live_rows& rows, const bounds&) {
   auto asked = xtrim_request{};
   if (const auto failure = read_xtrim(x.from(0), asked); !failure.empty())
     return error_reply(failure);
@@ -229,7 +227,7 @@ std::string xtrim(const data_command& x, live_rows& rows, const limits&) {
 // -- XDEL, XLEN
 
 /// Like Redis, it reads the ids only if there is such a stream.
-std::string xdel(const data_command& x, live_rows& rows, const limits&) {
+std::string xdel(const data_command& x, live_rows& rows, const bounds&) {
   auto stream = stored_stream{rows, x.arguments[0]};
   if (stream.is_other())
     return error_reply(wrong_type);
@@ -250,7 +248,7 @@ std::string xdel(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(removed);
 }
 
-void xlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void xlen(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto stream = stored_stream{rows, x.arguments[0]};
   if (stream.is_other())
     return put_error(out, wrong_type);
@@ -285,7 +283,7 @@ std::string read_xrange(request_arguments words, xrange_request& out) {
 
 template <bool IsReverse>
 void xrange(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto asked = xrange_request{};
   if (const auto failure = read_xrange<IsReverse>(x.from(0), asked); !failure.empty())
     return put_error(out, failure);
@@ -340,7 +338,7 @@ std::string read_xsetid(request_arguments words, xsetid_request& out) {
   return {};
 }
 
-std::string xsetid(const data_command& x, live_rows& rows, const limits&) {
+std::string xsetid(const data_command& x, live_rows& rows, const bounds&) {
   auto asked = xsetid_request{};
   if (const auto failure = read_xsetid(x.from(0), asked); !failure.empty())
     return error_reply(failure);

@@ -17,8 +17,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 /// Destroying a group drops whole pages, so it may remove more than other commands.
 constexpr auto xgroup_destroy_pending_max = 4 * one_command_elements_max;
 
@@ -67,7 +65,7 @@ std::string read_xgroup_options(const data_command& x, xgroup_options& out) {
 }
 
 template <std::string (*Subcommand)(xgroup_call&)>
-std::string xgroup(const data_command& x, live_rows& rows, const limits&) {
+std::string xgroup(const data_command& x, live_rows& rows, const bounds&) {
   auto options = xgroup_options{};
   if (const auto failure = read_xgroup_options(x, options); !failure.empty())
     return error_reply(failure);
@@ -153,7 +151,7 @@ std::string xgroup_delconsumer(xgroup_call& call) {
   return integer_reply(static_cast<std::int64_t>(pending));
 }
 
-void xgroup_help(const data_command&, live_rows&, const limits&, std::string& out) {
+void xgroup_help(const data_command&, live_rows&, const bounds&, std::string& out) {
   constexpr auto lines = std::to_array<std::string_view>({
     "XGROUP has these subcommands:",
     "CREATE <key> <group> <id|$> [MKSTREAM] [ENTRIESREAD <count>]",
@@ -197,13 +195,11 @@ constexpr auto xgroup_rows = std::to_array<command_spec>({
 
 // -- XINFO
 
-using limits = string_evaluator_config;
-
 /// Writes the reply of a subcommand. Its lists end early if the reply no longer `fits`.
 class xinfo_writer {
 public:
   xinfo_writer(
-    std::string& out, const stored_stream& stream, resp_version in, const limits& most)
+    std::string& out, const stored_stream& stream, resp_version in, const bounds& most)
       : out_{out}, stream_{stream}, groups_{stream.groups()}, progress_{stream}, in_{in},
         size_max_{out.size() + most.reply_max.bytes} {}
 
@@ -384,7 +380,7 @@ std::string xinfo_consumers(
 }
 
 template <auto Subcommand>
-void xinfo(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void xinfo(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto stream = stored_stream{rows, x.arguments[1]};
   if (!stream.exists())
     return put_error(out, stream.is_other() ? wrong_type : "ERR no such key");
@@ -396,7 +392,7 @@ void xinfo(const data_command& x, live_rows& rows, const limits& most, std::stri
     replace_by_error(out, begin, reply_size_refusal(most));
 }
 
-void xinfo_help(const data_command&, live_rows&, const limits&, std::string& out) {
+void xinfo_help(const data_command&, live_rows&, const bounds&, std::string& out) {
   constexpr auto lines = std::to_array<std::string_view>({
     "XINFO has these subcommands:",
     "CONSUMERS <key> <group>",

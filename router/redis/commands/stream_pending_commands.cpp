@@ -19,8 +19,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 /// A claim changes three places of the tree, so fewer fit into one command.
 constexpr auto xclaim_entries_max = one_command_elements_max / 5;
 
@@ -38,7 +36,7 @@ std::string no_pending_group(const data_command& x, const stored_stream& stream)
 }
 
 /// Like Redis, it reads the ids only if there is such a group.
-std::string xack(const data_command& x, live_rows& rows, const limits&) {
+std::string xack(const data_command& x, live_rows& rows, const bounds&) {
   auto stream = stored_stream{rows, x.arguments[0]};
   if (stream.is_other())
     return error_reply(wrong_type);
@@ -97,7 +95,7 @@ std::string read_xpending(request_arguments words, xpending_request& out) {
 
 void put_xpending_summary(
   std::string& out, const stream_groups& groups, const stream_group& group,
-  resp_version in, const limits& most) {
+  resp_version in, const bounds& most) {
   const auto count = groups.pending_count(group);
   put_array(out, 4);
   put_integer(out, static_cast<std::int64_t>(count));
@@ -128,7 +126,7 @@ void put_xpending_summary(
 /// Returns false if it has given up.
 bool put_xpending_entries(
   std::string& out, const stream_groups& groups, const stream_group& group,
-  const xpending_request& asked, const live_rows& rows, const limits& most) {
+  const xpending_request& asked, const live_rows& rows, const bounds& most) {
   auto entries = counted_replies{};
   auto visits = std::uint64_t{0};
   const auto add = [&](const pending_entry& x) {
@@ -155,7 +153,7 @@ bool put_xpending_entries(
 }
 
 void xpending(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto asked = xpending_request{};
   if (const auto failure = read_xpending(x.from(0), asked); !failure.empty())
     return put_error(out, failure);
@@ -300,7 +298,7 @@ std::string read_xclaim(request_arguments words, std::uint64_t now, xclaim_reque
 /// Whether the reply has room for all entries that XCLAIM names.
 bool xclaim_fits(
   const stored_stream& stream, const xclaimer& claimer, const xclaim_request& asked,
-  const limits& most) {
+  const bounds& most) {
   auto bytes = std::size_t{0};
   return asked.ids.size() == 1 || std::ranges::all_of(asked.ids, [&](stream_id id) {
            if (const auto index = stream.index_of(id))
@@ -310,7 +308,7 @@ bool xclaim_fits(
 }
 
 /// Like Redis, it reads its arguments only if there is such a group.
-std::string xclaim(const data_command& x, live_rows& rows, const limits& most) {
+std::string xclaim(const data_command& x, live_rows& rows, const bounds& most) {
   auto stream = stored_stream{rows, x.arguments[0]};
   auto& groups = stream.groups();
   auto group = groups.find(x.arguments[1]);
@@ -384,7 +382,7 @@ struct xautoclaim_plan {
 
 xautoclaim_plan plan_xautoclaim(
   const stored_stream& stream, const stream_group& group, const xclaimer& claimer,
-  const xautoclaim_request& asked, const limits& most) {
+  const xautoclaim_request& asked, const bounds& most) {
   auto result = xautoclaim_plan{};
   auto attempts_left = 10 * asked.count;
   auto bytes = std::size_t{0};
@@ -405,7 +403,7 @@ xautoclaim_plan plan_xautoclaim(
   return result;
 }
 
-std::string xautoclaim(const data_command& x, live_rows& rows, const limits& most) {
+std::string xautoclaim(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked = xautoclaim_request{.terms = {.delivered_ms = rows.wall_ms()}};
   if (const auto failure = read_xautoclaim(x.from(0), asked); !failure.empty())
     return error_reply(failure);

@@ -22,8 +22,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-using limits = string_evaluator_config;
-
 constexpr auto xread_stream_count_max = std::uint64_t{16'384};
 
 /// The names of group and consumer are looked up in each stream.
@@ -125,7 +123,7 @@ std::vector<std::size_t> xread_keys(request_arguments words) {
 /// The streams that have something for the client.
 class xread_reply {
 public:
-  xread_reply(resp_version in, const limits& most)
+  xread_reply(resp_version in, const bounds& most)
       : in_{in}, bytes_left_{most.reply_max.bytes} {}
 
   [[nodiscard]] resp_version protocol() const { return in_; }
@@ -198,7 +196,7 @@ std::vector<stream_id> xread_entries(
 
 // -- XREAD
 
-void xread(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void xread(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   if (x.has(data_flag::has_waited)) {
     out += resume_read(x, rows, most);
     return;
@@ -314,7 +312,7 @@ void xreadgroup_pending(
     reply.end_stream(key);
 }
 
-std::string xreadgroup(const data_command& x, live_rows& rows, const limits& most) {
+std::string xreadgroup(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked = xread_request{};
   if (const auto failure = read_xread(x.from(0), true, asked); !failure.empty())
     return error_reply(failure);

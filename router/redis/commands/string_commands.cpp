@@ -21,7 +21,6 @@ namespace troupe::router::redis {
 namespace {
 
 using flag = data_flag;
-using limits = string_evaluator_config;
 using storage::row;
 using storage::row_ref;
 
@@ -49,7 +48,7 @@ void set_string_until(live_rows& rows, std::string_view key, row value, std::int
 
 // -- reads
 
-void get(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void get(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (!found)
     put_null(out, x.protocol());
@@ -59,7 +58,7 @@ void get(const data_command& x, live_rows& rows, const limits&, std::string& out
     put_error(out, wrong_type);
 }
 
-void mget(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void mget(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto begin = out.size();
   put_array(out, x.arguments.size());
   for (const auto& key : x.arguments) {
@@ -76,7 +75,7 @@ void mget(const data_command& x, live_rows& rows, const limits& most, std::strin
   }
 }
 
-void strlen(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void strlen(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return put_error(out, wrong_type);
@@ -84,7 +83,7 @@ void strlen(const data_command& x, live_rows& rows, const limits&, std::string& 
 }
 
 /// GETRANGE key first last. Negative positions count from the end.
-void getrange(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void getrange(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto first = parse_integer(x.arguments[1]);
   const auto last = parse_integer(x.arguments[2]);
   if (!first || !last)
@@ -187,7 +186,7 @@ std::string read_setex(request_arguments request, data_command& out) {
   return read_expiry(request[2], In, false, out);
 }
 
-std::string set(const data_command& x, live_rows& rows, const limits&) {
+std::string set(const data_command& x, live_rows& rows, const bounds&) {
   const auto key = x.arguments[0];
   auto found = std::optional<row_ref>{};
   // A plain SET does not read the row: that would be most of its cost.
@@ -221,7 +220,7 @@ std::string read_getex(request_arguments request, data_command& out) {
   return value_options{false, out}.read(request.subspan(2));
 }
 
-std::string getex(const data_command& x, live_rows& rows, const limits&) {
+std::string getex(const data_command& x, live_rows& rows, const bounds&) {
   const auto key = x.arguments[0];
   const auto found = rows.find(key);
   if (!found)
@@ -242,7 +241,7 @@ std::string getex(const data_command& x, live_rows& rows, const limits&) {
 
 // -- other writes
 
-std::string getset(const data_command& x, live_rows& rows, const limits&) {
+std::string getset(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
@@ -250,7 +249,7 @@ std::string getset(const data_command& x, live_rows& rows, const limits&) {
   return value_or_nil(found, x);
 }
 
-std::string getdel(const data_command& x, live_rows& rows, const limits&) {
+std::string getdel(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
@@ -261,14 +260,14 @@ std::string getdel(const data_command& x, live_rows& rows, const limits&) {
   return value_or_nil(found, x);
 }
 
-std::string mset(const data_command& x, live_rows& rows, const limits&) {
+std::string mset(const data_command& x, live_rows& rows, const bounds&) {
   for (std::size_t i = 0; i < x.arguments.size(); i += 2)
     set_string(rows, x.arguments[i], string_of(x.arguments[i + 1]));
   return simple_reply("OK");
 }
 
 /// SETNX and MSETNX.
-std::string msetnx(const data_command& x, live_rows& rows, const limits& most) {
+std::string msetnx(const data_command& x, live_rows& rows, const bounds& most) {
   auto taken = false;
   x.for_each_key([&](std::string_view key) { taken = taken || rows.find(key); });
   if (!taken)
@@ -276,7 +275,7 @@ std::string msetnx(const data_command& x, live_rows& rows, const limits& most) {
   return integer_reply(taken ? 0 : 1);
 }
 
-std::string append(const data_command& x, live_rows& rows, const limits& most) {
+std::string append(const data_command& x, live_rows& rows, const bounds& most) {
   const auto key = x.arguments[0];
   const auto found = rows.find(key);
   if (found && !is_string(*found))
@@ -291,7 +290,7 @@ std::string append(const data_command& x, live_rows& rows, const limits& most) {
 }
 
 /// SETRANGE key offset value
-std::string setrange(const data_command& x, live_rows& rows, const limits& most) {
+std::string setrange(const data_command& x, live_rows& rows, const bounds& most) {
   const auto key = x.arguments[0];
   const auto offset = parse_integer(x.arguments[1]);
   const auto value = x.arguments[2];
@@ -333,7 +332,7 @@ std::string read_decrby(request_arguments request, data_command& out) {
   return failure;
 }
 
-std::string add(const data_command& x, live_rows& rows, const limits&) {
+std::string add(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);
@@ -349,7 +348,7 @@ std::string add(const data_command& x, live_rows& rows, const limits&) {
   return integer_reply(sum);
 }
 
-std::string incrbyfloat(const data_command& x, live_rows& rows, const limits&) {
+std::string incrbyfloat(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && !is_string(*found))
     return error_reply(wrong_type);

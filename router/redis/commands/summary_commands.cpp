@@ -63,8 +63,7 @@ struct key_summary {
 };
 
 void summarize_key(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   rows.set_reading(false);
   const auto key = x.arguments[0];
   const auto found = rows.find(key);

@@ -97,8 +97,7 @@ bool transaction_key_has_changed(
 }
 
 void transaction_watch(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& limits, std::string& out) {
   put_array(out, x.arguments.size());
   for (const auto key : x.arguments)
     put_integer(out, transaction_version(rows, key, *limits.watches));
@@ -127,8 +126,8 @@ std::string transaction_refusal(
   return {};
 }
 
-std::string transaction_evaluate(
-  const data_command& x, live_rows& rows, const string_evaluator_config& limits) {
+std::string
+transaction_evaluate(const data_command& x, live_rows& rows, const bounds& limits) {
   const auto pairs = x.from(1);
   const auto watched_count = static_cast<std::size_t>(x.number);
   const auto commands

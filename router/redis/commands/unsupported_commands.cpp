@@ -21,7 +21,7 @@ std::string read_unsupported(request_arguments, data_command& out) {
 }
 
 void answer_unsupported(
-  const data_command& x, live_rows&, const string_evaluator_config&, std::string& out) {
+  const data_command& x, live_rows&, const bounds&, std::string& out) {
   put_error(out, unsupported_text(*x.spec));
 }
 

@@ -13,8 +13,6 @@ namespace troupe::router::redis::lua {
 
 namespace {
 
-std::string_view without_line_ends(std::string_view x) { return trimmed(x, "\r\n"); }
-
 /// Replaces the value on top of the stack by `{name = value}`.
 void wrap_in_table(lua_State* in, const char* name) {
   lua_createtable(in, 0, 1);
@@ -252,7 +250,7 @@ void push_error_table(lua_State* in, std::string_view text) {
   push_text(
     in, fmt::format(
           "{} {}", has_code ? text.substr(0, space) : "ERR",
-          without_line_ends(has_code ? text.substr(space + 1) : text)));
+          trimmed(has_code ? text.substr(space + 1) : text, "\r\n")));
   wrap_in_table(in, "err");
 }
 

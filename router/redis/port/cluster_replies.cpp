@@ -33,8 +33,7 @@ void put_shard_node(
   put_pair(out, "ip", resp.host);
   put_pair(out, "endpoint", resp.host);
   put_pair(out, "role", role);
-  put_number_pair(
-    out, "replication-offset", 0); // A node has a position in each shard, not one.
+  put_number_pair(out, "replication-offset", 0); // Each shard has its own position.
   put_pair(out, "health", "online");
 }
 

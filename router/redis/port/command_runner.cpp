@@ -585,7 +585,7 @@ void command_runner::execute_wait(const context& c) {
   const auto count = parse_integer(c.request[1]);
   const auto milliseconds = parse_integer(c.request[2]);
   if (!count)
-    return answer(error_reply("ERR value is not an integer or out of range"), c);
+    return answer(error_reply(not_an_integer), c);
   if (!milliseconds)
     return answer(error_reply("ERR timeout is not an integer or out of range"), c);
   if (*milliseconds < 0)

@@ -46,7 +46,7 @@ std::string select_database(
   const auto number = parse_integer(index);
   constexpr auto most = std::numeric_limits<std::int32_t>::max();
   if (!number)
-    return error_reply("ERR value is not an integer or out of range");
+    return error_reply(not_an_integer);
   if (*number < -most - 1 || *number > most)
     return error_reply(
       "ERR value is out of range, value must between -2147483648 and 2147483647");

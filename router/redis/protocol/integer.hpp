@@ -7,6 +7,8 @@
 
 namespace troupe::router::redis {
 
+inline constexpr auto not_an_integer = "ERR value is not an integer or out of range";
+
 /// Parses a 64-bit integer in its canonical form: no plus sign, no leading zeros, no
 /// "-0", no spaces. Returns none for any other text.
 [[nodiscard]] std::optional<std::int64_t> parse_integer(std::string_view text);

@@ -55,7 +55,7 @@ void unblock_client(pubsub_hub& hub, const port_task& task, task_done done) {
     return done(error_reply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"));
   const auto id = parse_integer(words[2]);
   if (!id)
-    return done(error_reply("ERR value is not an integer or out of range"));
+    return done(error_reply(not_an_integer));
   // With their answers, the other nodes tell who waits now.
   hub.when_delivered(
     true, [&hub, asker = task.client, id = *id, fails, done = std::move(done)] {

@@ -8,6 +8,7 @@
 #include "router/redis/commands/summary_commands.hpp"
 #include "router/redis/databases/actions.hpp"
 #include "router/redis/databases/directory.hpp"
+#include "router/redis/databases/key_walk.hpp"
 #include "router/redis/databases/parts.hpp"
 #include "router/redis/port/admin.pb.h"
 #include "router/redis/protocol/read_reply.hpp"
@@ -56,34 +57,17 @@ std::string escaped_key_text(std::string_view bytes) {
   return result;
 }
 
-/// Reads the cursor and then the keys from the reply to SCAN.
-expected<std::vector<std::string>> read_scanned(std::string_view reply) {
+/// Reads the reply to SCAN, which may be an error.
+expected<scanned_keys> read_scanned(std::string_view reply) {
   if (reply.starts_with('-')) {
     const auto is_wrong = reply.starts_with("-ERR") || reply.starts_with("-NOPERM");
     return fail(
       is_wrong ? ec::invalid_argument : ec::busy,
       std::string{reply.substr(1, reply.find('\r') - 1)});
   }
-  const auto malformed = fail(ec::malformed, "the reply to SCAN does not parse");
-  constexpr auto pair = std::string_view{"*2\r\n"};
-  const auto keys_at = reply.find('*', 1);
-  if (!reply.starts_with(pair) || keys_at == std::string_view::npos)
-    return malformed;
-  const auto cursor = read_reply(reply.substr(pair.size(), keys_at - pair.size()));
-  const auto keys = read_reply(reply.substr(keys_at));
-  if (
-    !cursor || !keys || !std::holds_alternative<resp_scalar>(*cursor)
-    || !std::holds_alternative<resp_array>(*keys))
-    return malformed;
-  auto all = std::get<resp_array>(*keys);
-  all.insert(all.begin(), std::get<resp_scalar>(*cursor));
-  auto result = std::vector<std::string>{};
-  for (auto& x : all) {
-    if (!std::holds_alternative<std::string>(x))
-      return malformed;
-    result.push_back(std::get<std::string>(std::move(x)));
-  }
-  return result;
+  if (auto result = read_scan_reply(reply))
+    return result;
+  return fail(ec::malformed, "the reply to SCAN does not parse");
 }
 
 /// Returns none if the key is gone. A master of an earlier version knows no summaries, so
@@ -118,23 +102,22 @@ struct keys_page {
   error failed;
 };
 
-/// @param scanned the cursor and the keys
 void summarize_keys(
-  const parts::rpc_context& in, const port_client& client,
-  const std::vector<std::string>& scanned, const keys_answer& to) {
+  const parts::rpc_context& in, const port_client& client, const scanned_keys& scanned,
+  const keys_answer& to) {
   const auto all = parts::gathering<keys_page>::make(
-    1, [to, next = scanned.front()](const keys_page& page) {
+    1, [to, next = scanned.cursor](const keys_page& page) {
       if (page.failed)
         return to.fail(page.failed);
       auto reply = v1::RedisKeysQuery::Reply{};
-      reply.set_next(next == "0" ? "" : next);
+      reply.set_next(next == 0 ? "" : std::to_string(next));
       for (const auto& [key, summary] : page.summaries)
         if (auto row = row_of_key(key, summary))
           *reply.add_keys() = *std::move(row);
       to(std::move(reply));
     });
   const auto reader = in.get<data_client_actor>();
-  for (const auto& key : std::span{scanned}.subspan(1)) {
+  for (const auto& key : scanned.keys) {
     auto command = summary_of_key(key);
     command.origin = client.origin;
     if (!refusal_of(command, client.who.rights).empty())
