@@ -8,8 +8,9 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/data/call.hpp"
 #include "router/redis/commands/blocking.hpp"
-#include "router/redis/pubsub/client.hpp"
+#include "router/redis/commands/data_command.hpp"
 #include "router/redis/pubsub/protocol.hpp"
 #include "router/redis/pubsub/waiting_lines.hpp"
 
@@ -21,6 +22,14 @@
 #include <vector>
 
 namespace troupe::router::redis {
+
+/// A request of a blocked command to the master of its slot.
+struct blocked_attempt {
+  slot in;
+  bool writes = false;
+  storage::command what;
+  std::vector<std::string> keys{}; ///< Of a read only.
+};
 
 class blocked_command {
 public:

@@ -77,70 +77,12 @@ std::string refusal_to_subscribe(
 
 } // namespace
 
-class pubsub_client::state {
-public:
-  state(pubsub_hub& hub, std::function<void()> wake)
-      : hub_{hub}, id_{hub.open(std::move(wake))} {}
-  state(const state&) = delete;
-  state& operator=(const state&) = delete;
-  ~state() { hub_.close(id_); }
+pubsub_client::pubsub_client(pubsub_hub& hub, std::function<void()> wake)
+    : hub_{hub}, id_{hub.open(std::move(wake))} {}
 
-  void subscribe(std::string_view command, request_arguments names, output& out);
-  void unsubscribe(std::string_view command, request_arguments names, output& out);
-  void publish(topic_kind kind, request_arguments words, output& out);
-  void monitor(output& out);
-  void block(const data_command& x, slot in, std::uint64_t client, output& out);
+pubsub_client::~pubsub_client() { hub_.close(id_); }
 
-  /// Takes in signals, ends the command if it can, and adds messages.
-  void poll(std::size_t room_bytes, output& out);
-
-  /// Calls `event(blocked_command&)` if there is one, and goes on with it.
-  template <class Event>
-  void tell_blocked(Event event, output& out) {
-    if (!blocked_)
-      return;
-    event(*blocked_);
-    poll(0, out);
-  }
-
-private:
-  friend class pubsub_client;
-
-  /// The command that waits for other nodes.
-  enum class pending : std::uint8_t { none, subscribe, unsubscribe, publish };
-
-  [[nodiscard]] pubsub_topic topic_of(topic_kind kind, std::string_view name) const {
-    return {kind, caller_.database / databases_per_set, std::string{name}};
-  }
-  [[nodiscard]] std::set<pubsub_topic>& topics_of(topic_kind kind) {
-    return topics_.at(static_cast<std::size_t>(kind) - 1);
-  }
-  void add_confirmation(std::string_view command, const pubsub_topic* x);
-  /// Returns false if it has answered with an error.
-  [[nodiscard]] bool
-  begin_subscription(const std::vector<pubsub_topic>& topics, output& out);
-  void end_command(output& out);
-  void add_messages(std::size_t room_bytes, output& out);
-  void advance_blocked(output& out);
-
-  pubsub_hub& hub_;
-  listener_id id_;
-  pubsub_caller caller_;
-  std::array<std::set<pubsub_topic>, 3> topics_; // By kind.
-  unsigned signals_ = 0; // Taken from the inbox, but not yet handled.
-  bool has_messages_ = false;
-  std::optional<pubsub_topic> monitored_;
-
-  pending pending_ = pending::none;
-  std::string held_reply_;
-  message_ptr held_letter_;
-
-  std::optional<blocked_command> blocked_;
-  std::uint64_t blocked_since_us_ = 0;
-};
-
-void pubsub_client::state::add_confirmation(
-  std::string_view command, const pubsub_topic* x) {
+void pubsub_client::add_confirmation(std::string_view command, const pubsub_topic* x) {
   const auto count
     = kind_of_subscription(command) == topic_kind::shard_channel
         ? topics_of(topic_kind::shard_channel).size()
@@ -154,7 +96,7 @@ void pubsub_client::state::add_confirmation(
   put_integer(held_reply_, static_cast<std::int64_t>(count));
 }
 
-void pubsub_client::state::subscribe(
+void pubsub_client::subscribe(
   std::string_view command, request_arguments names, output& out) {
   const auto kind = kind_of_subscription(command);
   if (const auto refusal = refusal_to_subscribe(kind, names, caller_.rights);
@@ -176,7 +118,8 @@ void pubsub_client::state::subscribe(
   poll(0, out);
 }
 
-void pubsub_client::state::monitor(output& out) {
+void pubsub_client::monitor(const pubsub_caller& by, output& out) {
+  caller_ = by;
   const auto topic = monitor_topic(caller_.database / databases_per_set);
   // Redis does not answer a second MONITOR.
   if (monitored_ || !begin_subscription({topic}, out))
@@ -186,7 +129,7 @@ void pubsub_client::state::monitor(output& out) {
   poll(0, out);
 }
 
-bool pubsub_client::state::begin_subscription(
+bool pubsub_client::begin_subscription(
   const std::vector<pubsub_topic>& topics, output& out) {
   auto limit = std::string_view{};
   hub_.use([&](pubsub_hub::access in) {
@@ -202,7 +145,7 @@ bool pubsub_client::state::begin_subscription(
   return limit.empty();
 }
 
-void pubsub_client::state::unsubscribe(
+void pubsub_client::unsubscribe(
   std::string_view command, request_arguments names, output& out) {
   const auto kind = kind_of_subscription(command);
   auto topics = std::vector<pubsub_topic>{};
@@ -224,8 +167,7 @@ void pubsub_client::state::unsubscribe(
   poll(0, out);
 }
 
-void pubsub_client::state::publish(
-  topic_kind kind, request_arguments words, output& out) {
+void pubsub_client::publish(topic_kind kind, request_arguments words, output& out) {
   if (const auto refusal
       = channel_refusal(words[0], actors::right::write, caller_.rights);
       !refusal.empty()) {
@@ -252,7 +194,7 @@ void pubsub_client::state::publish(
   put_integer(out.replies, *count);
 }
 
-void pubsub_client::state::end_command(output& out) {
+void pubsub_client::end_command(output& out) {
   const auto command = std::exchange(pending_, pending::none);
   if (command == pending::publish)
     hub_.use([&](pubsub_hub::access in) {
@@ -265,7 +207,7 @@ void pubsub_client::state::end_command(output& out) {
   out.replies += std::exchange(held_reply_, {});
 }
 
-void pubsub_client::state::add_messages(std::size_t room_bytes, output& out) {
+void pubsub_client::add_messages(std::size_t room_bytes, output& out) {
   const auto mail = hub_.take_mail(id_, room_bytes);
   signals_ |= mail.signals;
   has_messages_ = mail.has_more;
@@ -281,7 +223,7 @@ void pubsub_client::state::add_messages(std::size_t room_bytes, output& out) {
       put_message(out.replies, x, caller_.protocol);
 }
 
-void pubsub_client::state::poll(std::size_t room_bytes, output& out) {
+void pubsub_client::poll(std::size_t room_bytes, output& out) {
   // No message of a channel may precede the confirmation of its subscription.
   if (pending_ == pending::subscribe) {
     add_messages(0, out);
@@ -312,21 +254,19 @@ void pubsub_client::state::poll(std::size_t room_bytes, output& out) {
   advance_blocked(out);
 }
 
-void pubsub_client::state::block(
+void pubsub_client::block(
   const data_command& x, slot in, std::uint64_t client, output& out) {
   const auto& clock = hub_.clock();
   blocked_.emplace(
     x, in, place_in_line{hub_.next_waiter(), static_cast<std::int64_t>(client)},
     hub_.config().poll_interval, clock.now());
-  blocked_since_us_
-    = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
-                                   clock.wall_time().time_since_epoch())
-                                   .count());
+  blocked_since_us_ = static_cast<std::uint64_t>(
+    clock.wall_time().time_since_epoch() / std::chrono::microseconds{1});
   // Most commands are served at once, and never need the hub.
   out.attempt = blocked_->next(clock.now()).attempt;
 }
 
-void pubsub_client::state::advance_blocked(output& out) {
+void pubsub_client::advance_blocked(output& out) {
   auto step = blocked_->next(hub_.clock().now());
   hub_.use([&](pubsub_hub::access in) {
     if (step.reply)
@@ -347,72 +287,55 @@ void pubsub_client::state::advance_blocked(output& out) {
   signals_ = 0; // They are for the command that has ended.
 }
 
-pubsub_client::pubsub_client(pubsub_hub& hub, std::function<void()> wake)
-    : state_{std::make_unique<state>(hub, std::move(wake))} {}
-
-pubsub_client::~pubsub_client() = default;
-
 void pubsub_client::execute(
   const command_spec& spec, request_arguments request, const pubsub_caller& by,
   output& out) {
-  state_->caller_ = by;
+  caller_ = by;
   const auto words = request.subspan(1);
   if (spec.name == "publish")
-    state_->publish(topic_kind::channel, words, out);
+    publish(topic_kind::channel, words, out);
   else if (spec.name == "spublish")
-    state_->publish(topic_kind::shard_channel, words, out);
+    publish(topic_kind::shard_channel, words, out);
   else if (spec.name.ends_with("unsubscribe"))
-    state_->unsubscribe(spec.name, words, out);
+    unsubscribe(spec.name, words, out);
   else
-    state_->subscribe(spec.name, words, out);
-}
-
-void pubsub_client::monitor(const pubsub_caller& by, output& out) {
-  state_->caller_ = by;
-  state_->monitor(out);
-}
-
-bool pubsub_client::is_monitor() const { return state_->monitored_.has_value(); }
-
-void pubsub_client::block(
-  const data_command& x, slot in, std::uint64_t client, output& out) {
-  state_->block(x, in, client, out);
+    subscribe(spec.name, words, out);
 }
 
 void pubsub_client::attempt_ended(data_status status, std::string reply, output& out) {
-  state_->tell_blocked(
-    [&](blocked_command& x) {
-      x.attempt_ended(status, std::move(reply), state_->hub_.clock().now());
-    },
-    out);
+  if (!blocked_)
+    return;
+  blocked_->attempt_ended(status, std::move(reply), hub_.clock().now());
+  poll(0, out);
 }
 
 void pubsub_client::poll(const pubsub_caller& by, std::size_t room_bytes, output& out) {
-  state_->caller_ = by;
-  state_->poll(room_bytes, out);
+  caller_ = by;
+  poll(room_bytes, out);
 }
 
 void pubsub_client::unblock(std::string_view error, output& out) {
-  state_->tell_blocked([&](blocked_command& x) { x.unblock(error); }, out);
+  if (!blocked_)
+    return;
+  blocked_->unblock(error);
+  poll(0, out);
 }
 
 std::string pubsub_client::announce(const sentinel_event& x, resp_version in) {
   auto result = std::string{};
   // No message of a channel may precede the confirmation of its subscription.
-  auto& out
-    = state_->pending_ == state::pending::subscribe ? state_->held_reply_ : result;
-  const auto channel = state_->topic_of(topic_kind::channel, x.channel);
+  auto& out = pending_ == pending::subscribe ? held_reply_ : result;
+  const auto channel = topic_of(topic_kind::channel, x.channel);
   const auto add = [&](const std::optional<std::string>& pattern) {
     for (const auto& text : x.texts)
       put_message(
         out,
-        {state_->id_, std::make_shared<pubsub_message>(pubsub_message{channel, text}),
-         pattern},
+        {id_, std::make_shared<pubsub_message>(pubsub_message{channel, text}), pattern},
         in);
   };
-  if (state_->topics_of(topic_kind::channel).contains(channel))
+  if (topics_of(topic_kind::channel).contains(channel))
     add(std::nullopt);
-  for (const auto& pattern : state_->topics_of(topic_kind::pattern))
+  for (const auto& pattern : topics_of(topic_kind::pattern))
     if (
       pattern.name == "*" ? x.reaches_catch_all
                           : is_sentinel_topic(pattern.name, true)
@@ -421,30 +344,13 @@ std::string pubsub_client::announce(const sentinel_event& x, resp_version in) {
   return result;
 }
 
-bool pubsub_client::is_busy() const {
-  return state_->pending_ != state::pending::none || is_blocked();
-}
-
-bool pubsub_client::is_blocked() const { return state_->blocked_.has_value(); }
-
-bool pubsub_client::is_waiting() const {
-  return is_blocked() && state_->blocked_->is_waiting();
-}
-
-bool pubsub_client::has_messages() const {
-  return state_->has_messages_ && state_->pending_ != state::pending::subscribe;
-}
-
 bool pubsub_client::is_subscribed() const {
   const auto x = counts();
   return x.channels + x.patterns + x.shard_channels > 0;
 }
 
 pubsub_client::subscription_counts pubsub_client::counts() const {
-  return {
-    state_->topics_of(topic_kind::channel).size(),
-    state_->topics_of(topic_kind::pattern).size(),
-    state_->topics_of(topic_kind::shard_channel).size()};
+  return {topics_[0].size(), topics_[1].size(), topics_[2].size()};
 }
 
 std::string answer_subscriber(const command_spec& spec, request_arguments request) {

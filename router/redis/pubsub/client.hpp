@@ -11,13 +11,17 @@
 #include "actors/access/rights.hpp"
 #include "router/data/call.hpp"
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/pubsub/blocked_command.hpp"
+#include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/sentinel_channels.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,14 +36,6 @@ struct pubsub_caller {
   /// The id of the selected database. Clients of different sets do not hear each other.
   std::uint32_t database = 0;
   actors::rights_ptr rights{};
-};
-
-/// A request of a blocked command to the master of its slot.
-struct blocked_attempt {
-  slot in;
-  bool writes = false;
-  storage::command what;
-  std::vector<std::string> keys{}; ///< Of a read only.
 };
 
 /// Whether `pubsub_client::execute` takes the command. PUBLISH and SPUBLISH are also writes, but
@@ -71,7 +67,7 @@ public:
 
   /// Executes MONITOR. The caller has checked the rights.
   void monitor(const pubsub_caller& by, output& out);
-  [[nodiscard]] bool is_monitor() const;
+  [[nodiscard]] bool is_monitor() const { return monitored_.has_value(); }
 
   /// Executes a command that has `data_flag::blocks`, from its first attempt on.
   /// @pre its origin is set, and the client has the rights for it.
@@ -93,14 +89,16 @@ public:
   /// Returns the messages that its subscriptions get now.
   [[nodiscard]] std::string announce(const sentinel_event& x, resp_version in);
 
-  [[nodiscard]] bool is_busy() const;
+  [[nodiscard]] bool is_busy() const { return pending_ != pending::none || blocked_; }
 
   /// The connection must notice the end of its input meanwhile.
-  [[nodiscard]] bool is_blocked() const;
+  [[nodiscard]] bool is_blocked() const { return blocked_.has_value(); }
 
   /// See `blocked_command::is_waiting`.
-  [[nodiscard]] bool is_waiting() const;
-  [[nodiscard]] bool has_messages() const;
+  [[nodiscard]] bool is_waiting() const { return blocked_ && blocked_->is_waiting(); }
+  [[nodiscard]] bool has_messages() const {
+    return has_messages_ && pending_ != pending::subscribe;
+  }
 
   /// Whether it has subscriptions. In RESP2, `answer_subscriber` then comes before each command.
   [[nodiscard]] bool is_subscribed() const;
@@ -113,8 +111,42 @@ public:
   [[nodiscard]] subscription_counts counts() const;
 
 private:
-  class state;
-  std::unique_ptr<state> state_;
+  /// The command that waits for other nodes.
+  enum class pending : std::uint8_t { none, subscribe, unsubscribe, publish };
+
+  [[nodiscard]] pubsub_topic topic_of(topic_kind kind, std::string_view name) const {
+    return {kind, caller_.database / databases_per_set, std::string{name}};
+  }
+  [[nodiscard]] std::set<pubsub_topic>& topics_of(topic_kind kind) {
+    return topics_.at(static_cast<std::size_t>(kind) - 1);
+  }
+  void subscribe(std::string_view command, request_arguments names, output& out);
+  void unsubscribe(std::string_view command, request_arguments names, output& out);
+  void publish(topic_kind kind, request_arguments words, output& out);
+  /// Takes in signals, ends the command if it can, and adds messages.
+  void poll(std::size_t room_bytes, output& out);
+  void add_confirmation(std::string_view command, const pubsub_topic* x);
+  /// Returns false if it has answered with an error.
+  [[nodiscard]] bool
+  begin_subscription(const std::vector<pubsub_topic>& topics, output& out);
+  void end_command(output& out);
+  void add_messages(std::size_t room_bytes, output& out);
+  void advance_blocked(output& out);
+
+  pubsub_hub& hub_;
+  listener_id id_;
+  pubsub_caller caller_;
+  std::array<std::set<pubsub_topic>, 3> topics_; // By kind.
+  unsigned signals_ = 0; // Taken from the inbox, but not yet handled.
+  bool has_messages_ = false;
+  std::optional<pubsub_topic> monitored_;
+
+  pending pending_ = pending::none;
+  std::string held_reply_;
+  message_ptr held_letter_;
+
+  std::optional<blocked_command> blocked_;
+  std::uint64_t blocked_since_us_ = 0;
 };
 
 /// Returns the reply to PING, or the error for a command that a subscriber cannot use in RESP2.
