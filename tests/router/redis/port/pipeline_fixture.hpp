@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,7 +31,8 @@ struct pipeline_fixture : cluster_fixture {
     = [] { return wall_point{std::chrono::microseconds{1'700'000'000'000'042}}; };
 
   void restart(router::redis::connection_terms terms = {}) {
-    pipeline = {config, 17, "127.0.0.1:50000", std::move(terms)};
+    std::destroy_at(&pipeline); // It cannot be moved.
+    std::construct_at(&pipeline, config, 17U, "127.0.0.1:50000", std::move(terms));
   }
 
   [[nodiscard]] router::redis::port_environment environment() const {
