@@ -3,7 +3,7 @@
 #include "actors/base/saved_text.hpp"
 #include "actors/os/read_text.hpp"
 #include "apps/base/key_command.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 
 #include <cstdlib>
 #include <filesystem>
@@ -17,13 +17,13 @@ namespace {
 constexpr auto redis_password_variable = "TROUPE_REDIS_PASSWORD";
 
 /// An order, and the flags that must be read before they are part of it.
-struct typed_order : redis::order {
+struct parsed_options : redis::options {
   std::string source;
   std::string password_file;
 };
-using typed_order_ptr = std::shared_ptr<typed_order>;
+using parsed_options_ptr = std::shared_ptr<parsed_options>;
 
-error read_server(typed_order& x) {
+error read_server(parsed_options& x) {
   if (
     x.source.find_first_of("@/")
     != std::string::npos) // Not repeated: it may have a password.
@@ -49,7 +49,7 @@ error read_server(typed_order& x) {
   return {};
 }
 
-error run_import(typed_order& x) {
+error run_import(parsed_options& x) {
   if (x.file.empty())
     return fail(ec::invalid_argument, "name the RDB file");
   if (x.replace && x.merge)
@@ -57,15 +57,15 @@ error run_import(typed_order& x) {
   return redis::import_file(x);
 }
 
-error run_follow(typed_order& x) {
+error run_follow(parsed_options& x) {
   if (auto why = read_server(x))
     return why;
   return redis::follow_server(x);
 }
 
-error run_finish(typed_order& x) { return redis::finish_following(x); }
+error run_finish(parsed_options& x) { return redis::finish_following(x); }
 
-error compare_source(typed_order& x) {
+error compare_source(parsed_options& x) {
   if (x.source.empty())
     return fail(ec::invalid_argument, "name an RDB file, or a Redis as HOST:PORT");
   auto ignored = std::error_code{}; // Then it is no file.
@@ -80,7 +80,7 @@ error compare_source(typed_order& x) {
   return redis::compare_server(x);
 }
 
-error run_compare(typed_order& x) {
+error run_compare(parsed_options& x) {
   auto why = compare_source(x);
   if (why != ec::wrong_state || !x.set.empty() || !x.databases.anchor().set.empty())
     return why;
@@ -90,7 +90,7 @@ error run_compare(typed_order& x) {
       + "\nThis is about the common set; for the printed Redis URL, add --set standalone");
 }
 
-error run_export(typed_order& x) {
+error run_export(parsed_options& x) {
   if (x.file.empty() || x.file == "-")
     return fail(ec::invalid_argument, "name the new RDB file");
   if (x.pause_max.count() <= 0 || x.pause_max > backup::pause_flag_max)
@@ -99,8 +99,8 @@ error run_export(typed_order& x) {
 }
 
 /// Adds the flags that all commands have.
-app_command
-with_cluster(const typed_order_ptr& x, error (*run)(typed_order&), app_command result) {
+app_command with_cluster(
+  const parsed_options_ptr& x, error (*run)(parsed_options&), app_command result) {
   result.flags.insert(
     result.flags.end(),
     {{"--set", "NAME", "'standalone' (of the printed URL), '-' (common) or another",
@@ -122,7 +122,7 @@ with_cluster(const typed_order_ptr& x, error (*run)(typed_order&), app_command r
 
 /// Also adds the flags that choose the target, and those for a server if it has one.
 app_command with_target(
-  const typed_order_ptr& x, bool has_server, error (*run)(typed_order&),
+  const parsed_options_ptr& x, bool has_server, error (*run)(parsed_options&),
   app_command result) {
   result.flags.insert(
     result.flags.end(),
@@ -138,7 +138,7 @@ app_command with_target(
 }
 
 app_command import_command() {
-  const auto x = std::make_shared<typed_order>();
+  const auto x = std::make_shared<parsed_options>();
   return with_target(
     x, false, run_import,
     {.name = "import",
@@ -150,7 +150,7 @@ app_command import_command() {
 }
 
 app_command follow_command() {
-  const auto x = std::make_shared<typed_order>();
+  const auto x = std::make_shared<parsed_options>();
   return with_target(
     x, true, run_follow,
     {.name = "follow",
@@ -163,7 +163,7 @@ app_command follow_command() {
 }
 
 app_command finish_command() {
-  const auto x = std::make_shared<typed_order>();
+  const auto x = std::make_shared<parsed_options>();
   return with_target(
     x, false, run_finish,
     {.name = "finish",
@@ -174,7 +174,7 @@ app_command finish_command() {
 }
 
 app_command compare_command() {
-  const auto x = std::make_shared<typed_order>();
+  const auto x = std::make_shared<parsed_options>();
   return with_target(
     x, true, run_compare,
     {.name = "compare",
@@ -185,7 +185,7 @@ app_command compare_command() {
 }
 
 app_command export_command() {
-  const auto x = std::make_shared<typed_order>();
+  const auto x = std::make_shared<parsed_options>();
   auto result = app_command{
     .name = "export",
     .about = "write the keys of one moment to an RDB file",

@@ -10,7 +10,7 @@
 #include "apps/backup/shard_copies.hpp"
 #include "apps/base/connection.hpp"
 #include "apps/redis/import_run.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 #include "apps/redis/rdb_writer.hpp"
 #include "router/redis/commands/import_commands.hpp"
 #include "router/redis/databases/admin.pb.h"
@@ -31,7 +31,7 @@ namespace troupe::apps::redis {
 
 namespace {
 
-error check_export_name(const order& x) {
+error check_export_name(const options& x) {
   auto ignored = std::error_code{}; // The first write reports it.
   const auto found = std::filesystem::symlink_status(x.file, ignored);
   if (!std::filesystem::exists(found))
@@ -45,7 +45,7 @@ error check_export_name(const order& x) {
 }
 
 /// Finds a mistyped set before all shards are fetched.
-error check_export_sets(const order& x) {
+error check_export_sets(const options& x) {
   auto unknown = std::set<std::string>{};
   for (const auto number : x.databases.named_sources())
     if (const auto set = x.databases.target_of(number)->value().set;
@@ -73,8 +73,8 @@ error check_export_sets(const order& x) {
 
 class file_export {
 public:
-  file_export(const order& what, std::string scratch, backup::fetched_cut cut)
-      : order_{what}, scratch_{std::move(scratch)}, cut_{std::move(cut)} {}
+  file_export(const options& what, std::string scratch, backup::fetched_cut cut)
+      : options_{what}, scratch_{std::move(scratch)}, cut_{std::move(cut)} {}
 
   error write(data_file& file) {
     auto why = read_list();
@@ -176,8 +176,9 @@ private:
 
   /// Unless the flags name a set, they mean the only one that has keys.
   [[nodiscard]] expected<database_map> wanted_databases() const {
-    if (!order_.set.empty() || !order_.databases.anchor().set.empty() || used_.empty())
-      return order_.databases;
+    if (
+      !options_.set.empty() || !options_.databases.anchor().set.empty() || used_.empty())
+      return options_.databases;
     auto flags = std::set<std::string>{};
     for (const auto& x : used_) {
       const auto set = name_of_id(x.first).set;
@@ -189,7 +190,7 @@ private:
                                 "several sets of databases have keys; choose one with {}",
                                 fmt::join(flags, " or ")));
     return database_map::parse(
-      order_.into, order_.pairs, name_of_id(used_.begin()->first).set);
+      options_.into, options_.pairs, name_of_id(used_.begin()->first).set);
   }
 
   error choose() {
@@ -243,7 +244,7 @@ private:
     });
   }
 
-  const order& order_;
+  const options& options_;
   std::string scratch_;
   backup::fetched_cut cut_;
   router::redis::database_list list_;
@@ -251,7 +252,7 @@ private:
   std::vector<std::string> left_out_;
 };
 
-error export_through(const order& x, const std::string& scratch) {
+error export_through(const options& x, const std::string& scratch) {
   if (auto why = check_export_sets(x))
     return why;
   auto cut = backup::fetch_cut(
@@ -280,7 +281,7 @@ error export_through(const order& x, const std::string& scratch) {
 
 } // namespace
 
-error export_file(const order& x) {
+error export_file(const options& x) {
   if (auto why = check_export_name(x))
     return why;
   const auto path = std::filesystem::path{x.file};

@@ -8,7 +8,7 @@
 #include "apps/base/connection.hpp"
 #include "apps/redis/import_run.hpp"
 #include "apps/redis/live_comparison.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 #include "apps/redis/replication_feed.hpp"
 #include "apps/redis/snapshot.hpp"
 #include "apps/redis/steps.hpp"
@@ -38,7 +38,7 @@ struct feed_place {
 
 class follower {
 public:
-  explicit follower(const order& what) : order_{what} {}
+  explicit follower(const options& what) : options_{what} {}
 
   error run() {
     if (auto why = open())
@@ -54,7 +54,7 @@ public:
         lost_at = steady_clock::now();
       if (!source_is_lost_ || !(was_connected || is_connected_))
         return with_advice(why);
-      if (steady_clock::now() - *lost_at > order_.deadline)
+      if (steady_clock::now() - *lost_at > options_.deadline)
         return with_advice(why);
       if (is_connected_)
         backup::warn(sentence_of(why) + "; connecting again");
@@ -73,9 +73,9 @@ private:
   }
 
   error open() {
-    auto why = cluster_.connect(order_.address());
+    auto why = cluster_.connect(options_.address());
     if (!why)
-      why = cluster_.prepare(order_.databases);
+      why = cluster_.prepare(options_.databases);
     if (!why)
       why = run_.load();
     if (why)
@@ -83,7 +83,7 @@ private:
     cluster_.call_meanwhile([this] { feed_.pump(); });
     const auto& record = run_.record();
     if (!run_.is_following()) {
-      for (const auto source : order_.databases.named_sources())
+      for (const auto source : options_.databases.named_sources())
         if (auto used = run_.check_free(source))
           return used;
       return {};
@@ -92,7 +92,7 @@ private:
       return fail(
         ec::wrong_state,
         "the last follower was finishing; run 'troupe redis finish --force'");
-    if (record.identity() != order_.databases.text())
+    if (record.identity() != options_.databases.text())
       return fail(
         ec::already_exists,
         fmt::format(
@@ -100,7 +100,7 @@ private:
           record.identity()));
     if (auto taken = take_over())
       return taken;
-    can_continue_ = record.stage() == ImportRecord::FOLLOWING && !order_.restart;
+    can_continue_ = record.stage() == ImportRecord::FOLLOWING && !options_.restart;
     if (can_continue_)
       run_.stop_replacing();
     done_ = read_ = {record.offset(), record.selected()};
@@ -144,7 +144,7 @@ private:
     // After a failover, the new master may lack commands that some slots have got.
     const auto is_doubtful = answer->id != id && sent_offset_ > read_.offset;
     if (can_continue_ && (answer->needs_copy || is_doubtful)) {
-      if (!order_.replace)
+      if (!options_.replace)
         return fail(
           ec::wrong_state,
           fmt::format(
@@ -197,14 +197,14 @@ private:
   }
 
   error get_copy(const sync_answer& answer, const std::function<error()>& waiting) {
-    say("waiting for a copy of " + to_string(*order_.server));
+    say("waiting for a copy of " + to_string(*options_.server));
     auto file = data_file{};
-    if (auto why = file.create_spool(order_.spool_directory))
+    if (auto why = file.create_spool(options_.spool_directory))
       return why;
     if (auto why = feed_.receive_copy(file, waiting))
       return of_source(why);
     auto copy
-      = snapshot{file, "the copy of " + to_string(*order_.server), order_, [this] {
+      = snapshot{file, "the copy of " + to_string(*options_.server), options_, [this] {
                    feed_.pump();
                    return pulse();
                  }};
@@ -230,7 +230,7 @@ private:
   }
 
   error begin_run(const snapshot& copy) {
-    auto sources = order_.databases.named_sources();
+    auto sources = options_.databases.named_sources();
     for (const auto& each : copy.key_counts())
       sources.push_back(each.first);
     for (const auto source : sources)
@@ -238,7 +238,7 @@ private:
         return why;
     if (auto why = take_over())
       return why;
-    if (auto why = run_.begin(true, order_.databases.text()))
+    if (auto why = run_.begin(true, options_.databases.text()))
       return why;
     make_writer();
     for (const auto source : sources)
@@ -398,7 +398,7 @@ private:
 
   /// Returns why the follower must not finish.
   error objection() {
-    auto source = source_link{order_};
+    auto source = source_link{options_};
     auto why = source.open();
     if (!why)
       why = catch_up(source);
@@ -413,7 +413,7 @@ private:
     };
     if (run_.record().finish() == ImportRecord::COMPARED) {
       const auto found = compare_live(
-        source, cluster_, order_, {[this] { return failure_ = pulse(); }, check_quiet});
+        source, cluster_, options_, {[this] { return failure_ = pulse(); }, check_quiet});
       if (!found || found->count() > 0)
         return found ? found->verdict() : found.error();
       say(fmt::format("compared {} keys: no difference", found->compared_count()));
@@ -446,11 +446,11 @@ private:
     });
   }
 
-  const order& order_;
+  const options& options_;
   connection client_;
-  target cluster_{client_, order_.deadline};
-  import_run run_{cluster_, order_};
-  replication_feed feed_{order_};
+  target cluster_{client_, options_.deadline};
+  import_run run_{cluster_, options_};
+  replication_feed feed_{options_};
   std::optional<batch_writer> writer_;
   bool is_owner_ = false;
 
@@ -476,7 +476,7 @@ private:
 
 } // namespace
 
-error follow_server(const order& x) { return follower{x}.run(); }
+error follow_server(const options& x) { return follower{x}.run(); }
 
 // -- `troupe redis finish`
 
@@ -499,7 +499,7 @@ error finish_by_force(import_run& run) {
   return run.release();
 }
 
-error wait_for_follower(import_run& run, const order& x) {
+error wait_for_follower(import_run& run, const options& x) {
   const auto want = [&run](ImportRecord::Finish how) {
     return run.change([how](ImportRecord& record) {
       record.set_finish(how);
@@ -539,7 +539,7 @@ error wait_for_follower(import_run& run, const order& x) {
 
 } // namespace
 
-error finish_following(const order& x) {
+error finish_following(const options& x) {
   auto client = connection{};
   auto cluster = target{client, x.deadline};
   auto run = import_run{cluster, x};

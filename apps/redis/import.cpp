@@ -2,7 +2,7 @@
 #include "apps/backup/files.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/base/connection.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 #include "apps/redis/snapshot.hpp"
 
 #include <algorithm>
@@ -33,28 +33,28 @@ error check_is_no_aof(const std::string& path) {
 
 class file_import {
 public:
-  explicit file_import(const order& what) : order_{what} {}
+  explicit file_import(const options& what) : options_{what} {}
 
   /// Writes nothing.
   error open() {
-    auto why = check_is_no_aof(order_.file);
+    auto why = check_is_no_aof(options_.file);
     if (!why)
-      why = file_.open(order_.file);
+      why = file_.open(options_.file);
     if (!why)
       why = snapshot_.check_beginning();
     if (!why)
-      why = cluster_.connect(order_.address());
+      why = cluster_.connect(options_.address());
     if (!why)
       why = snapshot_.check(cluster_.value_bytes_max());
     if (!why)
       say(fmt::format(
-        "{} is intact: {} keys in {} bytes", order_.file, snapshot_.key_count(),
+        "{} is intact: {} keys in {} bytes", options_.file, snapshot_.key_count(),
         file_.size()));
     return why;
   }
 
   error write() {
-    if (auto why = cluster_.prepare(order_.databases))
+    if (auto why = cluster_.prepare(options_.databases))
       return why;
     if (auto why = run_.load())
       return why;
@@ -63,12 +63,12 @@ public:
         ec::already_exists,
         fmt::format(
           "database {} follows a Redis; end that with 'troupe redis finish'",
-          to_string(order_.databases.anchor())));
+          to_string(options_.databases.anchor())));
     const auto is_same
-      = !order_.restart && run_.record().identity() == snapshot_.identity();
+      = !options_.restart && run_.record().identity() == snapshot_.identity();
     const auto stage = is_same ? run_.record().stage() : ImportRecord::NONE;
     const auto is_there
-      = stage == ImportRecord::DONE && !order_.replace ? has_left_keys() : false;
+      = stage == ImportRecord::DONE && !options_.replace ? has_left_keys() : false;
     if (!is_there)
       return is_there.error();
     if (*is_there) {
@@ -88,7 +88,8 @@ public:
   error compare() {
     auto found = differences{};
     if (
-      auto why = snapshot_.compare(existing_databases(cluster_, order_), cluster_, found))
+      auto why
+      = snapshot_.compare(existing_databases(cluster_, options_), cluster_, found))
       return why;
     if (found.count() == 0)
       say(fmt::format("compared {} keys: no difference", found.compared_count()));
@@ -135,17 +136,17 @@ private:
     return {};
   }
 
-  const order& order_;
+  const options& options_;
   data_file file_;
-  snapshot snapshot_{file_, order_.file, order_, {}};
+  snapshot snapshot_{file_, options_.file, options_, {}};
   connection client_;
-  target cluster_{client_, order_.deadline};
-  import_run run_{cluster_, order_};
+  target cluster_{client_, options_.deadline};
+  import_run run_{cluster_, options_};
 };
 
 } // namespace
 
-error import_file(const order& x) {
+error import_file(const options& x) {
   auto work = file_import{x};
   auto why = work.open();
   if (!why)
@@ -153,7 +154,7 @@ error import_file(const order& x) {
   return why || x.no_compare ? why : work.compare();
 }
 
-error compare_file(const order& x) {
+error compare_file(const options& x) {
   auto work = file_import{x};
   if (auto why = work.open())
     return why;

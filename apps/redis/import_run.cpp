@@ -24,7 +24,7 @@ std::int64_t wall_ms() {
   return to_milliseconds(backup::time_of_day().time_since_epoch());
 }
 
-database_finder existing_databases(target& cluster, const order& x) {
+database_finder existing_databases(target& cluster, const options& x) {
   const auto known = std::make_shared<std::map<std::uint32_t, target_database>>();
   return [&cluster, &x, known](std::uint32_t source) -> expected<const target_database*> {
     if (!known->contains(source)) {
@@ -52,7 +52,7 @@ error import_run::adopt(const expected<std::string>& bytes) {
 }
 
 error import_run::load() {
-  const auto anchor = cluster_->open(order_->databases.anchor());
+  const auto anchor = cluster_->open(options_->databases.anchor());
   if (!anchor)
     return anchor.error();
   anchor_ = anchor->terms.id;
@@ -151,7 +151,7 @@ expected<bool> import_run::has_keys(const database_name& x) {
 }
 
 error import_run::check_free(std::uint32_t source) {
-  const auto name = order_->databases.target_of(source);
+  const auto name = options_->databases.target_of(source);
   if (!name || !*name)
     return name ? error{} : name.error();
   if (is_following() && entry_of(**name) != nullptr)
@@ -165,7 +165,7 @@ error import_run::check_free(std::uint32_t source) {
       fmt::format(
         "database {} follows another Redis; end that with 'troupe redis finish'",
         to_string(**name)));
-  const auto may_have_keys = (order_->replace && may_replace_) || order_->merge;
+  const auto may_have_keys = (options_->replace && may_replace_) || options_->merge;
   const auto is_used = may_have_keys ? false : has_keys(**name);
   if (!is_used || !*is_used)
     return is_used ? error{} : is_used.error();
@@ -183,7 +183,7 @@ error import_run::check_free(std::uint32_t source) {
     fmt::format(
       "database {} of the cluster has keys; choose another with --into or --map, or add "
       "--replace to flush it{}",
-      to_string(**name), order_->server ? "" : ", or --merge to keep them"));
+      to_string(**name), options_->server ? "" : ", or --merge to keep them"));
 }
 
 error import_run::make_ready(const database_name& x) {
@@ -203,7 +203,7 @@ error import_run::make_ready(const database_name& x) {
 expected<const target_database*> import_run::claim(std::uint32_t source) {
   if (const auto known = claimed_.find(source); known != claimed_.end())
     return known->second ? &std::as_const(*known->second) : nullptr;
-  const auto name = order_->databases.target_of(source);
+  const auto name = options_->databases.target_of(source);
   if (!name)
     return name.error();
   if (!*name) {
@@ -216,7 +216,7 @@ expected<const target_database*> import_run::claim(std::uint32_t source) {
     auto& entry = *x.add_databases();
     entry.set_set((*name)->set);
     entry.set_number((*name)->number);
-    entry.set_needs_flush(order_->replace && may_replace_);
+    entry.set_needs_flush(options_->replace && may_replace_);
   };
   auto why = entry_of(**name) == nullptr ? check_free(source) : error{};
   if (!why)

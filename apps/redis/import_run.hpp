@@ -1,7 +1,7 @@
 /// The record of an import in the cluster, and the databases that the import has claimed.
 #pragma once
 
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 #include "apps/redis/target.hpp"
 #include "router/redis/import/import.pb.h"
 
@@ -22,12 +22,13 @@ using router::v1::ImportRecord;
 using database_finder = std::function<expected<const target_database*>(std::uint32_t)>;
 
 /// Returns a finder that changes nothing. The arguments must outlive it.
-[[nodiscard]] database_finder existing_databases(target& cluster, const order& x);
+[[nodiscard]] database_finder existing_databases(target& cluster, const options& x);
 
 class import_run {
 public:
   /// Both must outlive this object.
-  import_run(target& cluster, const order& what) : cluster_{&cluster}, order_{&what} {}
+  import_run(target& cluster, const options& what)
+      : cluster_{&cluster}, options_{&what} {}
 
   /// Reads the record. Call it first.
   [[nodiscard]] error load();
@@ -72,7 +73,7 @@ private:
   [[nodiscard]] error make_ready(const database_name& x);
 
   target* cluster_;
-  const order* order_;
+  const options* options_;
   std::uint32_t anchor_ = 0;
   std::uint64_t owner_ = 0;
   bool may_replace_ = true;

@@ -23,7 +23,7 @@ using key_list = std::vector<std::string>;
 constexpr auto comparison_attempts = 5;
 
 /// With more than these, the sides differ in any case, and further attempts only take time.
-constexpr auto patient_differences_max = std::uint64_t{20};
+constexpr auto retried_differences_max = std::uint64_t{20};
 
 /// Reads lines like "db3:keys=10,expires=0". Returns the keys of each database.
 std::map<std::uint32_t, std::uint64_t> key_counts_in(std::string_view info) {
@@ -45,9 +45,9 @@ std::map<std::uint32_t, std::uint64_t> key_counts_in(std::string_view info) {
 class live_comparison {
 public:
   live_comparison(
-    source_link& source, target& cluster, const order& what,
+    source_link& source, target& cluster, const options& what,
     const comparison_hooks& hooks)
-      : source_{source}, cluster_{cluster}, order_{what}, hooks_{hooks} {}
+      : source_{source}, cluster_{cluster}, options_{what}, hooks_{hooks} {}
 
   expected<differences> run() {
     const auto server = source_.info("server");
@@ -61,12 +61,12 @@ public:
     auto total = std::uint64_t{0};
     for (const auto& x : counts)
       total += x.second;
-    progress_ = backup::progress{"comparing", order_.merge ? total : 2 * total};
-    for (const auto number : order_.databases.named_sources())
+    progress_ = backup::progress{"comparing", options_.merge ? total : 2 * total};
+    for (const auto number : options_.databases.named_sources())
       counts.emplace(number, 0);
     // Before Redis 7, replicas got relative times, so only their existence can be compared.
     has_exact_expiry_ = static_cast<bool>(source_.ask({"PEXPIRETIME", "troupe"}));
-    const auto find = existing_databases(cluster_, order_);
+    const auto find = existing_databases(cluster_, options_);
     for (const auto& x : counts) {
       const auto into = find(x.first);
       if (!into)
@@ -91,7 +91,7 @@ private:
       if (auto why = end_page(keys->size()))
         return why;
     } while (cursor != "0");
-    if (order_.merge)
+    if (options_.merge)
       return {};
     return cluster_.scan(into.name, [&](const key_list& keys) {
       const auto strays = absent_in_source(keys);
@@ -184,7 +184,7 @@ private:
                          + static_cast<std::uint64_t>(has_exact_expiry_ ? 0 : wall_ms());
       if (*is_storable)
         result.push_back(std::move(x));
-      else if (!order_.skip_unsupported)
+      else if (!options_.skip_unsupported)
         found_.add(into.name, key, "has a value that troupe cannot store");
     }
     return result;
@@ -201,7 +201,7 @@ private:
       if (!results)
         return results.error();
       const auto is_last
-        = attempt == comparison_attempts || found_.count() > patient_differences_max;
+        = attempt == comparison_attempts || found_.count() > retried_differences_max;
       for (std::size_t i = 0; i < values->size(); ++i) {
         if (const auto what = (*results)[i].difference; is_last || what.empty())
           found_.add(into.name, (*values)[i].key, what);
@@ -214,7 +214,7 @@ private:
 
   source_link& source_;
   target& cluster_;
-  const order& order_;
+  const options& options_;
   const comparison_hooks& hooks_;
   backup::progress progress_{"", 0};
   router::redis::rdb_dialect dialect_ = router::redis::rdb_dialect::redis;
@@ -225,12 +225,12 @@ private:
 } // namespace
 
 expected<differences> compare_live(
-  source_link& source, target& cluster, const order& what,
+  source_link& source, target& cluster, const options& what,
   const comparison_hooks& hooks) {
   return live_comparison{source, cluster, what, hooks}.run();
 }
 
-error compare_server(const order& x) {
+error compare_server(const options& x) {
   auto source = source_link{x};
   if (auto why = source.open())
     return why;

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "apps/redis/comparison.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 #include "apps/redis/source_link.hpp"
 
 #include <functional>
@@ -20,6 +20,7 @@ struct comparison_hooks {
 
 /// @pre `source` is open.
 [[nodiscard]] expected<differences> compare_live(
-  source_link& source, target& cluster, const order& what, const comparison_hooks& hooks);
+  source_link& source, target& cluster, const options& what,
+  const comparison_hooks& hooks);
 
 } // namespace troupe::apps::redis

@@ -51,7 +51,7 @@ expected<std::string> replication_feed::next_line(const std::function<error()>& 
 expected<sync_answer> replication_feed::start(
   const std::string& id, std::uint64_t offset, const std::function<error()>& waiting) {
   is_streaming_ = false;
-  auto why = spool_.create_spool(order_->spool_directory);
+  auto why = spool_.create_spool(options_->spool_directory);
   if (!why)
     why = link_.open();
   if (why)
@@ -137,7 +137,7 @@ void replication_feed::pump(duration wait) {
     const auto bytes = link_.poll(any_count, i == 0 ? wait : duration{});
     const auto now = clock::now();
     if (bytes && bytes->empty()) {
-      if (now - heard_at_ > std::max<duration>(feed_silence_min, order_->deadline))
+      if (now - heard_at_ > std::max<duration>(feed_silence_min, options_->deadline))
         end_ = link_.lost("it has become silent");
       break;
     }
@@ -178,7 +178,7 @@ expected<bool> replication_feed::next_command(std::vector<std::string_view>& wor
       return fail(
         ec::malformed, fmt::format(
                          "cannot read the command of the Redis behind offset {}: {}",
-                         offset_, parser_.trouble()));
+                         offset_, parser_.failure()));
     parser_.free_if_above(std::size_t{4} << 20);
     if (parsed_bytes_ == spool_.size())
       return false;

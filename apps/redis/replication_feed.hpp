@@ -29,7 +29,7 @@ struct sync_answer {
 class replication_feed {
 public:
   /// @pre `what` has a server, and outlives this object.
-  explicit replication_feed(const order& what) : order_{&what}, link_{what} {}
+  explicit replication_feed(const options& what) : options_{&what}, link_{what} {}
 
   /// Connects, and asks for the commands behind `offset`; with an empty `id`, for a copy.
   /// `waiting` is called while the Redis is not ready. Fails as `source_link` does.
@@ -75,7 +75,7 @@ private:
   [[nodiscard]] expected<std::string> next_line(const std::function<error()>& waiting);
   void acknowledge();
 
-  const order* order_;
+  const options* options_;
   source_link link_;
   bool is_streaming_ = false;
   error end_;

@@ -35,9 +35,9 @@ error snapshot::read(const std::string& doing, const key_visitor& each) {
       return why;
   if (failure)
     return failure;
-  if (checksum_ && (file.trouble() || file.checksum() != *checksum_))
+  if (checksum_ && (file.failure() || file.checksum() != *checksum_))
     return fail(ec::corrupt, name_ + " has changed while it was read");
-  if (const auto why = file.trouble())
+  if (const auto why = file.failure())
     return fail(
       ec::malformed,
       fmt::format("cannot use {}: {}; nothing was written", name_, sentence_of(why)));
@@ -62,7 +62,7 @@ error snapshot::check(std::size_t value_bytes_max) {
     auto has_items = false;
     file.read_value([&has_items](const value_item&) { return has_items = true; });
     if (!key.is_library && !key_counts_.contains(key.database)) {
-      const auto name = order_->databases.target_of(key.database);
+      const auto name = options_->databases.target_of(key.database);
       if (!name && !unplaced)
         unplaced = name.error();
       if (!name || !*name)
@@ -92,7 +92,7 @@ error snapshot::report_refusals(const std::vector<std::string>& first_ones) cons
   auto list = fmt::format("\n  {}", fmt::join(first_ones, "\n  "));
   if (refused_offsets_.size() > first_ones.size())
     list += fmt::format("\n  and {} more", refused_offsets_.size() - first_ones.size());
-  if (order_->skip_unsupported) {
+  if (options_->skip_unsupported) {
     backup::warn("troupe cannot store these, and leaves them out:" + list);
     return {};
   }
@@ -100,8 +100,8 @@ error snapshot::report_refusals(const std::vector<std::string>& first_ones) cons
     ec::unexpected_answer,
     fmt::format(
       "troupe cannot store all of {}; nothing was written. {}:{}", name_,
-      order_->server ? "Change or delete these in the Redis"
-                     : "--skip-unsupported leaves these out",
+      options_->server ? "Change or delete these in the Redis"
+                       : "--skip-unsupported leaves these out",
       list));
 }
 
@@ -115,7 +115,7 @@ std::uint64_t snapshot::key_count() const {
 std::string snapshot::identity() const {
   return fmt::format(
     "{} bytes, checksum {:016x}, limit {}, {}", file_->size(), checksum_.value_or(0),
-    limits_.text_bytes_max, order_->databases.text());
+    limits_.text_bytes_max, options_->databases.text());
 }
 
 error snapshot::read_wanted(
@@ -147,7 +147,7 @@ error snapshot::load(
         auto cutter = value_cutter{into.slot_of(key.name), key.name, expiry, send};
         file.read_value([&cutter](const value_item& x) { return cutter.add(x); });
         // A value that was not read to its end must not get its last piece.
-        return file.trouble() || !file.refusal().empty() ? cutter.trouble()
+        return file.failure() || !file.refusal().empty() ? cutter.failure()
                                                          : cutter.finish();
       };
   if (auto why = read_wanted("importing", find, load_key))
@@ -191,7 +191,7 @@ error snapshot::compare(const database_finder& find, target& cluster, difference
   auto why = read_wanted("comparing", find, add_key);
   if (!why)
     why = compare_page();
-  for (auto x = key_counts_.begin(); !why && !order_->merge && x != key_counts_.end();
+  for (auto x = key_counts_.begin(); !why && !options_->merge && x != key_counts_.end();
        ++x) {
     const auto* into = *find(x->first); // The reading has found it.
     auto count = std::uint64_t{0};

@@ -22,10 +22,10 @@ public:
   /// @param name for messages
   /// @param meanwhile is called for each part of the file; its error ends the reading
   snapshot(
-    data_file& file, std::string name, const order& what,
+    data_file& file, std::string name, const options& what,
     std::function<error()> meanwhile)
-      : file_{&file}, name_{std::move(name)}, order_{&what}, meanwhile_{
-                                                               std::move(meanwhile)} {}
+      : file_{&file}, name_{std::move(name)}, options_{&what}, meanwhile_{
+                                                                 std::move(meanwhile)} {}
 
   /// Tells a wrong kind of file at once, and needs no cluster.
   [[nodiscard]] error check_beginning();
@@ -66,7 +66,7 @@ private:
 
   data_file* file_;
   std::string name_;
-  const order* order_;
+  const options* options_;
   std::function<error()> meanwhile_;
   router::redis::rdb_limits limits_{};
 

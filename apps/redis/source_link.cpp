@@ -31,14 +31,14 @@ constexpr auto source_text_bytes_max = std::int64_t{64} << 20;
 
 error source_link::lost(std::string_view why) const {
   return fail(
-    ec::link_lost, fmt::format("the Redis at {}: {}", to_string(*order_->server), why));
+    ec::link_lost, fmt::format("the Redis at {}: {}", to_string(*options_->server), why));
 }
 
 error source_link::unexpected(std::string_view reply) const {
   return fail(
     ec::unexpected_answer,
     fmt::format(
-      "{} does not answer like a Redis, but with {}", to_string(*order_->server),
+      "{} does not answer like a Redis, but with {}", to_string(*options_->server),
       router::redis::quoted_name(reply)));
 }
 
@@ -56,7 +56,7 @@ error source_link::error_of(std::string_view reply) const {
   return fail(
     is_about_rights ? ec::unauthorized : ec::unexpected_answer,
     fmt::format(
-      "the Redis at {} refuses: {}{}", to_string(*order_->server), says, advice));
+      "the Redis at {} refuses: {}{}", to_string(*options_->server), says, advice));
 }
 
 void source_link::close() {
@@ -81,7 +81,7 @@ error source_link::connect() {
   auto hints = ::addrinfo{};
   hints.ai_socktype = SOCK_STREAM;
   ::addrinfo* found = nullptr;
-  const auto& where = *order_->server;
+  const auto& where = *options_->server;
   if (
     const auto code = ::getaddrinfo(
       where.host.c_str(), std::to_string(where.port).c_str(), &hints, &found))
@@ -98,7 +98,7 @@ error source_link::connect() {
       || (::connect(descriptor_, x->ai_addr, x->ai_addrlen) != 0 && errno != EINPROGRESS))
       failure = errno;
     else if (
-      !wait_for(POLLOUT, order_->deadline)
+      !wait_for(POLLOUT, options_->deadline)
       || ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &failure, &size) != 0)
       failure = ETIMEDOUT;
     if (failure == 0) {
@@ -113,17 +113,17 @@ error source_link::connect() {
 error source_link::open() {
   if (auto why = connect())
     return why;
-  auto login = std::vector<std::string_view>{"AUTH", order_->password.reveal()};
-  if (!order_->user.empty())
-    login.insert(login.begin() + 1, order_->user);
-  if (!order_->password.reveal().empty() || !order_->user.empty()) {
+  auto login = std::vector<std::string_view>{"AUTH", options_->password.reveal()};
+  if (!options_->user.empty())
+    login.insert(login.begin() + 1, options_->user);
+  if (!options_->password.reveal().empty() || !options_->user.empty()) {
     const auto reply = ask(login);
     // Not with its words: "unknown command" would repeat the password.
     if (!reply && reply.error() != ec::link_lost)
       return fail(
         ec::unauthorized, fmt::format(
                             "the Redis at {} does not accept this user and password",
-                            to_string(*order_->server)));
+                            to_string(*options_->server)));
     if (!reply)
       return reply.error();
   }
@@ -145,7 +145,7 @@ error source_link::send(const std::vector<std::string_view>& words) {
       rest.remove_prefix(static_cast<std::size_t>(count));
     else if (errno != EAGAIN && errno != EINTR)
       return lost(std::strerror(errno));
-    else if (!wait_for(POLLOUT, order_->deadline))
+    else if (!wait_for(POLLOUT, options_->deadline))
       return lost("it takes no commands");
   }
   return {};
@@ -167,7 +167,7 @@ expected<std::string_view> source_link::poll(std::uint64_t count_max, duration w
 }
 
 expected<std::string_view> source_link::receive(std::uint64_t count_max) {
-  auto result = poll(count_max, order_->deadline);
+  auto result = poll(count_max, options_->deadline);
   if (result && result->empty())
     return lost("it does not answer");
   return result;

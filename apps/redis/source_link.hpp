@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace troupe::apps::redis {
 class source_link {
 public:
   /// @pre `what` has a server, and outlives this object.
-  explicit source_link(const order& what) : order_{&what} {}
+  explicit source_link(const options& what) : options_{&what} {}
   source_link(const source_link&) = delete;
   source_link& operator=(const source_link&) = delete;
   ~source_link() { close(); }
@@ -61,7 +61,7 @@ private:
   [[nodiscard]] bool wait_for(short event, duration wait) const;
   [[nodiscard]] error error_of(std::string_view reply) const;
 
-  const order* order_;
+  const options* options_;
   int descriptor_ = -1;
   std::string buffer_;
   std::string_view unread_; // Of `buffer_`.

@@ -238,7 +238,7 @@ private:
     auto cutter = value_cutter{
       terms_.into->slot_of(words_[1]), words_[1], words_[2] == "0" ? 0 : *time, to_};
     const auto why = read([&cutter](const value_item& x) { return cutter.add(x); });
-    return why ? cutter.trouble() : cutter.finish();
+    return why ? cutter.failure() : cutter.finish();
   }
 
   error divide(const divisible_command& form) {

@@ -55,7 +55,7 @@ public:
   /// Passes the last piece on, if the value had items. Returns the error of the sink.
   [[nodiscard]] error finish();
 
-  [[nodiscard]] const error& trouble() const { return failure_; }
+  [[nodiscard]] const error& failure() const { return failure_; }
 
 private:
   void cut(bool is_last);

@@ -23,10 +23,10 @@ namespace rpc = router::v1;
 
 /// Above the deadline of a node's calls, and well below the 60 s for which a Redis waits for its
 /// replica.
-constexpr auto question_deadline = duration{std::chrono::seconds{15}};
+constexpr auto rpc_deadline = duration{std::chrono::seconds{15}};
 
 /// Of one question; a node has a limit for the calls under way.
-constexpr auto question_calls_max = 2'048;
+constexpr auto rpc_calls_max = 2'048;
 
 /// Returns the error in a reply, if it is one. Those of the cluster pass.
 error error_in_reply(std::string_view reply) {
@@ -67,7 +67,7 @@ error target::ask(const Query& query, Accept accept) {
   return backup::keep_trying(timeout_, [&]() -> error {
     if (meanwhile_)
       meanwhile_();
-    auto reply = client_->ask(query, question_deadline);
+    auto reply = client_->ask(query, rpc_deadline);
     return reply ? accept(*reply) : reply.error();
   });
 }
@@ -99,7 +99,7 @@ error target::prepare(const database_map& databases) {
   if (!databases.anchor().set.empty())
     return {};
   // Nodes of release 0.3 have neither the question nor that port.
-  const auto reply = client_->ask(rpc::RedisUrlQuery{}, question_deadline);
+  const auto reply = client_->ask(rpc::RedisUrlQuery{}, rpc_deadline);
   if (reply && !reply->url().empty())
     backup::warn(fmt::format(
       "clients of {} will not see these keys, which go to the databases of the port "
@@ -169,7 +169,7 @@ expected<std::vector<std::string>> target::send(std::span<const slot_call> calls
   for (std::size_t next = 0; next < calls.size();) {
     auto query = rpc::ImportCalls{};
     auto indexes = std::vector<std::size_t>{}; // Of the calls in `query`.
-    for (; next < calls.size() && query.calls_size() < question_calls_max; ++next) {
+    for (; next < calls.size() && query.calls_size() < rpc_calls_max; ++next) {
       auto& call = *query.add_calls();
       call.set_slot(calls[next].in.value());
       call.set_command(calls[next].what.bytes);

@@ -21,7 +21,7 @@ constexpr auto methods = "GET, HEAD, PUT, DELETE";
 
 /// Reads the fields that protect an attribute from lost updates. Returns false if they cannot be
 /// understood: then the request must not overwrite anything.
-bool read_conditions(const session_request& x, session_order& out) {
+bool read_conditions(const session_request& x, session_operation& out) {
   out.must_be_new = x.if_none_match == "*";
   out.must_exist = !x.if_match.empty();
   if (!x.if_none_match.empty())
@@ -36,7 +36,7 @@ bool read_conditions(const session_request& x, session_order& out) {
 }
 
 std::optional<session_response>
-read_idle_time(std::string_view query, session_order& out) {
+read_idle_time(std::string_view query, session_operation& out) {
   constexpr auto name = std::string_view{"idle="};
   if (!query.empty() && !query.starts_with(name))
     return refused(400, "the only parameter is idle=SECONDS");
@@ -95,8 +95,8 @@ std::string etag_of(std::uint64_t version) {
 
 } // namespace
 
-std::variant<session_order, session_response> order_of(const session_request& x) {
-  auto result = session_order{};
+std::variant<session_operation, session_response> operation_of(const session_request& x) {
+  auto result = session_operation{};
   const auto action = action_of(x.method);
   if (!action) {
     auto response

@@ -58,7 +58,7 @@ struct session_response {
 enum class session_action : std::uint8_t { read, change, remove };
 
 /// What a client wants to do with a session, or with one of its attributes.
-struct session_order {
+struct session_operation {
   session_action action{};
   std::string key;         ///< Of the session, in the shards.
   std::string attribute{}; ///< Empty: the whole session.
@@ -71,8 +71,8 @@ struct session_order {
 };
 
 /// Returns the response if the request cannot be understood.
-[[nodiscard]] std::variant<session_order, session_response>
-order_of(const session_request& x);
+[[nodiscard]] std::variant<session_operation, session_response>
+operation_of(const session_request& x);
 
 /// @param expires_ms since 1970; 0 for never
 [[nodiscard]] session_response response_with(

@@ -49,8 +49,8 @@ std::string version_after(const storage::row& x, std::string_view field) {
 } // namespace
 
 void session_exchange::begin() {
-  const auto is_whole = order_.attribute.empty();
-  switch (order_.action) {
+  const auto is_whole = operation_.attribute.empty();
+  switch (operation_.action) {
     case session_action::read:
       return is_whole ? read_session() : read_attribute();
     case session_action::change:
@@ -58,7 +58,7 @@ void session_exchange::begin() {
     case session_action::remove:
       if (!is_whole)
         return remove_attribute();
-      run({"del", order_.key}, [self = shared_from_this()](std::int64_t count, auto) {
+      run({"del", operation_.key}, [self = shared_from_this()](std::int64_t count, auto) {
         self->in_.respond(count == 0 ? no_session() : session_response{});
       });
   }
@@ -76,9 +76,9 @@ void session_exchange::begin_again() {
 void session_exchange::read_session() {
   find([self = shared_from_this()] {
     auto request = data_read_request{};
-    request.keys = {self->order_.key};
-    request.what
-      = redis::encode_request(std::vector<std::string_view>{"hkeys", self->order_.key});
+    request.keys = {self->operation_.key};
+    request.what = redis::encode_request(
+      std::vector<std::string_view>{"hkeys", self->operation_.key});
     self->read(std::move(request), [self](const data_reply& reply) {
       const auto value = redis::read_reply(reply.reply);
       const auto* names = value ? std::get_if<redis::resp_array>(&*value) : nullptr;
@@ -107,20 +107,20 @@ void session_exchange::read_session() {
 
 void session_exchange::open_session() {
   const auto self = shared_from_this();
-  if (order_.must_exist)
+  if (operation_.must_exist)
     return find([self] { self->renew_session(); });
   find([self] { self->renew_session(); }, [self] { self->create_session(); });
 }
 
 void session_exchange::create_session() {
-  const auto times = fields::times{in_.wall_ms(), order_.idle_s};
+  const auto times = fields::times{in_.wall_ms(), operation_.idle_s};
   auto writer = redis::dump_writer{};
   writer.add({redis::item_kind::field, fields::times_field, fields::to_text(times)});
   writer.add({redis::item_kind::field, fields::version_field, "new"});
   const auto hash = writer.finish();
   const auto life = std::to_string(times.life_ms());
   // The only command that creates a hash together with its expiry.
-  const auto words = std::vector<std::string_view>{"restore", order_.key, life, hash};
+  const auto words = std::vector<std::string_view>{"restore", operation_.key, life, hash};
   write(
     redis::encode_request(words), [self = shared_from_this()](const data_reply& reply) {
       if (reply.reply == redis::simple_reply("OK"))
@@ -136,8 +136,8 @@ void session_exchange::clear_key() {
   if (!owner_)
     return begin_again();
   auto change = storage::conditional_write{};
-  change.when = {{order_.key, storage::has_version{owner_->version}}};
-  change.effects = {{order_.key, std::nullopt}};
+  change.when = {{operation_.key, storage::has_version{owner_->version}}};
+  change.effects = {{operation_.key, std::nullopt}};
   if (const auto family = storage::family_of(*owner_); !family.empty())
     change.effects.push_back(storage::end_of_family(family));
   write(std::move(change), [self = shared_from_this()](const data_reply&) {
@@ -148,9 +148,9 @@ void session_exchange::clear_key() {
 void session_exchange::renew_session() {
   const auto self = shared_from_this();
   const auto renew = [self] {
-    const auto times = fields::times{0, self->order_.idle_s};
+    const auto times = fields::times{0, self->operation_.idle_s};
     const auto expire = std::vector<std::string>{
-      "pexpire", self->order_.key, std::to_string(times.life_ms())};
+      "pexpire", self->operation_.key, std::to_string(times.life_ms())};
     self->run(expire, [self](std::int64_t count, auto) {
       if (count == 0)
         self->begin_again();
@@ -158,14 +158,14 @@ void session_exchange::renew_session() {
         self->in_.respond({});
     });
   };
-  if (times_.idle_s == order_.idle_s)
+  if (times_.idle_s == operation_.idle_s)
     return renew();
-  times_.idle_s = order_.idle_s;
+  times_.idle_s = operation_.idle_s;
   auto change = storage::conditional_write{};
   const auto key = part_of(fields::times_field);
   change.when = {unchanged(key, times_row_)};
   change.effects = {effect_on(key, times_row_, fields::to_text(times_))};
-  change.owner = order_.key;
+  change.owner = operation_.key;
   change.reply = redis::integer_reply(1);
   change.refusal = redis::integer_reply(0);
   write(std::move(change), [self, renew](const data_reply& reply) {
@@ -182,7 +182,7 @@ void session_exchange::read_attribute() {
   find([self = shared_from_this()] {
     const auto& row = self->attribute_row_;
     self->in_.respond(
-      row ? response_with({self->order_.attribute, row->version, row->bytes})
+      row ? response_with({self->operation_.attribute, row->version, row->bytes})
           : refused(404, "the session has no such attribute"));
   });
 }
@@ -190,9 +190,9 @@ void session_exchange::read_attribute() {
 void session_exchange::change_attribute() {
   find([self = shared_from_this()] {
     const auto& row = self->attribute_row_;
-    const auto& order = self->order_;
-    const auto is_other = order.version && row && row->version != *order.version;
-    if ((row && order.must_be_new) || (!row && order.must_exist) || is_other)
+    const auto& operation = self->operation_;
+    const auto is_other = operation.version && row && row->version != *operation.version;
+    if ((row && operation.must_be_new) || (!row && operation.must_exist) || is_other)
       self->in_.respond(refused(412, "the attribute has changed; read it again"));
     else if (row)
       self->replace_attribute(*row);
@@ -202,15 +202,15 @@ void session_exchange::change_attribute() {
 }
 
 void session_exchange::replace_attribute(const storage::row& present) {
-  const auto field = fields::field_of(order_.attribute);
+  const auto field = fields::field_of(operation_.attribute);
   const auto key = part_of(field);
   auto change = storage::conditional_write{};
   // The bytes of the key's row change when fields come or go, so `:version` still exists.
   // Others may change its value meanwhile, because they change other attributes.
   change.when
-    = {unchanged(key, present), {order_.key, storage::has_bytes{owner_->bytes}}};
-  change.owner = order_.key;
-  change.effects = {effect_on(key, present, order_.value)};
+    = {unchanged(key, present), {operation_.key, storage::has_bytes{owner_->bytes}}};
+  change.owner = operation_.key;
+  change.effects = {effect_on(key, present, operation_.value)};
   if (version_row_)
     change.effects.push_back(effect_on(
       part_of(fields::version_field), *version_row_, version_after(present, field)));
@@ -227,8 +227,8 @@ void session_exchange::replace_attribute(const storage::row& present) {
 void session_exchange::add_attribute() {
   // Does nothing if the session has ended meanwhile.
   const auto command = std::vector<std::string>{
-    "hextend", order_.key, std::string{fields::times_field},
-    fields::field_of(order_.attribute), order_.value};
+    "hextend", operation_.key, std::string{fields::times_field},
+    fields::field_of(operation_.attribute), operation_.value};
   run(command, [self = shared_from_this()](std::int64_t count, std::uint64_t version) {
     if (count == 0)
       return self->begin_again();
@@ -240,7 +240,7 @@ void session_exchange::add_attribute() {
 void session_exchange::remove_attribute() {
   find([self = shared_from_this()] {
     self->run(
-      {"hdel", self->order_.key, fields::field_of(self->order_.attribute)},
+      {"hdel", self->operation_.key, fields::field_of(self->operation_.attribute)},
       [self](std::int64_t count, auto) {
         if (count == 0)
           self->in_.respond(refused(404, "the session has no such attribute"));
@@ -262,7 +262,7 @@ session_exchange_environment::answered session_exchange::unless_failed(on_reply 
 }
 
 void session_exchange::read(data_read_request x, on_reply then) {
-  x.in = storage::key_slot(order_.key);
+  x.in = storage::key_slot(operation_.key);
   x.time_left = step_deadline;
   in_.read(std::move(x), unless_failed(std::move(then)));
 }
@@ -270,7 +270,7 @@ void session_exchange::read(data_read_request x, on_reply then) {
 template <class What>
 void session_exchange::write(What what, on_reply then) {
   auto x = data_write_request{};
-  x.in = storage::key_slot(order_.key);
+  x.in = storage::key_slot(operation_.key);
   x.what = std::move(what);
   x.time_left = step_deadline;
   in_.write(std::move(x), unless_failed(std::move(then)));
@@ -304,7 +304,7 @@ void session_exchange::find(const next& then) {
 
 void session_exchange::find(const next& then, const next& none) {
   const auto self = shared_from_this();
-  fetch(storage::space::keys, {order_.key}, [=](const rows& owner) {
+  fetch(storage::space::keys, {operation_.key}, [=](const rows& owner) {
     const auto expiry = owner[0] ? owner[0]->expire_at_ms : 0;
     const auto has_expired = expiry != 0 && expiry <= self->in_.wall_ms();
     self->owner_ = has_expired ? std::nullopt : owner[0];
@@ -312,7 +312,7 @@ void session_exchange::find(const next& then, const next& none) {
       return none();
     const auto keys = std::vector<std::string>{
       self->part_of(fields::times_field), self->part_of(fields::version_field),
-      self->part_of(fields::field_of(self->order_.attribute))};
+      self->part_of(fields::field_of(self->operation_.attribute))};
     self->fetch(storage::space::fields, keys, [=](const rows& parts) {
       const auto times = parts[0] ? fields::parse_times(parts[0]->bytes) : std::nullopt;
       if (!times)
@@ -350,7 +350,7 @@ void session_exchange::change_version(const next& then) {
   change.when = {unchanged(key, *version_row_)};
   change.effects = {
     effect_on(key, *version_row_, version_after(*version_row_, fields::version_field))};
-  change.owner = order_.key;
+  change.owner = operation_.key;
   // If it is refused, the version has changed already, or the session has ended.
   write(std::move(change), [then](const data_reply&) { then(); });
 }

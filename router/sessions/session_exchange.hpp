@@ -30,8 +30,8 @@ struct session_exchange_environment {
 
 class session_exchange : public std::enable_shared_from_this<session_exchange> {
 public:
-  session_exchange(session_order order, session_exchange_environment in)
-      : order_{std::move(order)}, in_{std::move(in)} {}
+  session_exchange(session_operation operation, session_exchange_environment in)
+      : operation_{std::move(operation)}, in_{std::move(in)} {}
 
   /// Lives until it has responded.
   void begin();
@@ -82,7 +82,7 @@ private:
   void fail(const error& why) { in_.respond(response_for(why)); }
   [[nodiscard]] std::string part_of(std::string_view field) const;
 
-  session_order order_;
+  session_operation operation_;
   session_exchange_environment in_;
   unsigned attempts_ = 0;
 

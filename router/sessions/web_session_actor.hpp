@@ -14,7 +14,7 @@
 namespace troupe::router {
 
 struct web_session_call {
-  session_order what;
+  session_operation what;
   std::function<void(session_response)> done; ///< Called once, in the actor.
 };
 

@@ -10,7 +10,7 @@ namespace troupe::router {
 namespace {
 
 /// Responses to changes show whether an attribute exists, and its version, but no value.
-bool covers(const actors::rights_ptr& rights, const session_order& x) {
+bool covers(const actors::rights_ptr& rights, const session_operation& x) {
   const auto needed
     = x.action == session_action::read ? actors::right::read : actors::right::write;
   return actors::permits(rights, needed, x.key);
@@ -33,16 +33,17 @@ void answer_session(
     return done(refused(413, "the body exceeds http.body_max"));
   if (!sessions)
     return done(refused(503, "this node is not ready; use another one"));
-  auto order = order_of(session_request{
+  auto operation = operation_of(session_request{
     x.method, x.path, x.query, std::move(x.body), x.field("if-match"),
     x.field("if-none-match")});
-  if (auto* refusal = std::get_if<session_response>(&order))
+  if (auto* refusal = std::get_if<session_response>(&operation))
     done(std::move(*refusal));
-  else if (!covers(rights, std::get<session_order>(order)))
+  else if (!covers(rights, std::get<session_operation>(operation)))
     done(refused(403, "the rights of your key do not include this session"));
   else
     caf::anon_send(
-      sessions, web_session_call{std::move(std::get<session_order>(order)), done});
+      sessions,
+      web_session_call{std::move(std::get<session_operation>(operation)), done});
 }
 
 } // namespace troupe::router

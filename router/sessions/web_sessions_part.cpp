@@ -234,11 +234,11 @@ void list_own(
 void list(
   const parts::rpc_context& in, const v1::SessionsQuery& x,
   const parts::answer<v1::SessionsQuery>& to) {
-  auto question = v1::OwnSessionsQuery{};
-  *question.mutable_wanted() = x.wanted();
+  auto query = v1::OwnSessionsQuery{};
+  *query.mutable_wanted() = x.wanted();
   const auto all = std::make_shared<v1::SessionsQuery::Reply>();
   cluster::ask_all<v1::OwnSessionsQuery>(
-    in, question, answer_deadline(in),
+    in, query, answer_deadline(in),
     [all](const std::string& node, expected<v1::OwnSessionsQuery::Reply> y) {
       if (!y)
         return all->add_silent_nodes(node);
@@ -317,11 +317,11 @@ std::string text_of(const v1::SessionFilter& x) {
 void end_all(
   const parts::rpc_context& in, const v1::EndSessions& x,
   const parts::answer<v1::EndSessions>& to) {
-  auto question = v1::EndOwnSessions{};
-  *question.mutable_wanted() = x.wanted();
+  auto query = v1::EndOwnSessions{};
+  *query.mutable_wanted() = x.wanted();
   const auto all = std::make_shared<v1::EndSessions::Reply>();
   cluster::ask_all<v1::EndOwnSessions>(
-    in, question, answer_deadline(in),
+    in, query, answer_deadline(in),
     [all](const std::string& node, const expected<v1::EndOwnSessions::Reply>& y) {
       if (y)
         all->set_count(all->count() + y->count());

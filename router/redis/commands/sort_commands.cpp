@@ -124,7 +124,7 @@ public:
       read_sorted_set(stored_sorted_set{rows_, key});
     else if (found)
       read_list(stored_list{rows_, key});
-    return trouble();
+    return failure();
   }
 
   std::string sort() {
@@ -153,7 +153,7 @@ public:
       for (const auto pattern : options_.gets) {
         out.push_back(look_up(pattern, x.element));
         if (is_spent())
-          return trouble();
+          return failure();
       }
     }
     return {};
@@ -168,7 +168,7 @@ private:
 
   [[nodiscard]] bool is_spent() const { return spent_ > sort_budget; }
 
-  [[nodiscard]] std::string trouble() const {
+  [[nodiscard]] std::string failure() const {
     return is_spent() ? "ERR too much to sort in one command; use a sorted set" : "";
   }
 
@@ -267,7 +267,7 @@ private:
     for (auto& x : items_) {
       x.text = options_.by ? look_up(*options_.by, x.element) : x.element;
       if (is_spent())
-        return trouble();
+        return failure();
       if (options_.is_alpha || !x.text)
         continue;
       const auto number = parse_sort_weight(*x.text);

@@ -5,7 +5,7 @@ troupe_library(NAME router_redis_databases LEVEL 1
     key_walk.cpp
     keyspace_tasks.cpp
     recent_count.cpp
-    shard_asker.cpp
+    shard_client.cpp
     spread_scan.cpp
   COLD
     actions_wire.cpp

@@ -196,7 +196,7 @@ private:
     all->one_less();
   }
 
-  [[nodiscard]] shard_asker asker_until(time_point deadline) {
+  [[nodiscard]] shard_client client_until(time_point deadline) {
     return [this, deadline](std::vector<shard_request> requests, shard_replies done) {
       if (now() < deadline)
         ask_shards(std::move(requests), std::move(done));
@@ -260,7 +260,7 @@ private:
       x.task.client.own_shards_only ? std::optional{x.task.own_shards} : std::nullopt);
     run_keyspace_task(
       std::move(x.task),
-      {asker_until(deadline), in_.directory->list(), std::move(slots), &cursors_,
+      {client_until(deadline), in_.directory->list(), std::move(slots), &cursors_,
        in_.reply_bytes_max, random_()},
       [this, done = std::move(x.done)](std::string reply) {
         done(std::move(reply));
@@ -296,7 +296,7 @@ private:
         continue;
       ++all->missing;
       count_keys(
-        {asker_until(deadline), place, slots}, {},
+        {client_until(deadline), place, slots}, {},
         [all, number](const expected<database_size>& x) {
           if (!x)
             all->state.why = x.error();

@@ -3,7 +3,7 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/commands/database_commands.hpp"
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "router/redis/databases/database_list.hpp"
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 #include "router/redis/databases/spread_scan.hpp"
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace troupe::router::redis {
 
 /// A database, and how to reach it.
 struct keyspace {
-  shard_asker ask;
+  shard_client ask;
   database_place place{};
   std::vector<storage::slot_range>
     slots{}; ///< Those to visit in the spread database, ascending.

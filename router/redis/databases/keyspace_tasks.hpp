@@ -6,7 +6,7 @@
 
 #include "router/redis/commands/port_feature.hpp"
 #include "router/redis/databases/database_list.hpp"
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 #include "router/redis/databases/spread_scan.hpp"
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 namespace troupe::router::redis {
 
 struct task_environment {
-  shard_asker ask;
+  shard_client ask;
   std::shared_ptr<const database_list> databases;
   std::vector<storage::slot_range>
     slots; ///< All, or those of the node's own shards; ascending.

@@ -4,7 +4,7 @@
 /// It leaves out the rows of other databases, and jumps over them. Pure; not thread-safe.
 #pragma once
 
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 #include "storage/model/row_scan.hpp"
 
 #include <cstddef>

@@ -69,7 +69,7 @@ public:
     digest_ = what.digest;
     heap_.run = run_state{
       .host = host,
-      .order = &what,
+      .request = &what,
       .random = random_source{what.seed}.below(std::uint64_t{1} << 48U)};
     count_instructions(heap_.main);
     lua_rawgeti(heap_.main, LUA_REGISTRYINDEX, entry_);

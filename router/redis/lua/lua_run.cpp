@@ -21,7 +21,7 @@ constexpr auto work_between_looks = 1'000;
 constexpr auto short_step_work_max = std::uint64_t{200'000};
 
 bool has_time_for(const run_state& run, duration ahead) {
-  return run.order == nullptr || !run.order->has_time || run.order->has_time(ahead);
+  return run.request == nullptr || !run.request->has_time || run.request->has_time(ahead);
 }
 
 void on_instructions(lua_State* in, lua_Debug* /*event*/);
@@ -107,7 +107,7 @@ void charge(lua_State* in, std::uint64_t work) {
   run.work += work;
   if (run.work < run.next_look_at)
     return;
-  if (run.work > script_work_max && run.order->limits_work)
+  if (run.work > script_work_max && run.request->limits_work)
     stop_script(in, script_stop::work);
   run.next_look_at = run.work + work_between_looks;
   if (work > short_step_work_max || run.ticks.has_ticked())

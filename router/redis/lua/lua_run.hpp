@@ -36,7 +36,7 @@ struct json_settings {
 /// All that a script can change, besides its own values. Each run begins with a new one.
 struct run_state {
   script_host* host = nullptr;
-  const script_request* order = nullptr;
+  const script_request* request = nullptr;
   script_stop stop = script_stop::none;
   std::exception_ptr failure{}; ///< Of the host.
   std::uint64_t work = 0;

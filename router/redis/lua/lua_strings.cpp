@@ -50,7 +50,7 @@ public:
   }
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
   /// What is wrong with the pattern, in the words of Lua; or null.
-  [[nodiscard]] const char* trouble() const { return failure_; }
+  [[nodiscard]] const char* failure() const { return failure_; }
 
 private:
   static constexpr auto no_match = std::string_view::npos;
@@ -344,8 +344,8 @@ public:
       found = matcher_.match_at(at, script_work_max);
     }
     charge(in_, matcher_.steps() + 1);
-    if (matcher_.trouble() != nullptr)
-      fail_with(in_, matcher_.trouble());
+    if (matcher_.failure() != nullptr)
+      fail_with(in_, matcher_.failure());
     begin_ = at;
     end_ = found.value_or(at);
     return found.has_value();

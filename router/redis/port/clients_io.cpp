@@ -260,9 +260,10 @@ void resp_clients::send(data_calls::dispatch& what) {
   calls_.answered(std::move(answers), now(), out_);
 }
 
-void resp_clients::call(resp_connection& asker, const resp_call& call, data_call&& what) {
+void resp_clients::call(
+  resp_connection& sender, const resp_call& call, data_call&& what) {
   auto [tag, added] = callers_.add();
-  added = {&asker, call};
+  added = {&sender, call};
   what.tag = tag;
   // The id is not needed: `settle` finds the caller by the tag.
   static_cast<void>(calls_.call(std::move(what), call.since, out_));
@@ -272,12 +273,13 @@ void resp_clients::call(resp_connection& asker, const resp_call& call, data_call
 void resp_clients::settle(data_calls::ending& x, time_point now) {
   const auto* found = callers_.find(x.tag);
   TROUPE_ASSERT(found != nullptr);
-  const auto [asker, call] = *found;
+  const auto [sender, call] = *found;
   callers_.erase(x.tag);
-  actors::contain(
-    *asker, [&, to = asker, of = &call] { to->settled(*of, std::move(x.outcome), now); });
-  if (asker->enter_settled())
-    settled_.push_back(asker);
+  actors::contain(*sender, [&, to = sender, of = &call] {
+    to->settled(*of, std::move(x.outcome), now);
+  });
+  if (sender->enter_settled())
+    settled_.push_back(sender);
 }
 
 // -- what wakes it

@@ -162,7 +162,7 @@ public:
 
   /// Sends a request to a shard. The connection gets the outcome by `settled`, at the end
   /// of this turn at the earliest.
-  void call(resp_connection& asker, const resp_call& call, data_call&& what);
+  void call(resp_connection& sender, const resp_call& call, data_call&& what);
 
   /// Calls `flush` of the connection at the end of the turn.
   void wants_turn_end(resp_connection& x);
@@ -190,7 +190,7 @@ public:
 
 private:
   struct caller {
-    resp_connection* asker = nullptr;
+    resp_connection* sender = nullptr;
     resp_call call;
   };
 

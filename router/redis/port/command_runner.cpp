@@ -80,8 +80,8 @@ public:
     runner_.execute_at_port(inner(spec, request));
   }
 
-  void start(std::function<void(task_done)> errand) override {
-    runner_.start(std::move(errand), reply_route::inner, out_);
+  void start(std::function<void(task_done)> task) override {
+    runner_.start(std::move(task), reply_route::inner, out_);
   }
 
   [[nodiscard]] const client_state& client() const override { return runner_.client_; }
@@ -468,9 +468,9 @@ void command_runner::execute_held(const port_environment& in, pipeline_output& o
 }
 
 void command_runner::start(
-  std::function<void(task_done)> errand, reply_route to, pipeline_output& out) {
+  std::function<void(task_done)> task, reply_route to, pipeline_output& out) {
   awaits_all_ = true;
-  out.errands.push_back({queue_.add_other(to), std::move(errand)});
+  out.tasks.push_back({queue_.add_other(to), std::move(task)});
 }
 
 void command_runner::begin_job(std::unique_ptr<port_job> job, const context& c) {

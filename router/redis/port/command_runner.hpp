@@ -1,5 +1,5 @@
 /// Executes the commands of one connection in their order: answers some at once, and makes
-/// requests, jobs and errands of the others.
+/// requests, jobs and tasks of the others.
 ///
 /// A command on data leaves at once, unless it would overtake another (`command_order`). A command
 /// that may concern any key, such as CALL, SCAN or PUBLISH, begins when all earlier ones are
@@ -129,7 +129,7 @@ private:
   /// Executes the command again when another has ended.
   void hold(const context& c);
   void execute_held(const port_environment& in, pipeline_output& out);
-  void start(std::function<void(task_done)> errand, reply_route to, pipeline_output& out);
+  void start(std::function<void(task_done)> task, reply_route to, pipeline_output& out);
   void begin_job(std::unique_ptr<port_job> job, const context& c);
   void advance_job(const port_environment& in, pipeline_output& out);
 
@@ -163,7 +163,7 @@ private:
 
   std::vector<std::string> held_; // A command that has not begun.
   std::size_t held_bytes_ = 0;
-  // What errands have done for it:
+  // What tasks have done for it:
   std::optional<std::string> opening_reply_;
   bool has_run_task_ = false;
 

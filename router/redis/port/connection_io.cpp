@@ -25,7 +25,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // How long input is discarded after the last reply.
-constexpr auto goodbye = 2s;
+constexpr auto linger_time = 2s;
 
 // Fits most pipelines, so that the input buffer seldom changes its size.
 constexpr auto input_bytes_min = std::size_t{2} << 10;
@@ -183,7 +183,7 @@ void resp_connection::perform(resp_pipeline::output& out) {
   count_as_blocked(pipeline_.is_waiting());
   for (auto& x : out.calls)
     ask(std::move(x));
-  for (auto& x : out.errands)
+  for (auto& x : out.tasks)
     x.start(reply_to(x.ticket));
   if (out.requests.empty() && out.waits.empty())
     return;
@@ -407,7 +407,7 @@ void resp_connection::flush() {
     return close();
   }
   if (done())
-    say_goodbye();
+    begin_lingering();
   watch_command();
   read_on();
 }
@@ -469,12 +469,12 @@ bool resp_connection::done() const {
   return pipeline_.finished() || (phase_ == phase::half_closed && pipeline_.is_idle());
 }
 
-void resp_connection::say_goodbye() {
+void resp_connection::begin_lingering() {
   if (phase_ == phase::half_closed)
     return close();
   phase_ = phase::leaving;
   stream_.end_output();
-  remind(goodbye, &resp_connection::close);
+  remind(linger_time, &resp_connection::close);
 }
 
 // -- the end

@@ -117,7 +117,7 @@ private:
   /// Moves replies to the socket until it accepts no more or none are left.
   void send_replies();
   [[nodiscard]] bool done() const;
-  void say_goodbye();
+  void begin_lingering();
   void watch_command();
   void read_on();
 

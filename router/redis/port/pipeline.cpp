@@ -48,7 +48,7 @@ void resp_pipeline::resume(const port_environment& in, output& out) {
   is_drained_ = false;
   runner_.go_on(in, out);
   while (may_take()) {
-    note_stranger(in);
+    check_login(in);
     if (!take_batch(in, out) && !take_next(in, out))
       return;
   }
@@ -58,9 +58,9 @@ void resp_pipeline::ended(std::uint64_t ticket, data_outcome&& outcome, output& 
   runner_.ended(ticket, std::move(outcome), out);
 }
 
-void resp_pipeline::note_stranger(const port_environment& in) {
-  is_stranger_ = in.keys != nullptr && client().who.role == actors::key_role::none;
-  parser_.restrict_size(is_stranger_);
+void resp_pipeline::check_login(const port_environment& in) {
+  needs_login_ = in.keys != nullptr && client().who.role == actors::key_role::none;
+  parser_.restrict_size(needs_login_);
 }
 
 parsed_commands resp_pipeline::add_to(command_batch& batch) const {
@@ -87,13 +87,13 @@ bool resp_pipeline::take(
   parsed_commands commands, const port_environment& in, output& out) {
   const auto count_before = taken_count_;
   for (auto& x : commands) {
-    if (!may_take() || is_stranger_ || !runner_.try_parsed(x, in, out))
+    if (!may_take() || needs_login_ || !runner_.try_parsed(x, in, out))
       break;
     parser_.skip(x.request_bytes);
     ++out.command_count;
     ++taken_count_;
     if (in.keys != nullptr)
-      note_stranger(in);
+      check_login(in);
     closing_ = closing_ || last_command_ == taken_count_;
   }
   free_input();
@@ -103,13 +103,13 @@ bool resp_pipeline::take(
 bool resp_pipeline::take_next(const port_environment& in, output& out) {
   const auto found = parser_.next(arguments_);
   if (found == resp_parser::outcome::broken) {
-    runner_.refuse_input(parser_.trouble(), in, out);
+    runner_.refuse_input(parser_.failure(), in, out);
     closing_ = true;
     return false;
   }
   if (found == resp_parser::outcome::skipped) {
     ++taken_count_;
-    runner_.refuse_input(parser_.trouble(), in, out);
+    runner_.refuse_input(parser_.failure(), in, out);
   } else if (found == resp_parser::outcome::request) {
     ++out.command_count;
     ++taken_count_;
@@ -135,7 +135,7 @@ void resp_pipeline::free_input() {
 std::optional<std::uint64_t> resp_pipeline::unfinished_command() const {
   if (is_closing())
     return std::nullopt;
-  if (is_stranger_) // Other commands do not extend the time for the login.
+  if (needs_login_) // Other commands do not extend the time for the login.
     return std::numeric_limits<std::uint64_t>::max();
   if (!may_take() || parser_.pending_bytes() == 0)
     return std::nullopt;

@@ -66,7 +66,7 @@ public:
   /// Executes `ahead()`, and then goes on as `resume` does.
   void take_ahead(const port_environment& in, output& out);
 
-  /// Reports the outcome of a request, wait, call or errand. Late and repeated reports are ignored.
+  /// Reports the outcome of a request, wait, call or task. Late and repeated reports are ignored.
   /// Call `resume` after the last of several reports.
   void ended(std::uint64_t ticket, data_outcome&& outcome, output& out);
 
@@ -161,7 +161,7 @@ public:
   [[nodiscard]] client_activity activity() const { return runner_.activity(); }
 
 private:
-  void note_stranger(const port_environment& in);
+  void check_login(const port_environment& in);
   /// These return whether they have taken a command.
   [[nodiscard]] bool take_batch(const port_environment& in, output& out);
   [[nodiscard]] bool take_next(const port_environment& in, output& out);
@@ -174,7 +174,7 @@ private:
   [[nodiscard]] bool may_take() const;
 
   command_runner runner_;
-  bool is_stranger_ = false; // It has not logged in yet.
+  bool needs_login_ = false; // It has not logged in yet.
   resp_parser parser_;
   std::vector<std::string_view> arguments_; // Of the current command; reuses its memory.
 

@@ -51,7 +51,7 @@ struct pipeline_call {
 };
 
 /// Work for a feature. The caller calls `start`, and later `ended` with the reply.
-struct pipeline_errand {
+struct pipeline_task {
   std::uint64_t ticket = 0;
   std::function<void(task_done)> start;
 };
@@ -60,8 +60,8 @@ struct pipeline_errand {
 struct pipeline_output {
   boost::container::small_vector<pipeline_request, 16> requests; ///< In this order.
   std::vector<pipeline_wait> waits;                              ///< After them.
-  std::vector<pipeline_call> calls;     ///< After all others are answered.
-  std::vector<pipeline_errand> errands; ///< The same.
+  std::vector<pipeline_call> calls; ///< After all others are answered.
+  std::vector<pipeline_task> tasks; ///< The same.
   bool closes
     = false; ///< Close the connection at once: its subscriptions have lost messages.
   // For statistics:

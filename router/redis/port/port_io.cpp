@@ -213,11 +213,11 @@ private:
 };
 
 /// One command, while the loops answer it.
-class client_census {
+class client_listing {
 public:
-  client_census(const port_task& task, task_done done, std::size_t loop_count)
-      : filter_{task}, asker_{task.client.id}, done_{std::move(done)}, missing_count_{
-                                                                         loop_count} {}
+  client_listing(const port_task& task, task_done done, std::size_t loop_count)
+      : filter_{task}, sender_{task.client.id}, done_{std::move(done)}, missing_count_{
+                                                                          loop_count} {}
 
   void visit(resp_clients& of) {
     auto found = std::map<std::uint64_t, std::string>{};
@@ -226,7 +226,7 @@ public:
       if (!filter_.matches(x->client(), activity))
         continue;
       found[x->client().id] = client_line(x->client(), activity, of.now());
-      if (filter_.kills() && x->client().id == asker_)
+      if (filter_.kills() && x->client().id == sender_)
         x->leave(); // It gets its reply first.
       else if (filter_.kills())
         x->close();
@@ -243,7 +243,7 @@ public:
 
 private:
   const client_filter filter_;
-  const std::uint64_t asker_;
+  const std::uint64_t sender_;
   const task_done done_;
 
   std::mutex mutex_;
@@ -255,10 +255,10 @@ private:
 void client_list_feature::run(port_task task, task_done done) {
   if (const auto filter = client_filter{task}; !filter.refusal().empty())
     return done(filter.refusal());
-  const auto census
-    = std::make_shared<client_census>(task, std::move(done), loops_.size());
+  const auto listing
+    = std::make_shared<client_listing>(task, std::move(done), loops_.size());
   for (const auto& loop : loops_)
-    loop->visit([census](resp_clients& x) { census->visit(x); });
+    loop->visit([listing](resp_clients& x) { listing->visit(x); });
 }
 
 class asio_port final : public resp_port {

@@ -36,7 +36,7 @@ public:
 
   /// Executes a command that the port or a feature answers.
   virtual void run(const command_spec& spec, const std::vector<std::string>& words) = 0;
-  virtual void start(std::function<void(task_done)> errand) = 0;
+  virtual void start(std::function<void(task_done)> task) = 0;
 
   [[nodiscard]] virtual const client_state& client() const = 0;
   [[nodiscard]] virtual const port_environment& environment() const = 0;

@@ -82,7 +82,7 @@ public:
   /// Gives the request its ticket, and adds it to `out`.
   void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
 
-  /// Returns the ticket for a wait, call or errand.
+  /// Returns the ticket for a wait, call or task.
   [[nodiscard]] std::uint64_t add_other(reply_route to);
 
   /// Adds a reply behind those of all commands so far.

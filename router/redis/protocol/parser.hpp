@@ -110,7 +110,7 @@ public:
 
   /// The text of an error.
   /// @pre the last outcome was `skipped` or `broken`.
-  [[nodiscard]] const std::string& trouble() const { return failure_; }
+  [[nodiscard]] const std::string& failure() const { return failure_; }
 
   /// Bytes received after the end of the last request.
   [[nodiscard]] std::size_t pending_bytes() const { return end_ - begin_; }

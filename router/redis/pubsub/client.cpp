@@ -174,18 +174,18 @@ void pubsub_client::publish(topic_kind kind, request_arguments words, output& ou
     out.replies += refusal;
     return;
   }
-  auto letter = std::make_shared<const pubsub_message>(
+  auto message = std::make_shared<const pubsub_message>(
     pubsub_message{topic_of(kind, words[0]), std::string{words[1]}});
-  if (letter->bytes() > hub_.config().letter_bytes_max)
+  if (message->bytes() > hub_.config().message_bytes_max)
     return put_error(
       out.replies, "ERR a message may have at most half of link.frame_bytes_max");
   auto count = std::optional<std::int64_t>{};
   hub_.use([&](pubsub_hub::access in) {
     if (in.core.await_room(id_, in.now))
-      count = in.core.publish(letter, in.now, in.out);
+      count = in.core.publish(message, in.now, in.out);
   });
   if (!count) {
-    held_letter_ = std::move(letter);
+    held_message_ = std::move(message);
     pending_ = pending::publish;
     return;
   }
@@ -198,8 +198,8 @@ void pubsub_client::end_command(output& out) {
   const auto command = std::exchange(pending_, pending::none);
   if (command == pending::publish)
     hub_.use([&](pubsub_hub::access in) {
-      const auto letter = std::exchange(held_letter_, {});
-      put_integer(held_reply_, in.core.publish(letter, in.now, in.out));
+      const auto message = std::exchange(held_message_, {});
+      put_integer(held_reply_, in.core.publish(message, in.now, in.out));
     });
   // No message of a channel may follow the end of its subscription.
   if (command != pending::subscribe)

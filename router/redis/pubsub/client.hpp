@@ -143,7 +143,7 @@ private:
 
   pending pending_ = pending::none;
   std::string held_reply_;
-  message_ptr held_letter_;
+  message_ptr held_message_;
 
   std::optional<blocked_command> blocked_;
   std::uint64_t blocked_since_us_ = 0;

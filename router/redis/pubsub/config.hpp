@@ -27,7 +27,7 @@ struct pubsub_config {
   bool close_on_loss = true;
 
   /// Of a message with its channel. Not a setting: half of `link.frame_bytes_max`.
-  std::size_t letter_bytes_max = std::size_t{8} << 20U;
+  std::size_t message_bytes_max = std::size_t{8} << 20U;
 
   [[nodiscard]] static const std::vector<config_key>& keys();
 };

@@ -126,7 +126,7 @@ void pubsub_core::close(listener_id who, output& out) {
 std::int64_t pubsub_core::publish(const message_ptr& x, time_point now, output& out) {
   if (x->to == monitor_topic(x->to.scope))
     return 0; // A client must not forge lines.
-  greet_all(now);
+  connect_all(now);
   has_published_ = true;
   ++out.published_count;
   auto result = std::int64_t{0};
@@ -219,7 +219,7 @@ void pubsub_core::set_events(const event_setting& x) {
     peer.exchange.settings_changed();
 }
 
-std::vector<message_ptr> pubsub_core::letters_of(const note& x) const {
+std::vector<message_ptr> pubsub_core::messages_of(const note& x) const {
   if (x.kind == note_kind::message || x.kind == note_kind::shard_message)
     return {make_publication(channel_of(x), x.text)};
   const auto set = x.database / databases_per_set;
@@ -242,18 +242,18 @@ std::vector<message_ptr> pubsub_core::letters_of(const note& x) const {
 void pubsub_core::take(const note& x, time_point now, output& out) {
   if (x.kind == note_kind::ready)
     return wake(x, out);
-  for (const auto& letter : letters_of(x))
-    publish(letter, now, out);
+  for (const auto& message : messages_of(x))
+    publish(message, now, out);
 }
 
 void pubsub_core::drop(const note& x, time_point now, output& out) {
-  for (const auto& letter : letters_of(x)) {
-    greet_all(now);
-    for (const auto& match : info_.interests.matches(letter->to, out.steps_left))
+  for (const auto& message : messages_of(x)) {
+    connect_all(now);
+    for (const auto& match : info_.interests.matches(message->to, out.steps_left))
       for (const auto& by : *match.by)
         lose(by.node, *match.of, out);
     for (auto& [node, peer] : peers_)
-      if (!peer.exchange.has_told_all())
+      if (!peer.exchange.knows_interests())
         peer.exchange.lose_any();
   }
 }
@@ -299,7 +299,7 @@ void pubsub_core::give_turns(time_point now, output& out) {
   const auto due = waiting_.advance(now);
   out.missed_turn_count += due.missed_count;
   for (const auto& x : due.turns)
-    tell_blocked(x, letter_of_turn, out);
+    tell_blocked(x, wake_for_turn, out);
 }
 
 void pubsub_core::wake(const note& x, output& out) {
@@ -311,12 +311,12 @@ void pubsub_core::wake(const note& x, output& out) {
 
 void pubsub_core::tell_blocked(
   const waiting_lines::address& to, std::string_view text, output& out) {
-  auto letter = pubsub_message{to.topic, std::string{text}, true};
+  auto message = pubsub_message{to.topic, std::string{text}, true};
   if (const auto peer = peers_.find(to.node); peer == peers_.end())
-    wake_here(letter, out);
+    wake_here(message, out);
   else // If the queue is full, the client finds the element when it polls.
     std::ignore = peer->second.exchange.add(
-      std::make_shared<const pubsub_message>(std::move(letter)));
+      std::make_shared<const pubsub_message>(std::move(message)));
 }
 
 void pubsub_core::wake_here(const pubsub_message& x, output& out) {
@@ -326,9 +326,9 @@ void pubsub_core::wake_here(const pubsub_message& x, output& out) {
   const auto found = local_.find(first.value_or(x.to));
   if (found == local_.end())
     return;
-  const auto signal = x.text == letter_of_turn      ? pubsub_signal::woken
-                      : x.text == letter_of_timeout ? pubsub_signal::unblock
-                      : x.text == letter_of_error   ? pubsub_signal::unblock_with_error
+  const auto signal = x.text == wake_for_turn       ? pubsub_signal::woken
+                      : x.text == wake_with_timeout ? pubsub_signal::unblock
+                      : x.text == wake_with_error   ? pubsub_signal::unblock_with_error
                                                     : pubsub_signal::look;
   for (const auto& [since, who] : found->second) {
     listeners_[who].wakes_next |= first.has_value();
@@ -352,16 +352,16 @@ pubsub_core::peer_record& pubsub_core::peer_of(const node_id& node) {
   return result;
 }
 
-void pubsub_core::greet_all(time_point now) {
+void pubsub_core::connect_all(time_point now) {
   for (auto& [node, peer] : peers_)
-    peer.exchange.greet(now);
+    peer.exchange.connect(now);
 }
 
 void pubsub_core::session_ended(
   const node_id& node, peer_record& x, bool was_orderly, output& out) {
   info_.interests.drop(node);
   waiting_.drop(node);
-  forget_questions_of(node);
+  forget_delivery_requests_of(node);
   x.passed_over.clear();
   x.leaves = false;
   if (has_published_) // Its interests may have been outdated for some time.
@@ -405,7 +405,7 @@ void pubsub_core::link_is_up(const node_id& node, time_point now) {
     return;
   found->second.exchange.reachable(now);
   if (!local_.empty())
-    found->second.exchange.greet(now);
+    found->second.exchange.connect(now);
 }
 
 void pubsub_core::link_is_down(
@@ -440,9 +440,9 @@ void pubsub_core::forward(
   for (auto& [node, peer] : peers_) {
     auto& exchange = peer.exchange;
     // A node gets all messages until it has told all its interests.
-    if ((exchange.has_told_all() && !wanting.contains(node)) || exchange.add(x))
+    if ((exchange.knows_interests() && !wanting.contains(node)) || exchange.add(x))
       continue;
-    if (exchange.has_told_all())
+    if (exchange.knows_interests())
       missed.insert(node);
     else
       exchange.lose_any();
@@ -478,8 +478,8 @@ void pubsub_core::received(
         lose(who, out);
   if (arrival.batch != nullptr)
     apply(from, *arrival.batch, out);
-  if (arrival.batch != nullptr && arrival.batch->question > 0)
-    answer_after_delivery(from, arrival.batch->question, now);
+  if (arrival.batch != nullptr && arrival.batch->delivery_request > 0)
+    answer_after_delivery(from, arrival.batch->delivery_request, now);
   open_barriers(now, out);
 }
 
@@ -490,12 +490,12 @@ void pubsub_core::apply(const node_id& from, const pubsub_batch& x, output& out)
     info_.interests.set(from, change.of, change.now);
     waiting_.set(from, change.of, change.now);
   }
-  for (const auto& letter : x.letters)
-    if (letter->to.kind == topic_kind::key)
-      wake_here(*letter, out);
+  for (const auto& message : x.messages)
+    if (message->to.kind == topic_kind::key)
+      wake_here(*message, out);
     else
-      for (const auto& match : info_.interests.matches(letter->to, out.steps_left))
-        deliver(letter, match, out);
+      for (const auto& match : info_.interests.matches(message->to, out.steps_left))
+        deliver(message, match, out);
   for (const auto& topic : x.lost)
     lose(info_.self, topic, out);
   if (x.has_lost_any)
@@ -510,7 +510,7 @@ pubsub_core::readiness pubsub_core::readiness_of_peers() const {
     const auto& x = peer.exchange;
     if (!x.is_awaited())
       continue;
-    result.knows_all = result.knows_all && x.has_told_all();
+    result.knows_all = result.knows_all && x.knows_interests();
     result.has_room = result.has_room && x.has_room();
     result.confirmed_change = std::min(result.confirmed_change, x.confirmed_change());
   }
@@ -518,7 +518,7 @@ pubsub_core::readiness pubsub_core::readiness_of_peers() const {
 }
 
 void pubsub_core::confirm(listener_id who, time_point now, output& out) {
-  greet_all(now);
+  connect_all(now);
   listeners_[who].barrier = ++last_barrier_;
   confirmations_.push_back(
     {who, last_barrier_, info_.change, now + config_.confirm_deadline});
@@ -526,7 +526,7 @@ void pubsub_core::confirm(listener_id who, time_point now, output& out) {
 }
 
 bool pubsub_core::await_room(listener_id who, time_point now) {
-  greet_all(now);
+  connect_all(now);
   if (const auto peers = readiness_of_peers(); peers.knows_all && peers.has_room)
     return true;
   listeners_[who].barrier = ++last_barrier_;
@@ -602,7 +602,8 @@ pubsub_core::begin_delivery_wait(bool needs_answers, time_point now) const {
   auto result = delivery_wait{.deadline = now + config_.confirm_deadline};
   for (const auto& [node, peer] : peers_) {
     const auto sent = peer.exchange.sent();
-    result.due.push_back({node, {sent.letters, needs_answers ? sent.questions : 0}});
+    result.due.push_back(
+      {node, {sent.messages, needs_answers ? sent.delivery_requests : 0}});
   }
   return result;
 }
@@ -610,7 +611,7 @@ pubsub_core::begin_delivery_wait(bool needs_answers, time_point now) const {
 void pubsub_core::await_delivery(
   listener_id who, bool of_all_nodes, time_point now, output& out) {
   if (of_all_nodes) {
-    greet_all(now);
+    connect_all(now);
     for (auto& [node, peer] : peers_)
       peer.exchange.ask_for_delivery();
   }
@@ -621,10 +622,10 @@ void pubsub_core::await_delivery(
 }
 
 void pubsub_core::answer_after_delivery(
-  const node_id& node, std::uint64_t question, time_point now) {
+  const node_id& node, std::uint64_t delivery_request, time_point now) {
   // Two nodes that ask each other must not wait for each other's answers.
   auto added = begin_delivery_wait(false, now);
-  added.who = peer_query{node, question};
+  added.who = peer_query{node, delivery_request};
   delivery_waits_.push_back(std::move(added));
 }
 
@@ -640,9 +641,9 @@ bool pubsub_core::try_to_end(const delivery_wait& x, time_point now, output& out
     out.signals.emplace_back(*client, pubsub_signal::confirmed);
     return true;
   }
-  const auto& [node, question] = std::get<peer_query>(x.who);
+  const auto& [node, delivery_request] = std::get<peer_query>(x.who);
   if (const auto peer = peers_.find(node); peer != peers_.end())
-    peer->second.exchange.answer_delivered(question);
+    peer->second.exchange.answer_delivered(delivery_request);
   return true;
 }
 
@@ -650,10 +651,10 @@ void pubsub_core::end_delivery_waits(time_point now, output& out) {
   std::erase_if(delivery_waits_, [&](const auto& x) { return try_to_end(x, now, out); });
 }
 
-void pubsub_core::forget_questions_of(const node_id& node) {
+void pubsub_core::forget_delivery_requests_of(const node_id& node) {
   std::erase_if(delivery_waits_, [&](const delivery_wait& x) {
-    const auto* question = std::get_if<peer_query>(&x.who);
-    return question != nullptr && question->first == node;
+    const auto* delivery_request = std::get_if<peer_query>(&x.who);
+    return delivery_request != nullptr && delivery_request->first == node;
   });
 }
 

@@ -1,6 +1,6 @@
 /// Passes messages and wake-ups between the clients of all nodes.
 ///
-/// Each node knows the interests of all others, and sends a letter only where it is wanted.
+/// Each node knows the interests of all others, and sends a message only where it is wanted.
 /// A node begins its sessions when it first needs them, so an unused core sends nothing.
 ///
 /// Pure. Not thread-safe; see `pubsub_hub`.
@@ -97,7 +97,7 @@ public:
   /// Returns the keys at which the client has got a turn since the last call.
   [[nodiscard]] std::vector<std::string> take_turns(listener_id who);
 
-  /// Sends a letter to the clients of a node that wait at a topic.
+  /// Sends a message to the clients of a node that wait at a topic.
   void tell_blocked(const waiting_lines::address& to, std::string_view text, output& out);
 
   /// Signals `alarm` at that time, instead of the earlier one. `time_point::max()`: never.
@@ -196,7 +196,7 @@ private:
   void enter(const pubsub_topic& x, place at);
   void leave(const pubsub_topic& x, place at);
   void tell_interest(const pubsub_topic& x, const std::set<place>& by);
-  [[nodiscard]] std::vector<message_ptr> letters_of(const note& x) const;
+  [[nodiscard]] std::vector<message_ptr> messages_of(const note& x) const;
   void deliver(const message_ptr& x, const interest_table::match& to, output& out);
   void wake(const note& x, output& out);
   void wake_here(const pubsub_message& x, output& out);
@@ -205,7 +205,7 @@ private:
   void lose_all(output& out);
 
   peer_record& peer_of(const node_id& node);
-  void greet_all(time_point now);
+  void connect_all(time_point now);
   void forward(
     const message_ptr& x, std::span<const interest_table::match> matches, output& out);
   void apply(const node_id& from, const pubsub_batch& x, output& out);
@@ -217,10 +217,11 @@ private:
 
   [[nodiscard]] delivery_wait
   begin_delivery_wait(bool needs_answers, time_point now) const;
-  void answer_after_delivery(const node_id& node, std::uint64_t question, time_point now);
+  void answer_after_delivery(
+    const node_id& node, std::uint64_t delivery_request, time_point now);
   [[nodiscard]] bool try_to_end(const delivery_wait& x, time_point now, output& out);
   void end_delivery_waits(time_point now, output& out);
-  void forget_questions_of(const node_id& node);
+  void forget_delivery_requests_of(const node_id& node);
 
   pubsub_config config_;
   pubsub_info info_;

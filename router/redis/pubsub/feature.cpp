@@ -140,7 +140,7 @@ void pubsub_feature::set_config(
     || !actors::permits(rights, actors::right::write, ""))
     return done(
       error_reply("NOPERM this user has no permissions to run the 'config|set' command"));
-  hub_->order(
+  hub_->store_events(
     {set_index_of(client), *flags,
      [hub = hub_, done = std::move(done)](const error& why) {
        if (why)

@@ -141,13 +141,13 @@ void pubsub_hub::when_delivered(bool of_all_nodes, std::function<void()> done) {
   });
 }
 
-void pubsub_hub::order(event_request x) {
+void pubsub_hub::store_events(event_request x) {
   auto lock = std::unique_lock{mutex_};
   if (!call_actor_) {
     lock.unlock();
     return x.done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   }
-  orders_.push_back(std::move(x));
+  event_requests_.push_back(std::move(x));
   call_actor();
 }
 
@@ -197,7 +197,7 @@ void pubsub_hub::release() {
   const auto lock = std::lock_guard{mutex_};
   call_actor_ = nullptr;
   tasks_.clear();
-  orders_.clear();
+  event_requests_.clear();
 }
 
 pubsub_hub::turn_output pubsub_hub::turn(const std::function<void(access)>& event) {
@@ -206,7 +206,7 @@ pubsub_hub::turn_output pubsub_hub::turn(const std::function<void(access)>& even
     if (event)
       event(in);
     result.packets = in.core.tick(in.now, in.out);
-    result.orders = std::exchange(orders_, {});
+    result.event_requests = std::exchange(event_requests_, {});
     result.wake_at = next_turn_ = in.core.wake_at();
   });
   return result;

@@ -55,7 +55,7 @@ public:
   /// What the actor must do.
   struct turn_output {
     std::vector<pubsub_core::addressed_packet> packets;
-    std::vector<event_request> orders;
+    std::vector<event_request> event_requests;
     time_point wake_at = time_point::max();
   };
 
@@ -91,11 +91,11 @@ public:
     perform(out, lock);
   }
 
-  /// Returns `question(core)`.
-  template <class Question>
-  [[nodiscard]] auto ask(Question question) const {
+  /// Returns `read(core)`.
+  template <class Read>
+  [[nodiscard]] auto ask(Read read) const {
     const auto lock = std::lock_guard{mutex_};
-    return question(core_);
+    return read(core_);
   }
 
   /// @param wake is called for new mail, with the lock held
@@ -112,7 +112,7 @@ public:
   /// The same after `pubsub_core::await_delivery`.
   void when_delivered(bool of_all_nodes, std::function<void()> done);
 
-  void order(event_request x);
+  void store_events(event_request x);
 
   /// @param call must cause a `turn` soon. It is called with the lock held.
   void attach(std::function<void()> call);
@@ -148,7 +148,7 @@ private:
   pubsub_inboxes inboxes_;
   listener_id last_listener_;
   std::map<listener_id, std::function<void()>> tasks_; // Of `when_...`.
-  std::vector<event_request> orders_;                  // At most one for each connection.
+  std::vector<event_request> event_requests_;          // At most one for each connection.
   std::function<void()> call_actor_;
   time_point next_turn_ = time_point::max();
 };

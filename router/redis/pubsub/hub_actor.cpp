@@ -121,7 +121,7 @@ void pubsub_state::turn(const std::function<void(pubsub_hub::access)>& event) {
     self_->send(
       in_.links, cluster::post{x.to, pubsub_name, caf::make_message(std::move(x.what))});
   }
-  for (auto& x : out.orders)
+  for (auto& x : out.event_requests)
     store(std::move(x));
   auto& clock = *in_.context->clock;
   alarm_.plan(self_, clock, std::max(out.wake_at, clock.now()));

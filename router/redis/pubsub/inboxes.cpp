@@ -63,7 +63,7 @@ bool pubsub_inboxes::signal(listener_id who, pubsub_signal x) {
 
 std::size_t pubsub_inboxes::add(std::span<pubsub_core::delivery> all) {
   auto overflow_count = std::size_t{0};
-  auto letter = message_ptr{};
+  auto message = message_ptr{};
   auto paid = std::shared_ptr<charge>{};
   for (auto& x : all) {
     const auto found = inboxes_.find(x.to);
@@ -75,10 +75,10 @@ std::size_t pubsub_inboxes::add(std::span<pubsub_core::delivery> all) {
       ++overflow_count;
       continue;
     }
-    if (x.what != letter) {
-      letter = x.what;
+    if (x.what != message) {
+      message = x.what;
       paid = std::make_shared<charge>(bytes_);
-      paid->add(letter->bytes());
+      paid->add(message->bytes());
     }
     paid->add(bytes_of_receiver(x));
     to.bytes += bytes_of_delivery(x);

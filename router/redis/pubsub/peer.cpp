@@ -9,18 +9,18 @@ namespace troupe::router::redis {
 namespace {
 
 // A node of an earlier release never answers.
-constexpr auto greeting_pause = duration{std::chrono::seconds{10}};
+constexpr auto reconnect_pause = duration{std::chrono::seconds{10}};
 
 // A batch ends with the element that exceeds this. Other messages of the link wait behind it.
 constexpr auto batch_bytes_goal = std::size_t{512} << 10U;
 
 } // namespace
 
-void pubsub_peer::greet(time_point now) {
-  if (phase_ != phase::idle && (phase_ != phase::absent || now < greet_again_at_))
+void pubsub_peer::connect(time_point now) {
+  if (phase_ != phase::idle && (phase_ != phase::absent || now < reconnect_at_))
     return;
   is_silent_ = phase_ == phase::absent;
-  phase_ = phase::greeting;
+  phase_ = phase::connecting;
   ask(now);
 }
 
@@ -33,17 +33,17 @@ void pubsub_peer::ask(time_point now) {
 void pubsub_peer::clear_session() {
   const auto was_telling
     = under_way_
-      && (!under_way_->letters.empty() || !under_way_->lost.empty() || under_way_->has_lost_any);
+      && (!under_way_->messages.empty() || !under_way_->lost.empty() || under_way_->has_lost_any);
   has_lost_any_ = has_lost_any_ || was_telling || !queue_.empty() || !lost_.empty();
   changed_.clear();
   queue_.clear();
   lost_.clear();
   under_way_.reset();
   queue_bytes_ = 0;
-  question_ = answer_ = 0;
+  delivery_request_ = answer_ = 0;
   settled_ = sent_;
   confirmed_change_ = sent_count_ = received_count_ = 0;
-  owes_answer_ = has_told_all_ = had_more_ = false;
+  owes_answer_ = knows_interests_ = had_more_ = false;
 }
 
 void pubsub_peer::begin(session_mark theirs) {
@@ -60,11 +60,11 @@ void pubsub_peer::give_up(session_mark next, time_point now) {
   phase_ = phase::absent;
   own_ = next;
   theirs_ = {};
-  greet_again_at_ = now + greeting_pause;
+  reconnect_at_ = now + reconnect_pause;
 }
 
 void pubsub_peer::reachable(time_point now) {
-  if (phase_ == phase::absent || (phase_ == phase::greeting && is_silent_))
+  if (phase_ == phase::absent || (phase_ == phase::connecting && is_silent_))
     phase_ = phase::idle;
   repeat_at_ = std::min(repeat_at_, now);
 }
@@ -82,7 +82,7 @@ pubsub_peer::arrival pubsub_peer::received(const pubsub_packet& x) {
   if (x.to != own_)
     return result;
   if (under_way_ && x.acked == under_way_->number) {
-    settled_.letters += under_way_->letters.size();
+    settled_.messages += under_way_->messages.size();
     under_way_.reset();
     is_silent_ = false;
     result.has_confirmed = change_under_way_ > confirmed_change_;
@@ -90,9 +90,10 @@ pubsub_peer::arrival pubsub_peer::received(const pubsub_packet& x) {
   }
   if (x.batch && x.batch->number == received_count_ + 1) {
     ++received_count_;
-    has_told_all_ = has_told_all_ || x.batch->is_complete;
+    knows_interests_ = knows_interests_ || x.batch->is_complete;
     had_more_ = x.batch->has_more;
-    settled_.questions = std::clamp(x.batch->answer, settled_.questions, sent_.questions);
+    settled_.delivery_requests
+      = std::clamp(x.batch->answer, settled_.delivery_requests, sent_.delivery_requests);
     result.batch = x.batch.get();
   }
   return result;
@@ -106,28 +107,28 @@ void pubsub_peer::changed(const pubsub_topic& x) {
 bool pubsub_peer::add(message_ptr x) {
   if (
     (!is_open() && !is_awaited()) || queue_bytes_ >= config_.queue_max.bytes
-    || x->bytes() > config_.letter_bytes_max)
+    || x->bytes() > config_.message_bytes_max)
     return false;
   queue_bytes_ += x->bytes();
   queue_.push_back(std::move(x));
-  ++sent_.letters;
+  ++sent_.messages;
   return true;
 }
 
 void pubsub_peer::ask_for_delivery() {
   if (is_awaited())
-    question_ = ++sent_.questions;
+    delivery_request_ = ++sent_.delivery_requests;
 }
 
 bool pubsub_peer::has_news() const {
   return is_open() && !under_way_
          && (has_new_settings_ || has_lost_any_ || !changed_.empty() || !queue_.empty()
-             || !lost_.empty() || question_ > 0 || answer_ > 0);
+             || !lost_.empty() || delivery_request_ > 0 || answer_ > 0);
 }
 
 void pubsub_peer::make_batch(const pubsub_info& info) {
   auto made = pubsub_batch{.number = ++sent_count_};
-  const auto goal = std::min(batch_bytes_goal, config_.letter_bytes_max / 2);
+  const auto goal = std::min(batch_bytes_goal, config_.message_bytes_max / 2);
   auto bytes = std::size_t{0};
   if (std::exchange(has_new_settings_, false))
     for (const auto& [set, setting] : info.settings)
@@ -142,16 +143,16 @@ void pubsub_peer::make_batch(const pubsub_info& info) {
     const auto interest = info.interests.of(info.self, topic);
     made.interests.push_back({std::move(topic), interest});
   }
-  while (!queue_.empty() && (bytes < goal || made.letters.empty())) {
+  while (!queue_.empty() && (bytes < goal || made.messages.empty())) {
     bytes += queue_.front()->bytes();
     queue_bytes_ -= queue_.front()->bytes();
-    made.letters.push_back(std::move(queue_.front()));
+    made.messages.push_back(std::move(queue_.front()));
     queue_.pop_front();
   }
   made.is_complete = changed_.empty();
   made.has_lost_any = std::exchange(has_lost_any_, false);
   made.has_more = !queue_.empty();
-  made.question = std::exchange(question_, 0);
+  made.delivery_request = std::exchange(delivery_request_, 0);
   made.answer = std::exchange(answer_, 0);
   change_under_way_ = made.is_complete ? info.change : 0;
   under_way_ = std::make_shared<const pubsub_batch>(std::move(made));
@@ -159,7 +160,7 @@ void pubsub_peer::make_batch(const pubsub_info& info) {
 
 std::optional<pubsub_packet>
 pubsub_peer::next_packet(const pubsub_info& info, time_point now) {
-  if (phase_ == phase::greeting && now >= silent_at_)
+  if (phase_ == phase::connecting && now >= silent_at_)
     give_up(own_, now); // It has accepted no batch under this mark.
   if (has_news()) {
     make_batch(info);

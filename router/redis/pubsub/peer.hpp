@@ -1,7 +1,7 @@
 /// The exchange with one other node: sessions, batches and their repetition.
 ///
 /// One batch is under way at a time, and all that happens meanwhile goes into the next one. So
-/// a link that breaks for a moment loses nothing. Nothing is sent before the first `greet` or
+/// a link that breaks for a moment loses nothing. Nothing is sent before the first `connect` or
 /// packet, and no timer runs while all is acknowledged.
 ///
 /// Pure. docs/internals/formats/pubsub.md has the rules.
@@ -45,15 +45,15 @@ public:
 
   /// Counts from the first session on.
   struct progress {
-    std::uint64_t letters = 0;
-    std::uint64_t questions = 0;
+    std::uint64_t messages = 0;
+    std::uint64_t delivery_requests = 0;
   };
 
   pubsub_peer(const pubsub_config& config, session_mark own)
       : config_{config}, own_{own} {}
 
   /// Begins a session, unless there is one or an attempt has failed a short time ago.
-  void greet(time_point now);
+  void connect(time_point now);
 
   [[nodiscard]] arrival received(const pubsub_packet& x);
 
@@ -74,16 +74,19 @@ public:
   void lose(const pubsub_topic& x) { lost_.insert(x); }
   void lose_any() { has_lost_any_ = true; }
 
-  /// Asks the peer to report when the letters that it has queued for any node have arrived.
+  /// Asks the peer to report when the messages that it has queued for any node have arrived.
   void ask_for_delivery();
-  void answer_delivered(std::uint64_t question) { answer_ = std::max(answer_, question); }
+  void answer_delivered(std::uint64_t delivery_request) {
+    answer_ = std::max(answer_, delivery_request);
+  }
 
   /// What `add` and `ask_for_delivery` have accepted so far.
   [[nodiscard]] progress sent() const { return sent_; }
 
-  /// Whether these letters are acknowledged and these questions answered, or their session has ended.
+  /// Whether these messages are acknowledged and these delivery_requests answered, or their session has ended.
   [[nodiscard]] bool has_settled(progress x) const {
-    return settled_.letters >= x.letters && settled_.questions >= x.questions;
+    return settled_.messages >= x.messages
+           && settled_.delivery_requests >= x.delivery_requests;
   }
 
   /// Advances time, and returns what to send.
@@ -98,9 +101,9 @@ public:
 
   /// Whether commands wait for this peer: it is expected to answer.
   [[nodiscard]] bool is_awaited() const {
-    return !is_silent_ && (phase_ == phase::greeting || phase_ == phase::open);
+    return !is_silent_ && (phase_ == phase::connecting || phase_ == phase::open);
   }
-  [[nodiscard]] bool has_told_all() const { return has_told_all_; }
+  [[nodiscard]] bool knows_interests() const { return knows_interests_; }
   [[nodiscard]] bool had_more() const { return had_more_; }
   [[nodiscard]] bool has_room() const {
     return queue_bytes_ < config_.queue_max.bytes / 2;
@@ -110,12 +113,14 @@ public:
   [[nodiscard]] std::uint64_t confirmed_change() const { return confirmed_change_; }
 
 private:
-  enum class phase : std::uint8_t { idle, greeting, open, absent };
+  enum class phase : std::uint8_t { idle, connecting, open, absent };
 
   void begin(session_mark theirs);
   void clear_session();
   void ask(time_point now);
-  [[nodiscard]] bool is_asking() const { return phase_ == phase::greeting || under_way_; }
+  [[nodiscard]] bool is_asking() const {
+    return phase_ == phase::connecting || under_way_;
+  }
   [[nodiscard]] bool has_news() const;
   void make_batch(const pubsub_info& info);
 
@@ -123,7 +128,7 @@ private:
   phase phase_ = phase::idle;
   session_mark own_;
   session_mark theirs_;
-  time_point greet_again_at_; // While it is absent.
+  time_point reconnect_at_; // While it is absent.
 
   // For the next batch:
   bool has_new_settings_ = false;
@@ -132,7 +137,7 @@ private:
   std::size_t queue_bytes_ = 0;
   std::set<pubsub_topic> lost_; // At most the peer's interests.
   bool has_lost_any_ = false;
-  std::uint64_t question_ = 0;
+  std::uint64_t delivery_request_ = 0;
   std::uint64_t answer_ = 0;
 
   progress sent_;
@@ -150,7 +155,7 @@ private:
 
   std::uint64_t received_count_ = 0;
   bool owes_answer_ = false;
-  bool has_told_all_ = false;
+  bool knows_interests_ = false;
   bool had_more_ = false;
 };
 

@@ -28,10 +28,10 @@ struct pubsub_topic {
   friend auto operator<=>(const pubsub_topic&, const pubsub_topic&) = default;
 };
 
-// The texts of letters for a blocked command. With any other text, it looks at its keys.
-inline constexpr auto letter_of_turn = std::string_view{"turn"};
-inline constexpr auto letter_of_timeout = std::string_view{"timeout"};
-inline constexpr auto letter_of_error = std::string_view{"error"};
+// The texts of messages for a blocked command. With any other text, it looks at its keys.
+inline constexpr auto wake_for_turn = std::string_view{"turn"};
+inline constexpr auto wake_with_timeout = std::string_view{"timeout"};
+inline constexpr auto wake_with_error = std::string_view{"error"};
 
 /// Carries the lines of MONITOR for a set of databases. It is a shard channel, which nodes of 0.3
 /// accept and no subscribed pattern matches. Of all rights, only `*` covers its name.
@@ -77,13 +77,14 @@ struct pubsub_batch {
   std::vector<event_setting> settings{};
   std::vector<interest_change> interests{};
   bool is_complete = false; ///< The receiver now knows all interests of the sender.
-  std::vector<message_ptr> letters{};
+  std::vector<message_ptr> messages{};
   std::vector<pubsub_topic> lost{}; ///< Their subscribers may have missed a message.
   bool has_lost_any = false;        ///< All subscribers may have.
-  bool has_more = false;            ///< Further letters are queued.
-  /// Not 0: report with this number when the letters that are queued now have arrived.
-  std::uint64_t question = 0;
-  std::uint64_t answer = 0; ///< The last `question` whose letters have arrived, or 0.
+  bool has_more = false;            ///< Further messages are queued.
+  /// Not 0: report with this number when the messages that are queued now have arrived.
+  std::uint64_t delivery_request = 0;
+  std::uint64_t answer
+    = 0; ///< The last `delivery_request` whose messages have arrived, or 0.
 };
 
 /// Identifies the state that a node has about one other. Later states have greater marks.

@@ -36,7 +36,7 @@ private:
 
 void prepare_pubsub(parts::environment& in) {
   auto config = in.config_of<pubsub_config>();
-  config.letter_bytes_max = in.config_of<cluster::link_config>().frame_bytes_max / 2;
+  config.message_bytes_max = in.config_of<cluster::link_config>().frame_bytes_max / 2;
   const auto self = in.get<cluster::stored_identity>();
   auto* hub = in.make<pubsub_hub>(
     config, self.id, self.incarnation, *in.context.clock, *in.context.metrics);
@@ -78,8 +78,8 @@ std::string printable_channel(std::string_view name) {
   return name.size() > shown_name_bytes_max ? result + "..." : result;
 }
 
-/// Returns the index of the set that the asker's key is bound to; none if it may use all.
-expected<std::optional<std::uint32_t>> set_of_asker(const parts::rpc_context& in) {
+/// Returns the index of the set that the caller's key is bound to; none if it may use all.
+expected<std::optional<std::uint32_t>> set_of_caller(const parts::rpc_context& in) {
   const auto* directory = in.get<database_directory*>();
   const auto set = directory != nullptr ? directory->set_of(in.who) : std::string{};
   if (set && set->empty())
@@ -96,7 +96,7 @@ void list_channels_for(
   const auto* hub = in.get<pubsub_hub*>();
   if (hub == nullptr)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-  const auto set = set_of_asker(in);
+  const auto set = set_of_caller(in);
   if (!set)
     return to.fail(set.error());
   const auto rights = parts::rights_of(in.who, in.node->locator);
@@ -136,7 +136,7 @@ void list_channels_for(
 void answer_channels(
   const parts::rpc_context& in, const pubsub::v1::ChannelsQuery& x,
   const parts::answer<pubsub::v1::ChannelsQuery>& to) {
-  if (!in.get<databases_actor>() || set_of_asker(in))
+  if (!in.get<databases_actor>() || set_of_caller(in))
     return list_channels_for(in, x, to);
   // An edit without a change makes the node read the list of databases.
   in.request<databases_actor>(

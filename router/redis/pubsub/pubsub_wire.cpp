@@ -42,7 +42,7 @@ void batch_to_wire(const pubsub_batch& x, pubsub::v1::Batch& out) {
     added.set_count(each.now.count);
     added.set_since_us(each.now.since_us);
   }
-  for (const auto& each : x.letters) {
+  for (const auto& each : x.messages) {
     auto& added = *out.add_letters();
     topic_to_wire(each->to, *added.mutable_to());
     added.set_text(each->text);
@@ -53,7 +53,7 @@ void batch_to_wire(const pubsub_batch& x, pubsub::v1::Batch& out) {
   out.set_is_complete(x.is_complete);
   out.set_has_lost_any(x.has_lost_any);
   out.set_has_more(x.has_more);
-  out.set_question(x.question);
+  out.set_question(x.delivery_request);
   out.set_answer(x.answer);
 }
 
@@ -73,10 +73,10 @@ bool batch_from_wire(const pubsub::v1::Batch& in, pubsub_batch& out) {
       return false;
   }
   for (const auto& each : in.letters()) {
-    auto letter = pubsub_message{{}, each.text(), each.is_sure()};
-    if (!topic_from_wire(each.to(), letter.to) || letter.to.kind == topic_kind::pattern)
+    auto message = pubsub_message{{}, each.text(), each.is_sure()};
+    if (!topic_from_wire(each.to(), message.to) || message.to.kind == topic_kind::pattern)
       return false;
-    out.letters.push_back(std::make_shared<const pubsub_message>(std::move(letter)));
+    out.messages.push_back(std::make_shared<const pubsub_message>(std::move(message)));
   }
   for (const auto& each : in.lost())
     if (!topic_from_wire(each, out.lost.emplace_back()) || !out.lost.back().line.empty())
@@ -84,7 +84,7 @@ bool batch_from_wire(const pubsub::v1::Batch& in, pubsub_batch& out) {
   out.is_complete = in.is_complete();
   out.has_lost_any = in.has_lost_any();
   out.has_more = in.has_more();
-  out.question = in.question();
+  out.delivery_request = in.question();
   out.answer = in.answer();
   return out.number > 0;
 }

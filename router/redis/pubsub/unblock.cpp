@@ -18,24 +18,24 @@ namespace troupe::router::redis {
 namespace {
 
 /// A client may end only a command that it could have sent itself.
-bool may_unblock(const port_client& asker, const pubsub_topic& x) {
+bool may_unblock(const port_client& caller, const pubsub_topic& x) {
   const auto place = parse_place_in_line(x.line);
   const auto needed = place && place->line == line_of_readers ? actors::right::read
                                                               : actors::right::write;
-  return x.scope / databases_per_set == asker.origin.database.id / databases_per_set
-         && actors::permits(asker.who.rights, needed, x.name);
+  return x.scope / databases_per_set == caller.origin.database.id / databases_per_set
+         && actors::permits(caller.who.rights, needed, x.name);
 }
 
 bool send_unblock(
-  pubsub_hub& hub, const port_client& asker, std::int64_t id, std::string_view letter) {
+  pubsub_hub& hub, const port_client& caller, std::int64_t id, std::string_view message) {
   auto result = false;
   hub.use([&](pubsub_hub::access in) {
     const auto found = in.core.waiting().addresses_of(id);
     result = !found.empty() && std::ranges::all_of(found, [&](const auto& x) {
-      return x.node == found.front().node && may_unblock(asker, x.topic);
+      return x.node == found.front().node && may_unblock(caller, x.topic);
     });
     if (result)
-      in.core.tell_blocked(found.back(), letter, in.out);
+      in.core.tell_blocked(found.back(), message, in.out);
   });
   return result;
 }
@@ -58,8 +58,8 @@ void unblock_client(pubsub_hub& hub, const port_task& task, task_done done) {
     return done(error_reply(not_an_integer));
   // With their answers, the other nodes tell who waits now.
   hub.when_delivered(
-    true, [&hub, asker = task.client, id = *id, fails, done = std::move(done)] {
-      if (send_unblock(hub, asker, id, fails ? letter_of_error : letter_of_timeout))
+    true, [&hub, caller = task.client, id = *id, fails, done = std::move(done)] {
+      if (send_unblock(hub, caller, id, fails ? wake_with_error : wake_with_timeout))
         hub.when_delivered(false, [done] { done(integer_reply(1)); });
       else
         done(integer_reply(0));

@@ -216,7 +216,8 @@ void waiting_lines::plan(const round_id& id, time_point due) {
   due_.emplace(due, id);
 }
 
-void waiting_lines::give_turns(line_map::value_type& line, bool is_patient, output& out) {
+void waiting_lines::give_turns(
+  line_map::value_type& line, bool waits_for_each, output& out) {
   auto& [id, record] = line;
   for (const auto& [since_us, number] : record.waiters) {
     auto& waiter = waiters_.at(number);
@@ -224,7 +225,7 @@ void waiting_lines::give_turns(line_map::value_type& line, bool is_patient, outp
       continue;
     out.turns.push_back(
       {waiter.node, {id.kind, id.scope, id.name, waiter.places.at(id)}});
-    waiter.is_skipped = !is_patient || silent_.contains(waiter.node);
+    waiter.is_skipped = !waits_for_each || silent_.contains(waiter.node);
     if (waiter.is_skipped)
       continue;
     record.in_turn.insert(number);

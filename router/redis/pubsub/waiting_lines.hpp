@@ -53,7 +53,7 @@ inline constexpr auto turn_deadlines_max = 4;
 
 class waiting_lines {
 public:
-  /// Where a letter reaches a blocked command.
+  /// Where a message reaches a blocked command.
   struct address {
     node_id node;
     pubsub_topic topic;
@@ -125,7 +125,7 @@ private:
   [[nodiscard]] bool is_shared(std::uint32_t database, std::string_view key) const;
   void plan(const round_id& id, time_point due);
   void advance(const round_id& id, time_point now, output& out);
-  void give_turns(line_map::value_type& line, bool is_patient, output& out);
+  void give_turns(line_map::value_type& line, bool waits_for_each, output& out);
 
   duration turn_deadline_;
   std::map<std::int64_t, waiter_record> waiters_;

@@ -60,7 +60,7 @@ error read_dump(std::string_view bytes, const rdb_limits& limits, const item_sin
     return fail(ec::too_large, in.refusal());
   if (!has_items)
     in.damaged("the collection is empty");
-  return in.trouble();
+  return in.failure();
 }
 
 rdb_code dump_writer::code_of(value_type x) { return dump_form_of(x).first; }

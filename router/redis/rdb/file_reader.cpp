@@ -57,12 +57,12 @@ std::string rdb_key::description() const {
            : fmt::format("the key {} of database {}", quoted_name(name), database);
 }
 
-error rdb_file_reader::trouble() const {
-  if (!is_in_key_ || in_.trouble() != ec::malformed)
-    return in_.trouble();
+error rdb_file_reader::failure() const {
+  if (!is_in_key_ || in_.failure() != ec::malformed)
+    return in_.failure();
   return fail(
     ec::malformed, fmt::format(
-                     "{}, in {}, which begins at offset {}", sentence_of(in_.trouble()),
+                     "{}, in {}, which begins at offset {}", sentence_of(in_.failure()),
                      key_.description(), key_.offset));
 }
 

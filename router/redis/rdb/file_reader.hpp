@@ -3,7 +3,7 @@
 ///     auto file = rdb_file_reader{source, limits};
 ///     while (const auto* key = file.next_key())
 ///       file.read_value(sink);
-///     if (file.trouble()) ...
+///     if (file.failure()) ...
 ///
 /// The version in the header does not matter: each value is judged by its type.
 /// Pure. Memory is bounded by `rdb_limits`.
@@ -43,7 +43,7 @@ public:
   rdb_file_reader(byte_source from, const rdb_limits& limits)
       : in_{std::move(from), limits} {}
 
-  /// Returns null at the end, or after trouble. Skips a value that was not read.
+  /// Returns null at the end, or after failure. Skips a value that was not read.
   [[nodiscard]] const rdb_key* next_key();
 
   /// Reads the value of the last key, as `read_rdb_value` does.
@@ -54,7 +54,7 @@ public:
 
   /// ec::malformed, with the offset and the key, or with what kind of file it is instead.
   /// ec::cancelled if a sink has returned false.
-  [[nodiscard]] error trouble() const;
+  [[nodiscard]] error failure() const;
 
   [[nodiscard]] std::uint64_t offset() const { return in_.offset(); }
 

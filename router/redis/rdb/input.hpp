@@ -49,7 +49,7 @@ public:
 
   [[nodiscard]] bool is_good() const { return !failure_; }
   /// ec::malformed with the offset, or the reason of `stop`.
-  [[nodiscard]] const error& trouble() const { return failure_; }
+  [[nodiscard]] const error& failure() const { return failure_; }
 
   /// Reports damage at the present offset. Only the first error counts.
   void damaged(std::string_view what);

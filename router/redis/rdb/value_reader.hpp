@@ -12,8 +12,8 @@
 
 namespace troupe::router::redis {
 
-/// Passes the items of the value to `each`. Afterwards `in` has the trouble or the refusal, if
-/// there is one: the items so far are then only a part. If `each` returns false, the trouble is
+/// Passes the items of the value to `each`. Afterwards `in` has the failure or the refusal, if
+/// there is one: the items so far are then only a part. If `each` returns false, the failure is
 /// ec::cancelled. An empty collection, which old files may have, has no items.
 void read_rdb_value(
   rdb_input& in, rdb_dialect dialect, rdb_code type, const item_sink& each);

@@ -72,7 +72,7 @@ void script_manager::read_flush(const job_ptr& x, const step& then) {
     [this, x, then](const catalog_outcome& reply, std::uint64_t) {
       if (const auto* found = only_entry(reply)) {
         x->flushed_at = found->version;
-        in_.book->flushed_at(found->version);
+        in_.cache->flushed_at(found->version);
       }
       then();
     });
@@ -89,7 +89,7 @@ void script_manager::fetch_pending(const job_ptr& x, const step& then) {
       if (const auto* found = only_entry(reply))
         if (auto text = unpack_script(found->value);
             text && script_digest(*text) == digest)
-          in_.book->add(digest, *std::move(text), found->version);
+          in_.cache->add(digest, *std::move(text), found->version);
       fetch_pending(x, then);
     });
 }
@@ -110,13 +110,13 @@ void script_manager::delete_pending(const job_ptr& x, const step& then) {
 void script_manager::answer_exists(const job_ptr& x) {
   const auto digests = std::span{x->task.words}.subspan(2);
   for (const auto& digest : digests)
-    if (digest.size() == script_digest_size && !in_.book->find(digest))
+    if (digest.size() == script_digest_size && !in_.cache->find(digest))
       x->pending.push_back(digest);
   fetch_pending(x, [this, x, digests] {
     auto reply = std::string{};
     put_array(reply, digests.size());
     for (const auto& digest : digests)
-      put_integer(reply, in_.book->find(digest) ? 1 : 0);
+      put_integer(reply, in_.cache->find(digest) ? 1 : 0);
     x->done(std::move(reply));
   });
 }
@@ -153,7 +153,7 @@ void script_manager::load(const job_ptr& x) {
 void script_manager::keep_evaluated(const job_ptr& x) {
   x->digest = script_digest(x->task.words[1]);
   // At once, so that other connections with the same script do not wait.
-  in_.book->add(x->digest, x->task.words[1], std::nullopt);
+  in_.cache->add(x->digest, x->task.words[1], std::nullopt);
   if (evaluated_limit_.take(in_.now()))
     enqueue(x, script_source::eval);
   else
@@ -224,7 +224,7 @@ void script_manager::end_first(const expected<std::uint64_t>& version) {
 void script_manager::end_storing(job& x, const expected<std::uint64_t>& version) const {
   // The answer to a repeated put has no version.
   if (version)
-    in_.book->add(
+    in_.cache->add(
       x.digest, std::move(x.task.words[x.task.spec->is_data() ? 1 : 2]),
       *version != 0 ? std::optional{*version} : std::nullopt);
   x.done(version ? bulk_reply(x.digest) : catalog_failure(version.error()));

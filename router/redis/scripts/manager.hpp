@@ -3,7 +3,7 @@
 ///
 /// A node reads a script from the catalog when a client names one that its `script_cache` lacks. It
 /// stores one script at a time, so that it cannot exceed the limits of `stored_script.hpp`. Without
-/// the catalog, EVAL works all the same, and the book answers for the others.
+/// the catalog, EVAL works all the same, and the cache answers for the others.
 ///
 /// Not thread-safe. Each task is answered within `script_task_deadline`.
 #pragma once
@@ -39,7 +39,7 @@ struct script_manager_environment {
   /// Calls `answered` later, within the duration. A refusal is an error.
   std::function<void(const storage::catalog_command&, duration, answered)> ask;
   std::function<time_point()> now;
-  script_cache* book = nullptr;
+  script_cache* cache = nullptr;
 };
 
 class script_manager {

@@ -97,14 +97,14 @@ void script_feature::run(port_task task, task_done done) {
     return done(*std::move(reply));
   const auto size = new_script_of(task).size();
   if (size == 0)
-    return keeper_(std::move(task), std::move(done));
+    return manager_(std::move(task), std::move(done));
   auto compile
     = [this, task = std::move(task), done](const time_check& has_time) mutable {
         const auto text = new_script_of(task);
         if (const auto wrong = compile_error(script_digest(text), text, has_time);
             !wrong.empty())
           return done(error_reply(wrong));
-        keeper_(std::move(task), std::move(done));
+        manager_(std::move(task), std::move(done));
       };
   if (size <= quick_script_bytes_max || node_ == nullptr || node_->workers == nullptr)
     return compile({});
@@ -138,7 +138,7 @@ preparation script_feature::prepare(
       return {error_reply(fmt::format(
         "ERR a transaction may have at most {} different scripts",
         transaction_scripts_max))};
-  const auto known = book_->find(digest);
+  const auto known = cache_->find(digest);
   if (at == texts.end()) {
     if (is_digest && !known)
       return {error_reply(no_such_script), true};

@@ -18,14 +18,14 @@ class script_cache;
 class script_feature final : public port_feature {
 public:
   /// Hands a task to the `script_manager`. Must be thread-safe.
-  using keeper_function = std::function<void(port_task, task_done)>;
+  using manager_function = std::function<void(port_task, task_done)>;
 
   /// The workers of `node`, which may be null, compile large scripts.
-  /// @pre `book` and `node` outlive it.
+  /// @pre `cache` and `node` outlive it.
   script_feature(
-    script_cache* book, keeper_function keeper,
+    script_cache* cache, manager_function manager,
     const actors::actor_context* node = nullptr)
-      : book_{book}, keeper_{std::move(keeper)}, node_{node} {}
+      : cache_{cache}, manager_{std::move(manager)}, node_{node} {}
 
   [[nodiscard]] bool serves(const command_spec& spec) const override;
   void run(port_task task, task_done done) override;
@@ -38,8 +38,8 @@ public:
     std::forward_list<std::string>& texts) override;
 
 private:
-  script_cache* book_;
-  keeper_function keeper_;
+  script_cache* cache_;
+  manager_function manager_;
   const actors::actor_context* node_;
 };
 

@@ -48,7 +48,7 @@ struct script_manager_state {
 script_manager_actor::behavior_type make_script_manager(
   script_manager_actor::stateful_pointer<script_manager_state> self,
   const actors::actor_context* context, const data_client_actor& client,
-  script_cache* book) {
+  script_cache* cache) {
   actors::install_defaults(self, context);
   const auto ask = [self, client](
                      const storage::catalog_command& x, duration time_left,
@@ -64,7 +64,7 @@ script_manager_actor::behavior_type make_script_manager(
       ask_data(self, client, read_catalog(x, time_left), answered);
   };
   self->state.core.emplace(
-    script_manager_environment{ask, [context] { return context->clock->now(); }, book});
+    script_manager_environment{ask, [context] { return context->clock->now(); }, cache});
   return {[self](script_task& x) {
     self->state.core->run(std::move(x.task), std::move(x.done));
   }};
@@ -109,17 +109,17 @@ private:
 };
 
 void prepare_scripts(parts::environment& in) {
-  auto* book = in.make<script_cache>();
+  auto* cache = in.make<script_cache>();
   script_log* lines = in.make<script_log_of_node>(&in.context);
-  const auto to_keeper = [locator = in.locator](port_task task, task_done done) {
-    if (const auto keeper = locator->get<script_manager_actor>())
-      caf::anon_send(keeper, script_task{std::move(task), std::move(done)});
+  const auto to_manager = [locator = in.locator](port_task task, task_done done) {
+    if (const auto manager = locator->get<script_manager_actor>())
+      caf::anon_send(manager, script_task{std::move(task), std::move(done)});
     else
       done(error_reply("TRYAGAIN this node is not ready"));
   };
-  in.locator->put(book);
+  in.locator->put(cache);
   in.locator->put(lines);
-  in.locator->put(in.make<script_feature>(book, to_keeper, &in.context));
+  in.locator->put(in.make<script_feature>(cache, to_manager, &in.context));
 }
 
 std::vector<actors::child_spec> scripts_children(parts::environment& in) {
@@ -132,8 +132,8 @@ std::vector<actors::child_spec> scripts_children(parts::environment& in) {
 }
 
 parts::document_apply follow_script_flushes(const parts::locator& locator) {
-  return [book = locator.get<script_cache*>()](const parts::document_text& x) {
-    book->flushed_at(x.version);
+  return [cache = locator.get<script_cache*>()](const parts::document_text& x) {
+    cache->flushed_at(x.version);
     x.done({});
   };
 }

@@ -27,8 +27,8 @@ constexpr auto ticks_between_sizes = std::uint64_t{3};
 struct report_under_way {
   std::shared_ptr<const database_list> list;
   std::string set;
-  std::shared_ptr<keyspace_totals> book;
-  std::optional<counts_by_database> own; ///< Instead of those in the book.
+  std::shared_ptr<keyspace_totals> totals;
+  std::optional<counts_by_database> own; ///< Instead of those in the totals.
   database_sizes sizes;
   std::function<void(keyspace_report)> done;
   std::atomic<int> missing = 2;
@@ -41,7 +41,7 @@ struct report_under_way {
       if (const auto place = list->find(set, number))
         result.push_back(
           {number, place->terms, sizes[number],
-           own ? (*own)[place->terms.id] : book->since_reset(place->terms.id)});
+           own ? (*own)[place->terms.id] : totals->since_reset(place->terms.id)});
     done(std::move(result));
   }
 };
@@ -60,7 +60,7 @@ public:
     node->context.clock->after(self_, metrics_interval, caf::tick_atom_v);
   }
 
-  void on(const counts_wish& x) {
+  void on(const counts_request& x) {
     next_round_.push_back(x.waiter);
     begin_round();
   }
@@ -102,7 +102,7 @@ private:
     if (!round_.empty() || next_round_.empty())
       return;
     round_ = std::exchange(next_round_, {});
-    // After a failure the book has the last known counts.
+    // After a failure the totals has the last known counts.
     parts::ask_admin(
       self_, *node_->names, v1::RedisCountsQuery{}, node_counts_deadline * 3 / 2,
       [this](const expected<v1::RedisCountsQuery::Reply>&) {
@@ -131,7 +131,7 @@ make_keyspace(keyspace_state::pointer self, const parts::environment* node) {
   auto* state = &self->state;
   state->start(node);
   return {
-    [state](const counts_wish& x) { state->on(x); },
+    [state](const counts_request& x) { state->on(x); },
     [state](const outside_work& x) { return state->on(x); },
     [state](const outside_work_finished& x) { state->on(x); },
     [state](caf::tick_atom) { state->tick(); },
@@ -156,7 +156,7 @@ void cluster_keyspace::after_next_round(std::function<void()> next) const {
   auto waiter
     = std::shared_ptr<void>{nullptr, [next = std::move(next)](void*) { next(); }};
   if (const auto actor = locator_.get<keyspace_actor>())
-    caf::anon_send(actor, counts_wish{std::move(waiter)});
+    caf::anon_send(actor, counts_request{std::move(waiter)});
 }
 
 void cluster_keyspace::report(
@@ -164,7 +164,7 @@ void cluster_keyspace::report(
   const auto under_way = std::make_shared<report_under_way>();
   under_way->list = directory().list();
   under_way->set = client.database_set;
-  under_way->book = book_;
+  under_way->totals = totals_;
   under_way->done = std::move(done);
   // Cluster clients add up the numbers of all masters.
   if (client.own_shards_only) {
@@ -182,11 +182,11 @@ void cluster_keyspace::report(
 
 void cluster_keyspace::reset_counts(
   const port_client& client, std::function<void()> done) {
-  after_next_round([book = book_, list = directory().list(), set = client.database_set,
-                    done = std::move(done)] {
+  after_next_round([totals = totals_, list = directory().list(),
+                    set = client.database_set, done = std::move(done)] {
     for (auto number = std::uint32_t{0}; number < databases_per_set; ++number)
       if (const auto place = list->find(set, number))
-        book->reset(place->terms.id);
+        totals->reset(place->terms.id);
     done();
   });
 }

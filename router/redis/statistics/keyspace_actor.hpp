@@ -23,7 +23,7 @@ inline constexpr auto node_counts_deadline = duration{std::chrono::milliseconds{
 
 /// Asks for the current counts of all nodes in the `keyspace_totals`. Wishes that arrive during a round
 /// share the next one.
-struct counts_wish {
+struct counts_request {
   /// Is dropped after the round, or if the actor ends. Its deleter continues the work.
   std::shared_ptr<void> waiter;
 };
@@ -38,7 +38,7 @@ struct outside_work_finished {
 };
 
 using keyspace_actor = caf::typed_actor<
-  caf::reacts_to<counts_wish>,
+  caf::reacts_to<counts_request>,
   // Answers when `finished` was called.
   caf::replies_to<outside_work>::with<caf::ok_atom>,
   // Private.
@@ -54,7 +54,7 @@ public:
   report(const port_client& client, std::function<void(keyspace_report)> done) override;
   void reset_counts(const port_client& client, std::function<void()> done) override;
 
-  [[nodiscard]] keyspace_totals& book() const { return *book_; }
+  [[nodiscard]] keyspace_totals& totals() const { return *totals_; }
   [[nodiscard]] std::uint64_t run() const { return run_; }
   [[nodiscard]] database_directory& directory() const;
   [[nodiscard]] counts_by_database own_counts() const;
@@ -65,7 +65,7 @@ private:
 
   const parts::locator& locator_;
   std::uint64_t run_;
-  std::shared_ptr<keyspace_totals> book_ = std::make_shared<keyspace_totals>();
+  std::shared_ptr<keyspace_totals> totals_ = std::make_shared<keyspace_totals>();
 };
 
 /// @pre `in` outlives the actor, and its locator has a `cluster_keyspace*`.
@@ -74,6 +74,6 @@ spawn_keyspace(caf::actor_system& engine, const parts::environment& in);
 
 } // namespace troupe::router::redis
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::counts_wish)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::counts_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::outside_work)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::outside_work_finished)

@@ -292,7 +292,7 @@ void collect_counts(
         for (const auto& row : x->databases())
           if (row.id() < database_id_end)
             counts[row.id()] = {row.hits(), row.misses(), row.expired(), row.evicted()};
-        keyspace->book().take(node, x->run(), counts);
+        keyspace->totals().take(node, x->run(), counts);
       };
   cluster::ask_all<v1::OwnRedisCountsQuery>(
     in, {}, std::min(in.deadline * 2 / 3, 4 * node_counts_deadline), take,
@@ -384,7 +384,7 @@ void list_databases(
           if (const auto place = list->find(set, number))
             add_database_row(
               found.reply, set, number, *place, *sizes,
-              keyspace->book().total_of(place->terms.id));
+              keyspace->totals().total_of(place->terms.id));
       to(std::move(found.reply));
     });
   const auto failed = [all](const error& why) {

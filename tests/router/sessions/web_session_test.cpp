@@ -122,12 +122,12 @@ TEST_CASE_FIXTURE(session_fixture, "session_search: a hash without times is no s
 
 TEST_CASE("http_session: requests are understood") {
   const auto order = [](const session_request& x) {
-    auto made = order_of(x);
-    const auto* result = std::get_if<session_order>(&made);
-    return result != nullptr ? *result : session_order{};
+    auto made = operation_of(x);
+    const auto* result = std::get_if<session_operation>(&made);
+    return result != nullptr ? *result : session_operation{};
   };
   const auto status = [](const session_request& x) {
-    auto made = order_of(x);
+    auto made = operation_of(x);
     const auto* refusal = std::get_if<session_response>(&made);
     return refusal != nullptr ? refusal->status : 0;
   };
@@ -175,7 +175,7 @@ struct exchange_fixture : session_fixture {
   unsigned ask(session_action action, std::string attribute = {}) {
     auto status = 0U;
     const auto made = std::make_shared<session_exchange>(
-      session_order{
+      session_operation{
         .action = action,
         .key = "session:{k}1",
         .attribute = std::move(attribute),

@@ -15,7 +15,7 @@ namespace {
 
 using words = std::vector<std::string_view>;
 
-std::string trouble_of(const words& request) { return look_up_command(request).failure; }
+std::string failure_of(const words& request) { return look_up_command(request).failure; }
 
 std::vector<std::string> keys_of(const words& request) {
   auto found = look_up_command(request);
@@ -89,32 +89,32 @@ TEST_CASE("command_table: looks subcommands up by both names") {
 
 TEST_CASE("command_table: says what is wrong in Redis's words") {
   CHECK(
-    trouble_of({"nosuch", "a", "b"})
+    failure_of({"nosuch", "a", "b"})
     == "ERR unknown command 'nosuch', with args beginning with: 'a' 'b' ");
   CHECK(
-    trouble_of({"nosuch"}) == "ERR unknown command 'nosuch', with args beginning with: ");
-  CHECK(trouble_of({"GET"}) == "ERR wrong number of arguments for 'get' command");
+    failure_of({"nosuch"}) == "ERR unknown command 'nosuch', with args beginning with: ");
+  CHECK(failure_of({"GET"}) == "ERR wrong number of arguments for 'get' command");
   CHECK(
-    trouble_of({"get", "a", "b"}) == "ERR wrong number of arguments for 'get' command");
-  CHECK(trouble_of({"del"}) == "ERR wrong number of arguments for 'del' command");
+    failure_of({"get", "a", "b"}) == "ERR wrong number of arguments for 'get' command");
+  CHECK(failure_of({"del"}) == "ERR wrong number of arguments for 'del' command");
   CHECK(
-    trouble_of({"MSET", "a", "1", "b"})
+    failure_of({"MSET", "a", "1", "b"})
     == "ERR wrong number of arguments for 'mset' command");
-  CHECK(trouble_of({"CLUSTER"}) == "ERR wrong number of arguments for 'cluster' command");
+  CHECK(failure_of({"CLUSTER"}) == "ERR wrong number of arguments for 'cluster' command");
   CHECK(
-    trouble_of({"CLUSTER", "FOO"})
+    failure_of({"CLUSTER", "FOO"})
     == "ERR unknown subcommand 'FOO'. CLUSTER has: COUNTKEYSINSLOT GETKEYSINSLOT INFO KEYSLOT "
        "MYID NODES SHARDS SLOTS");
-  CHECK(trouble_of({"xgroup", "x"}) == "ERR unknown subcommand 'x'. Try XGROUP HELP.");
+  CHECK(failure_of({"xgroup", "x"}) == "ERR unknown subcommand 'x'. Try XGROUP HELP.");
   CHECK(
-    trouble_of({"cluster", "keyslot"})
+    failure_of({"cluster", "keyslot"})
     == "ERR wrong number of arguments for 'cluster|keyslot' command");
 }
 
 TEST_CASE("command_table: quotes no more than 128 bytes of a command's arguments") {
   auto name = std::string(200, 'n');
   auto argument = std::string(200, 'a');
-  auto text = trouble_of({name, argument, argument});
+  auto text = failure_of({name, argument, argument});
   CHECK(
     text
     == "ERR unknown command '" + std::string(128, 'n') + "', with args beginning with: '"

@@ -83,15 +83,15 @@ TEST_CASE_FIXTURE(
   restart({.database_set = "shop"});
   receive(get_in_batch);
   CHECK(request_count() == 0);
-  REQUIRE(out.errands.size() == 1);
+  REQUIRE(out.tasks.size() == 1);
   SUBCASE("the catalog answers") {
     publish("set 1 shop\n");
-    answer(out.errands[0].ticket, "");
+    answer(out.tasks[0].ticket, "");
     REQUIRE(request_count() == 1);
     CHECK(out.requests[0].in == slot_of_database(databases_per_set));
   }
   SUBCASE("it does not") {
-    answer(out.errands[0].ticket, "-CLUSTERDOWN x\r\n");
+    answer(out.tasks[0].ticket, "-CLUSTERDOWN x\r\n");
     CHECK(ask("PING") == "-CLUSTERDOWN x\r\n+PONG\r\n");
     CHECK(request_count() == 0);
   }
@@ -113,9 +113,9 @@ TEST_CASE_FIXTURE(served_fixture, "command_runner: a task runs between its neigh
   serve_keyspace();
   restart({.is_cluster_port = true});
   receive("SET a 1\r\nFLUSHALL SYNC\r\nSET a 2\r\n");
-  CHECK(out.errands.empty());
+  CHECK(out.tasks.empty());
   answer(1, "+OK\r\n");
-  CHECK(out.errands.size() == 1);
+  CHECK(out.tasks.size() == 1);
   CHECK(request_count() == 1);
   served_count = 1;
   serve();

@@ -27,7 +27,7 @@ TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: there are 16 databases") {
   CHECK(pipeline.client().database_number == 15);
 }
 
-TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: HELLO greets in protocol 2 or 3") {
+TEST_CASE_FIXTURE(pipeline_fixture, "port_commands: HELLO answers in protocol 2 or 3") {
   auto greeting = ask("HELLO");
   CHECK(
     greeting

@@ -63,10 +63,10 @@ struct served_fixture : pipeline_fixture {
     features.add(databases);
   }
 
-  /// Answers all requests and errands, also those that follow from them.
+  /// Answers all requests and tasks, also those that follow from them.
   void serve() {
-    while (served_count < out.requests.size() || !out.errands.empty()) {
-      for (auto& x : std::exchange(out.errands, {}))
+    while (served_count < out.requests.size() || !out.tasks.empty()) {
+      for (auto& x : std::exchange(out.tasks, {}))
         x.start([&](std::string reply) { answer(x.ticket, std::move(reply)); });
       if (served_count == out.requests.size())
         continue;

@@ -149,7 +149,7 @@ TEST_CASE_FIXTURE(
     talk("MULTI,INCR a,FLUSHALL,INCR a,EXEC").find("-EXECABORT") != std::string::npos);
   CHECK(keyspace_tasks.empty());
   receive("MULTI\r\nFLUSHALL\r\nINCR a\r\nEXEC\r\n");
-  CHECK(out.errands.size() == 1);
+  CHECK(out.tasks.size() == 1);
   CHECK(request_count() == 0);
   serve();
   CHECK(pipeline.take_replies().ends_with("*2\r\n+DONE\r\n:1\r\n"));

@@ -38,12 +38,12 @@ bool drain(resp_parser& parser, parsed& into) {
         into.requests.emplace_back(arguments.begin(), arguments.end());
         break;
       case outcome::skipped:
-        into.requests.push_back({parser.trouble()});
+        into.requests.push_back({parser.failure()});
         break;
       case outcome::more:
         return true;
       case outcome::broken:
-        into.failure = parser.trouble();
+        into.failure = parser.failure();
         return false;
     }
   }
@@ -75,7 +75,7 @@ parsed parse_in_chunks(
 
 std::vector<request> requests_of(std::string_view bytes) { return parse(bytes).requests; }
 
-std::string trouble_of(std::string_view bytes, resp_limits limits = {}) {
+std::string failure_of(std::string_view bytes, resp_limits limits = {}) {
   return parse(bytes, limits).failure;
 }
 
@@ -128,27 +128,27 @@ TEST_CASE("resp_parser: unquotes inline arguments as Redis does") {
 TEST_CASE("resp_parser: names what breaks the protocol in Redis's words") {
   auto with
     = [](std::string_view what) { return "ERR Protocol error: " + std::string{what}; };
-  CHECK(trouble_of("*x\r\n") == with("invalid multibulk length"));
-  CHECK(trouble_of("*01\r\n") == with("invalid multibulk length"));
-  CHECK(trouble_of("*1\n") == with("invalid multibulk length"));
-  CHECK(trouble_of("*2147483647\r\n").empty());
-  CHECK(trouble_of("*2147483648\r\n") == with("invalid multibulk length"));
-  CHECK(trouble_of("*99999999999999999999\r\n") == with("invalid multibulk length"));
-  CHECK(trouble_of("*1\r\nPING\r\n") == with("expected '$', got 'P'"));
-  CHECK(trouble_of("*1\r\n\r\n") == with("expected '$', got ' '"));
-  CHECK(trouble_of("*1\r\n$x\r\n") == with("invalid bulk length"));
-  CHECK(trouble_of("*1\r\n$1\na\r\n") == with("invalid bulk length"));
-  CHECK(trouble_of("*1\r\n$-1\r\n") == with("invalid bulk length"));
-  CHECK(trouble_of("GET \"a\r\n") == with("unbalanced quotes in request"));
-  CHECK(trouble_of("GET 'a\r\n") == with("unbalanced quotes in request"));
-  CHECK(trouble_of("GET 'a''b'\r\n") == with("unbalanced quotes in request"));
-  CHECK(trouble_of("GET \"a\"b\r\n") == with("unbalanced quotes in request"));
-  CHECK(trouble_of("GET \"a\\\r\n") == with("unbalanced quotes in request"));
+  CHECK(failure_of("*x\r\n") == with("invalid multibulk length"));
+  CHECK(failure_of("*01\r\n") == with("invalid multibulk length"));
+  CHECK(failure_of("*1\n") == with("invalid multibulk length"));
+  CHECK(failure_of("*2147483647\r\n").empty());
+  CHECK(failure_of("*2147483648\r\n") == with("invalid multibulk length"));
+  CHECK(failure_of("*99999999999999999999\r\n") == with("invalid multibulk length"));
+  CHECK(failure_of("*1\r\nPING\r\n") == with("expected '$', got 'P'"));
+  CHECK(failure_of("*1\r\n\r\n") == with("expected '$', got ' '"));
+  CHECK(failure_of("*1\r\n$x\r\n") == with("invalid bulk length"));
+  CHECK(failure_of("*1\r\n$1\na\r\n") == with("invalid bulk length"));
+  CHECK(failure_of("*1\r\n$-1\r\n") == with("invalid bulk length"));
+  CHECK(failure_of("GET \"a\r\n") == with("unbalanced quotes in request"));
+  CHECK(failure_of("GET 'a\r\n") == with("unbalanced quotes in request"));
+  CHECK(failure_of("GET 'a''b'\r\n") == with("unbalanced quotes in request"));
+  CHECK(failure_of("GET \"a\"b\r\n") == with("unbalanced quotes in request"));
+  CHECK(failure_of("GET \"a\\\r\n") == with("unbalanced quotes in request"));
 }
 
 TEST_CASE("resp_parser: a bulk string that is longer than announced is not cut") {
   CHECK(
-    trouble_of("*1\r\n$2\r\nabc\r\n")
+    failure_of("*1\r\n$2\r\nabc\r\n")
     == "ERR Protocol error: no line break after a bulk string");
 }
 
@@ -159,18 +159,18 @@ TEST_CASE("resp_parser: each limit holds exactly") {
     .inline_max = {8},
     .request_max = {30},
   };
-  CHECK(trouble_of("*2\r\n$1\r\na\r\n$5\r\n12345\r\n", limits).empty());
+  CHECK(failure_of("*2\r\n$1\r\na\r\n$5\r\n12345\r\n", limits).empty());
   CHECK(parse("12345678\r\n", limits).requests.size() == 1);
   CHECK(parse("12345678\n", limits).requests.size() == 1);
   CHECK(
-    trouble_of("123456789\r\n", limits) == "ERR Protocol error: too big inline request");
-  CHECK(trouble_of("1234567890", limits) == "ERR Protocol error: too big inline request");
-  CHECK(trouble_of("123456789", limits).empty());
+    failure_of("123456789\r\n", limits) == "ERR Protocol error: too big inline request");
+  CHECK(failure_of("1234567890", limits) == "ERR Protocol error: too big inline request");
+  CHECK(failure_of("123456789", limits).empty());
   CHECK(
-    trouble_of("*000000000000", limits)
+    failure_of("*000000000000", limits)
     == "ERR Protocol error: too big mbulk count string");
   CHECK(
-    trouble_of("*1\r\n$000000000000", limits)
+    failure_of("*1\r\n$000000000000", limits)
     == "ERR Protocol error: too big bulk count string");
   limits.request_max = {20};
   CHECK(parse("*2\r\n$1\r\na\r\n$3\r\n123\r\n", limits).requests.size() == 1);
@@ -242,7 +242,7 @@ TEST_CASE("resp_parser: peek finds only what next would find") {
   CHECK(found_count > 1'000);
 }
 
-TEST_CASE("resp_parser: peek finds nothing within a request, or for a stranger") {
+TEST_CASE("resp_parser: peek finds nothing within a request, or before the login") {
   constexpr auto ping = std::string_view{"*1\r\n$4\r\nPING\r\n"};
   auto words = std::array<std::string_view, 8>{};
   auto parser = resp_parser{};

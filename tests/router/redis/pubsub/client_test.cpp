@@ -164,7 +164,7 @@ TEST_CASE_FIXTURE(
   CHECK(reply.starts_with("-NOPERM"));
   by.who.rights = rights_to("*");
   feature.set_config(by, "notify-keyspace-events", "KEA", keep);
-  hub.turn({}).orders.at(0).done({});
+  hub.turn({}).event_requests.at(0).done({});
   CHECK(reply == "+OK\r\n");
 }
 

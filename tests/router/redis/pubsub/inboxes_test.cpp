@@ -21,11 +21,11 @@ struct inboxes_fixture {
   }
 
   std::size_t add(std::size_t bytes, const std::vector<listener_id>& receivers) {
-    const auto letter = std::make_shared<const pubsub_message>(
+    const auto message = std::make_shared<const pubsub_message>(
       pubsub_message{{}, std::string(bytes, 'x')});
     auto all = std::vector<pubsub_core::delivery>{};
     for (const auto to : receivers)
-      all.push_back({to, letter});
+      all.push_back({to, message});
     return inboxes.add(all);
   }
 };

@@ -26,7 +26,7 @@ TEST_CASE("pubsub_wire: a packet keeps all its fields") {
      .settings = {{1, 64, 9}},
      .interests = {{key, {2, 77}}},
      .is_complete = true,
-     .letters
+     .messages
      = {std::make_shared<const pubsub_message>(pubsub_message{key, "\xfe", true})},
      .lost = {pattern},
      .has_lost_any = true,
@@ -39,8 +39,8 @@ TEST_CASE("pubsub_wire: a packet keeps all its fields") {
   CHECK((setting.set == 1 && setting.flags == 64 && setting.version == 9));
   CHECK(
     (batch.interests.at(0).of == key && batch.interests[0].now == topic_interest{2, 77}));
-  const auto& letter = *batch.letters.at(0);
-  CHECK((letter.to == key && letter.text == "\xfe" && letter.is_sure));
+  const auto& message = *batch.messages.at(0);
+  CHECK((message.to == key && message.text == "\xfe" && message.is_sure));
   CHECK((batch.lost.at(0) == pattern));
 }
 

@@ -32,7 +32,7 @@ file_content content_of(
     if (!file.refusal().empty())
       result.refusals.insert(key->description() + ": " + file.refusal());
   }
-  if (const auto why = file.trouble())
+  if (const auto why = file.failure())
     result.failure = sentence_of(why);
   return result;
 }
@@ -141,8 +141,8 @@ TEST_CASE("rdb file: each truncation is refused with its offset") {
       = rdb_file_reader{in_chunks(std::string_view{bytes}.substr(0, size), 512), {}};
     while (file.next_key() != nullptr) {
     }
-    REQUIRE(file.trouble());
-    CHECK(sentence_of(file.trouble())
+    REQUIRE(file.failure());
+    CHECK(sentence_of(file.failure())
             .starts_with(fmt::format("the data ends too early at offset {}", size)));
   }
 }

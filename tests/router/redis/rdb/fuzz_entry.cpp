@@ -56,7 +56,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       digest.add(x);
       return piece.size() < piece_bytes_max;
     });
-    if (!file.trouble() && file.refusal().empty() && !piece.empty())
+    if (!file.failure() && file.refusal().empty() && !piece.empty())
       check_round_trip(piece, digest);
   }
   demand(file.offset() <= size, "it has read beyond the end");

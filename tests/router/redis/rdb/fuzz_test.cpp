@@ -71,7 +71,7 @@ TEST_CASE("rdb file: mutated samples are refused, or give values that can be pas
     auto file = rdb_file_reader{in_chunks(bytes, 4'096), {}};
     while (file.next_key() != nullptr) {
     }
-    if (const auto why = file.trouble()) {
+    if (const auto why = file.failure()) {
       REQUIRE(troupe::sentence_of(why).find("offset") != std::string::npos);
       ++refused_count;
     }

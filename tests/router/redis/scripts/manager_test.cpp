@@ -102,14 +102,14 @@ struct node_with_scripts {
 
   catalog_in_memory& catalog;
   port_client client;
-  script_cache book;
-  script_manager keeper{
+  script_cache cache;
+  script_manager manager{
     {[this](
        const storage::catalog_command& x, duration,
        script_manager_environment::answered then) { catalog.ask(x, std::move(then)); },
-     [] { return time_point{}; }, &book}};
-  script_feature feature{&book, [this](port_task task, task_done done) {
-                           keeper.run(std::move(task), std::move(done));
+     [] { return time_point{}; }, &cache}};
+  script_feature feature{&cache, [this](port_task task, task_done done) {
+                           manager.run(std::move(task), std::move(done));
                          }};
 };
 
@@ -131,7 +131,7 @@ std::string script_of_size(std::size_t bytes, std::uint64_t seed) {
 } // namespace
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: another node finds each script") {
+  two_nodes_with_scripts, "script_manager: another node finds each script") {
   CHECK(b.text_for("evalsha", script_digest("return 1")).starts_with("-NOSCRIPT"));
   CHECK(a.run({"script", "load", "return 1"}) == bulk_reply(script_digest("return 1")));
   CHECK(a.text_for("eval", "return 2") == "return 2");
@@ -142,7 +142,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: a known script is not written again") {
+  two_nodes_with_scripts, "script_manager: a known script is not written again") {
   a.run({"script", "load", "return 1"});
   const auto version = catalog.version;
   b.text_for("eval", "return 1");
@@ -150,7 +150,7 @@ TEST_CASE_FIXTURE(
   CHECK(catalog.version == version);
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a wrong script is not kept") {
+TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_manager: a wrong script is not kept") {
   CHECK(a.run({"script", "load", "return ("}).starts_with("-ERR Error compiling script"));
   CHECK(a.text_for("eval", "return (") == "return ("); // The master reports the error.
   CHECK_FALSE(a.finds("return ("));
@@ -158,20 +158,20 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a wrong script is not 
 }
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: a flush ends only earlier scripts") {
+  two_nodes_with_scripts, "script_manager: a flush ends only earlier scripts") {
   b.run({"script", "load", "return 1"});
   b.run({"script", "load", "return 2"});
   CHECK(a.run({"script", "flush"}) == "+OK\r\n");
   CHECK_FALSE(a.finds("return 1"));
   b.run({"script", "load", "return 2"}); // Before the registry has told it.
-  b.book.flushed_at(catalog.entries.at(std::string{script_flush_entry}).version);
+  b.cache.flushed_at(catalog.entries.at(std::string{script_flush_entry}).version);
   CHECK_FALSE(b.finds("return 1"));
   CHECK(b.finds("return 2"));
   CHECK(a.finds("return 2"));
   CHECK(catalog.entries.size() == 2);
 }
 
-TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a tenant cannot flush") {
+TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_manager: a tenant cannot flush") {
   a.client.database_set = "shop";
   b.client.who.rights = actors::rights_list::parse("shop read=* write=*")->of("shop");
   CHECK(a.run({"script", "flush"}).starts_with("-NOPERM"));
@@ -179,7 +179,7 @@ TEST_CASE_FIXTURE(two_nodes_with_scripts, "script_keeper: a tenant cannot flush"
 }
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: many loads at once keep the limit") {
+  two_nodes_with_scripts, "script_manager: many loads at once keep the limit") {
   auto loaded = 0;
   for (std::uint64_t i = 0; i < 30; ++i)
     a.begin({"script", "load", script_of_size(40'000, i)}, [&](const std::string& reply) {
@@ -193,7 +193,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: EVAL displaces no loaded script") {
+  two_nodes_with_scripts, "script_manager: EVAL displaces no loaded script") {
   a.run({"script", "load", "return 1"});
   for (std::uint64_t i = 0; i < 30; ++i)
     a.text_for("eval", script_of_size(40'000, i));
@@ -202,7 +202,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: a flood of EVAL stays on its node") {
+  two_nodes_with_scripts, "script_manager: a flood of EVAL stays on its node") {
   for (auto i = 0; i < 300; ++i)
     a.text_for("eval", "return " + std::to_string(i));
   CHECK(catalog.version == 200);
@@ -210,7 +210,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  two_nodes_with_scripts, "script_keeper: EVAL works where SCRIPT LOAD cannot") {
+  two_nodes_with_scripts, "script_manager: EVAL works where SCRIPT LOAD cannot") {
   auto text = script_of_size(100'000, 1);
   SUBCASE("too large") {
     CHECK(a.run({"script", "load", text})
@@ -242,16 +242,16 @@ TEST_CASE_FIXTURE(
   CHECK((sent[0].data() == sent[1].data()));
 }
 
-TEST_CASE("script_book: it forgets the script that was not used for the longest time") {
-  auto book = script_cache{2, 10};
-  book.add("a", "123", 1);
-  book.add("b", "123", 2);
-  CHECK(book.find("a"));
-  book.add("c", "123", 3);
-  CHECK_FALSE(book.find("b"));
-  book.add("d", "12345678", 4);
-  CHECK_FALSE(book.find("c"));
-  CHECK(book.find("d"));
+TEST_CASE("script_cache: it forgets the script that was not used for the longest time") {
+  auto cache = script_cache{2, 10};
+  cache.add("a", "123", 1);
+  cache.add("b", "123", 2);
+  CHECK(cache.find("a"));
+  cache.add("c", "123", 3);
+  CHECK_FALSE(cache.find("b"));
+  cache.add("d", "12345678", 4);
+  CHECK_FALSE(cache.find("c"));
+  CHECK(cache.find("d"));
 }
 
 TEST_CASE_FIXTURE(

@@ -6,33 +6,33 @@ using namespace troupe;
 using namespace troupe::router;
 using namespace troupe::router::redis;
 
-TEST_CASE("count_book: adds up the nodes, and counts nothing twice") {
-  auto book = keyspace_totals{};
-  book.take("n1", 7, {{3, {.hits = 5, .misses = 1}}});
-  book.take("n2", 8, {{3, {.hits = 2}}, {4, {.evicted = 9}}});
-  book.take("n1", 7, {{3, {.hits = 6, .misses = 1}}});
-  book.take("n1", 7, {{3, {.hits = 5, .misses = 1}}});
-  book.take("n1", 7, {{3, {.hits = 6, .misses = 1}}});
-  CHECK(book.total_of(3) == key_counts{.hits = 8, .misses = 1});
-  CHECK(book.total_of(4) == key_counts{.evicted = 9});
-  CHECK(book.total_of(5) == key_counts{});
+TEST_CASE("keyspace_totals: adds up the nodes, and counts nothing twice") {
+  auto totals = keyspace_totals{};
+  totals.take("n1", 7, {{3, {.hits = 5, .misses = 1}}});
+  totals.take("n2", 8, {{3, {.hits = 2}}, {4, {.evicted = 9}}});
+  totals.take("n1", 7, {{3, {.hits = 6, .misses = 1}}});
+  totals.take("n1", 7, {{3, {.hits = 5, .misses = 1}}});
+  totals.take("n1", 7, {{3, {.hits = 6, .misses = 1}}});
+  CHECK(totals.total_of(3) == key_counts{.hits = 8, .misses = 1});
+  CHECK(totals.total_of(4) == key_counts{.evicted = 9});
+  CHECK(totals.total_of(5) == key_counts{});
 }
 
-TEST_CASE("count_book: keeps the counts of a node that has restarted") {
-  auto book = keyspace_totals{};
-  book.take("n1", 7, {{0, {.hits = 100}}});
-  book.take("n1", 8, {{0, {.hits = 3}}});
-  CHECK(book.total_of(0).hits == 103);
+TEST_CASE("keyspace_totals: keeps the counts of a node that has restarted") {
+  auto totals = keyspace_totals{};
+  totals.take("n1", 7, {{0, {.hits = 100}}});
+  totals.take("n1", 8, {{0, {.hits = 3}}});
+  CHECK(totals.total_of(0).hits == 103);
 }
 
-TEST_CASE("count_book: a reset concerns one database, and not the totals") {
-  auto book = keyspace_totals{};
-  book.take("n1", 7, {{1, {.hits = 4}}, {2, {.hits = 4}}});
-  book.reset(1);
-  book.take("n1", 7, {{1, {.hits = 5}}, {2, {.hits = 5}}});
-  CHECK(book.since_reset(1).hits == 1);
-  CHECK(book.since_reset(2).hits == 5);
-  CHECK(book.total_of(1).hits == 5);
+TEST_CASE("keyspace_totals: a reset concerns one database, and not the totals") {
+  auto totals = keyspace_totals{};
+  totals.take("n1", 7, {{1, {.hits = 4}}, {2, {.hits = 4}}});
+  totals.reset(1);
+  totals.take("n1", 7, {{1, {.hits = 5}}, {2, {.hits = 5}}});
+  CHECK(totals.since_reset(1).hits == 1);
+  CHECK(totals.since_reset(2).hits == 5);
+  CHECK(totals.total_of(1).hits == 5);
 }
 
 TEST_CASE(

@@ -22,7 +22,7 @@ struct shard_request {
 using shard_replies = std::function<void(expected<std::vector<std::string>>)>;
 
 /// Sends requests to the masters, all at the same time. It calls back later, in the same thread.
-using shard_asker = std::function<void(std::vector<shard_request>, shard_replies)>;
+using shard_client = std::function<void(std::vector<shard_request>, shard_replies)>;
 
 /// Returns the error in the reply of a master, if it is one.
 [[nodiscard]] error error_in_reply(const std::string& reply);

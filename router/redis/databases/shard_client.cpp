@@ -1,4 +1,4 @@
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 
 #include "router/redis/protocol/reply.hpp"
 

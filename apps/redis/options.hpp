@@ -14,7 +14,7 @@
 
 namespace troupe::apps::redis {
 
-struct order {
+struct options {
   std::optional<actors::address> node;
   std::chrono::milliseconds deadline{60'000};
   std::string set;
@@ -41,13 +41,13 @@ struct order {
   }
 };
 
-[[nodiscard]] error import_file(const order& x);
-[[nodiscard]] error compare_file(const order& x);
-[[nodiscard]] error export_file(const order& x);
+[[nodiscard]] error import_file(const options& x);
+[[nodiscard]] error compare_file(const options& x);
+[[nodiscard]] error export_file(const options& x);
 
 /// Returns when it was told to finish, or cannot go on.
-[[nodiscard]] error follow_server(const order& x);
-[[nodiscard]] error finish_following(const order& x);
-[[nodiscard]] error compare_server(const order& x);
+[[nodiscard]] error follow_server(const options& x);
+[[nodiscard]] error finish_following(const options& x);
+[[nodiscard]] error compare_server(const options& x);
 
 } // namespace troupe::apps::redis
