@@ -1,6 +1,5 @@
 #include "apps/redis/batch_writer.hpp"
 
-#include "apps/redis/steps.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/protocol/integer.hpp"
 

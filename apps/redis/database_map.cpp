@@ -4,7 +4,6 @@
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/database.hpp"
 
-#include <algorithm>
 #include <limits>
 
 #include <fmt/format.h>

@@ -7,7 +7,6 @@
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/rdb/value_reader.hpp"
 
-#include <algorithm>
 #include <map>
 #include <thread>
 #include <utility>

@@ -7,7 +7,6 @@
 #include "storage/model/row_iterator.hpp"
 
 #include <limits>
-#include <string>
 #include <utility>
 #include <vector>
 

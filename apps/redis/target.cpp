@@ -6,12 +6,10 @@
 #include "router/redis/databases/key_walk.hpp"
 #include "router/redis/import/import.pb.h"
 #include "router/redis/port/admin.pb.h"
-#include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <numeric>
 
 #include <fmt/format.h>
 

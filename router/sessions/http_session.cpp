@@ -7,8 +7,6 @@
 #include "router/http/characters.hpp"
 
 #include <algorithm>
-#include <limits>
-#include <optional>
 #include <utility>
 
 namespace troupe::router {

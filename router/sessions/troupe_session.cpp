@@ -2,8 +2,6 @@
 
 #include "actors/base/text.hpp"
 
-#include <charconv>
-
 namespace troupe::router::troupe_session {
 
 std::optional<times> parse_times(const std::optional<std::string>& text) {

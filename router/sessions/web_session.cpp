@@ -8,7 +8,6 @@
 #include "router/sessions/troupe_session.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace troupe::router {

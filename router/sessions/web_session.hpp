@@ -2,13 +2,11 @@
 /// libraries store them through the RESP port, each in its own form.
 #pragma once
 
-#include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "storage/model/evaluator.hpp"
 
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>

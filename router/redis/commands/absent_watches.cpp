@@ -2,8 +2,6 @@
 
 #include "actors/base/sip_hash.hpp"
 
-#include <cstddef>
-
 namespace troupe::router::redis {
 
 namespace {

@@ -3,7 +3,6 @@
 /// Source: Redis 7.0, bitops.c.
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_bytes.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"

@@ -2,13 +2,10 @@
 
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
 #include <limits>
-
-#include <fmt/format.h>
 
 namespace troupe::router::redis {
 

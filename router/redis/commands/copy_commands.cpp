@@ -12,7 +12,6 @@
 
 #include <array>
 #include <limits>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -3,7 +3,6 @@
 #include "actors/base/assert.hpp"
 #include "storage/model/key_slot.hpp"
 
-#include <cstddef>
 #include <utility>
 
 namespace troupe::router::redis {

@@ -8,15 +8,12 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/eviction.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <utility>
 

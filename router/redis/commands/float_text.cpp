@@ -2,7 +2,6 @@
 
 #include "actors/base/text.hpp"
 
-#include <array>
 #include <cerrno>
 #include <cmath>
 #include <cstddef>

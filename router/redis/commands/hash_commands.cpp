@@ -5,7 +5,6 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/float_text.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
@@ -15,7 +14,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <set>

@@ -9,7 +9,6 @@
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/stored_items.hpp"
 #include "router/redis/rdb/value_item.hpp"
-#include "storage/model/record.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -5,7 +5,6 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/leases.hpp"

@@ -5,7 +5,6 @@
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/stored_list.hpp"
 

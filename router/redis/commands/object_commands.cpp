@@ -4,11 +4,9 @@
 #include "actors/base/assert.hpp"
 #include "actors/base/text.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/protocol/reply.hpp"
-#include "router/redis/values/recent_uses.hpp"
 
 #include <algorithm>
 #include <array>

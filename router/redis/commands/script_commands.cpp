@@ -4,8 +4,6 @@
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rights.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/script_environment.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/lua/interpreter.hpp"
 #include "router/redis/lua/script_text.hpp"
@@ -17,12 +15,8 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <cstdint>
 #include <memory>
 #include <numeric>
-#include <optional>
-#include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 

@@ -5,16 +5,13 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/pattern.hpp"
 #include "router/redis/values/stored_set.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <deque>
-#include <limits>
 #include <set>
 #include <vector>
 

@@ -6,7 +6,6 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/stored_hash.hpp"
 #include "router/redis/values/stored_list.hpp"

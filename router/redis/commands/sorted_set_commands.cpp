@@ -7,16 +7,13 @@
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
 #include "router/redis/commands/data_command.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/sorted_sets.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
-#include <limits>
 #include <optional>
 #include <set>
 #include <utility>

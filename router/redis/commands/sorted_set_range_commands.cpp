@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 #include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/commands/sorted_sets.hpp"
 #include "router/redis/protocol/integer.hpp"
 

@@ -2,13 +2,10 @@
 
 #include "actors/base/text.hpp"
 #include "router/redis/commands/collections.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
-#include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 

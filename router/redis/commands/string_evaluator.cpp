@@ -1,20 +1,16 @@
 #include "router/redis/commands/string_evaluator.hpp"
 
 #include "router/redis/commands/blocking.hpp"
-#include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/awaited_keys.hpp"
 #include "router/redis/values/eviction.hpp"
-#include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/small_hash.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>
 #include <array>
-#include <functional>
-#include <utility>
 
 namespace troupe::router::redis {
 

@@ -6,7 +6,6 @@
 #include "router/redis/protocol/integer.hpp"
 #include "storage/model/key_slot.hpp"
 
-#include <algorithm>
 #include <array>
 #include <deque>
 #include <optional>

@@ -5,7 +5,6 @@
 #include "actors/parts/rpc.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
-#include "router/data/catalog_request.hpp"
 #include "router/redis/commands/database_commands.hpp"
 #include "router/redis/databases/key_walk.hpp"
 #include "router/redis/databases/keyspace_tasks.hpp"

@@ -5,7 +5,6 @@
 #include "router/redis/databases/parts.hpp"
 #include "router/redis/protocol/parser.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <string>

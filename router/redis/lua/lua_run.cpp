@@ -1,6 +1,5 @@
 #include "router/redis/lua/lua_run.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <limits>
 

@@ -2,12 +2,10 @@
 
 #include "actors/base/assert.hpp"
 #include "router/redis/port/connection_io.hpp"
-#include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <string>
 #include <string_view>
 #include <utility>
 

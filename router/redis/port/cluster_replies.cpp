@@ -1,7 +1,5 @@
 #include "router/redis/port/cluster_replies.hpp"
 
-#include "router/redis/protocol/reply.hpp"
-
 #include <algorithm>
 #include <string_view>
 #include <vector>

@@ -5,7 +5,6 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <system_error>
 #include <utility>
 

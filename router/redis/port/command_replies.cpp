@@ -2,7 +2,6 @@
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>

@@ -8,7 +8,6 @@
 #include "router/redis/port/config_commands.hpp"
 #include "router/redis/port/cross_slots.hpp"
 #include "router/redis/port/port_commands.hpp"
-#include "router/redis/port/port_job.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/hub.hpp"
 

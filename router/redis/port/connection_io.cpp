@@ -8,11 +8,9 @@
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <limits>
-#include <utility>
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -10,7 +10,6 @@
 #pragma once
 
 #include "actors/net/socket_stream_io.hpp"
-#include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
 #include "router/redis/port/command_watch.hpp"
 #include "router/redis/port/pipeline.hpp"

@@ -2,8 +2,6 @@
 
 #include "actors/base/containers.hpp"
 
-#include <algorithm>
-
 namespace troupe::router::redis {
 
 local_shards::local_shards(const data_snapshot& of) {

@@ -13,18 +13,15 @@
 /// Cost: O(bytes).
 #pragma once
 
-#include "router/data/calls.hpp"
 #include "router/redis/port/command_runner.hpp"
 #include "router/redis/protocol/parser.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace troupe::router::redis {

@@ -3,7 +3,6 @@
 #include "actors/base/random.hpp"
 #include "actors/engine/asio_loop.hpp"
 #include "actors/net/port_server_io.hpp"
-#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/databases/directory.hpp"
 #include "router/redis/port/client_filter.hpp"
 #include "router/redis/port/clients_io.hpp"
@@ -15,17 +14,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <deque>
 #include <fstream>
-#include <functional>
 #include <map>
-#include <memory>
 #include <mutex>
 #include <optional>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 #include <sys/resource.h>

@@ -5,7 +5,6 @@
 #include "router/redis/protocol/read_reply.hpp"
 #include "storage/model/key_slot.hpp"
 
-#include <algorithm>
 #include <array>
 #include <deque>
 #include <map>

@@ -2,7 +2,6 @@
 
 #include "actors/base/text.hpp"
 #include "actors/base/time.hpp"
-#include "router/redis/port/client_state.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/pubsub/hub.hpp"
 

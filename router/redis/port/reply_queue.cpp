@@ -2,9 +2,6 @@
 
 #include "router/redis/protocol/reply.hpp"
 
-#include <algorithm>
-#include <utility>
-
 namespace troupe::router::redis {
 
 namespace {

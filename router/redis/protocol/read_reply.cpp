@@ -3,7 +3,6 @@
 #include "actors/base/text.hpp"
 #include "router/redis/protocol/integer.hpp"
 
-#include <charconv>
 #include <system_error>
 #include <utility>
 

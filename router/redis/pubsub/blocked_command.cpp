@@ -1,10 +1,7 @@
 #include "router/redis/pubsub/blocked_command.hpp"
 
-#include "router/redis/commands/blocking.hpp"
-
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
 namespace troupe::router::redis {
 

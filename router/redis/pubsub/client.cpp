@@ -1,16 +1,13 @@
 #include "router/redis/pubsub/client.hpp"
 
 #include "router/redis/commands/command_rights.hpp"
-#include "router/redis/pubsub/blocked_command.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/pubsub/hub.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <limits>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>

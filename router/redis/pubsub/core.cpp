@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <memory>
 #include <tuple>
-#include <utility>
 
 #include <fmt/format.h>
 

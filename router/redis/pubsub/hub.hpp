@@ -17,7 +17,6 @@
 #include <functional>
 #include <map>
 #include <mutex>
-#include <utility>
 #include <vector>
 
 namespace troupe::router::redis {

@@ -1,9 +1,7 @@
 #include "router/redis/pubsub/hub_actor.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "router/data/ask_data.hpp"
 #include "router/data/catalog_access.hpp"
-#include "router/data/catalog_request.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/pubsub/event_flags.hpp"
 #include "router/redis/values/database.hpp"

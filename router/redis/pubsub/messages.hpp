@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/remote/codec.hpp"
-#include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/redis/pubsub/protocol.hpp"
 

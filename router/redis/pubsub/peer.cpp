@@ -1,6 +1,5 @@
 #include "router/redis/pubsub/peer.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

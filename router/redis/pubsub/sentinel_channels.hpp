@@ -7,7 +7,6 @@
 #include "actors/base/containers.hpp"
 #include "cluster/model/member.hpp"
 
-#include <algorithm>
 #include <array>
 #include <functional>
 #include <map>

@@ -1,12 +1,10 @@
 #include "router/redis/rdb/dump_payload.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "router/redis/rdb/format.hpp"
 #include "router/redis/rdb/value_reader.hpp"
 
 #include <algorithm>
 #include <bit>
-#include <utility>
 
 namespace troupe::router::redis {
 

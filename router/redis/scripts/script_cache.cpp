@@ -1,7 +1,6 @@
 #include "router/redis/scripts/script_cache.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace troupe::router::redis {

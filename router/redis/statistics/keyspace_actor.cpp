@@ -3,7 +3,6 @@
 #include "actors/parts/ask_admin_actor.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/databases/directory.hpp"
-#include "router/redis/statistics/keyspace_totals.hpp"
 #include "router/redis/statistics/statistics.pb.h"
 
 #include <atomic>

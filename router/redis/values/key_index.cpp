@@ -5,7 +5,6 @@
 
 #include <bit>
 #include <cstddef>
-#include <utility>
 
 namespace troupe::router::redis {
 

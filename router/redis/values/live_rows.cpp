@@ -7,7 +7,6 @@
 #include "storage/model/families.hpp"
 
 #include <array>
-#include <utility>
 
 namespace troupe::router::redis {
 

@@ -1,7 +1,5 @@
 #include "router/redis/values/pattern.hpp"
 
-#include <algorithm>
-#include <cstddef>
 #include <limits>
 #include <optional>
 
