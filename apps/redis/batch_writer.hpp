@@ -1,4 +1,5 @@
-/// Collects the steps of a run, and sends them in rounds: one batch for each slot.
+/// Sends the numbered writes (steps) of a Redis import to the cluster, in rounds of one batch for
+/// each slot.
 ///
 /// A round begins when the one before it is done. So after each round, all steps up to some
 /// position are done, and no slot sees a gap.
@@ -23,7 +24,7 @@ public:
       : send_{std::move(send)}, run_{run}, before_round_{std::move(before_round)} {}
 
   /// Sends a round first if the step would make it far too large.
-  /// @param continues see `router::import_step`
+  /// @param continues see `router::redis::import_step`
   /// @pre positions ascend.
   [[nodiscard]] error add(
     const target_database& into, slot_command x, std::uint64_t position,

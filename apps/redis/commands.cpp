@@ -16,7 +16,7 @@ namespace {
 
 constexpr auto redis_password_variable = "TROUPE_REDIS_PASSWORD";
 
-/// An order, and the flags that must be read before they are part of it.
+/// The options, and the flags that need further parsing.
 struct parsed_options : redis::options {
   std::string source;
   std::string password_file;

@@ -1,4 +1,4 @@
-/// Compares the values of a source with those of the cluster, by their digests.
+/// Verifies a Redis import: compares the digests of the source's values with those in the cluster.
 #pragma once
 
 #include "apps/redis/target.hpp"
@@ -20,7 +20,7 @@ struct source_value {
     = router::redis::value_type::unknown; ///< Unknown: there is no such key.
   router::redis::value_digest digest{};
 
-  /// A `router::item_sink`.
+  /// A `router::redis::item_sink`.
   bool add(const router::redis::value_item& x);
 };
 

@@ -1,4 +1,4 @@
-/// The user's RDB file, or a spool for what a Redis sends.
+/// A file of `troupe redis`: the user's RDB file, or a temporary spool for what a Redis sends.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -271,7 +271,7 @@ private:
       return of_source(feed_.end());
     if (auto why = pulse())
       return why;
-    // Questions pump, too, so the spool may have grown since.
+    // Rpcs pump, too, so the spool may have grown since.
     feed_.pump(has_more || feed_.has_unread() ? duration{} : duration{100ms});
     return {};
   }

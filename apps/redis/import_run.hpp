@@ -1,4 +1,5 @@
-/// The record of an import in the cluster, and the databases that the import has claimed.
+/// The progress record of a Redis import, which the cluster stores so that another process can
+/// resume it, and the target databases that the import has claimed.
 #pragma once
 
 #include "apps/redis/options.hpp"
@@ -40,7 +41,7 @@ public:
   /// Changes the record, whoever owns it. `apply` may be called several times.
   [[nodiscard]] error change(const std::function<error(ImportRecord&)>& apply);
 
-  /// The same, but fails with ec::cancelled if another process has taken the run over.
+  /// Like `change`, but fails with ec::cancelled if another process has taken the run over.
   [[nodiscard]] error save(const std::function<void(ImportRecord&)>& apply);
 
   /// Shows that this process is alive, and reads the record, if a second has passed.
@@ -52,14 +53,14 @@ public:
   /// Begins a new run. What an earlier follower has written is flushed.
   [[nodiscard]] error begin(bool follows, const std::string& identity);
 
-  /// Fails with ec::already_exists unless the order may write to the target of this database.
+  /// Fails with ec::already_exists unless the import may write to the target of this database.
   [[nodiscard]] error check_free(std::uint32_t source);
 
   /// From now on, a database that the run has not claimed must be empty, even with --replace.
   void stop_replacing() { may_replace_ = false; }
 
   /// A `database_finder`. At the first use in a run, it checks, closes and flushes the target, as
-  /// the order says.
+  /// the options say.
   [[nodiscard]] expected<const target_database*> claim(std::uint32_t source);
 
   [[nodiscard]] expected<bool> has_keys(const database_name& x);
@@ -78,7 +79,7 @@ private:
   std::uint64_t owner_ = 0;
   bool may_replace_ = true;
   ImportRecord record_;
-  std::string bytes_; // Of `record_`, as the cluster has them.
+  std::string bytes_; // The bytes of `record_`, as the cluster has them.
   std::chrono::steady_clock::time_point saved_at_{};
   std::map<std::uint32_t, std::optional<target_database>> claimed_;
 };

@@ -1,4 +1,4 @@
-/// What the commands of this folder are asked to do, and the functions that do it.
+/// The options of `troupe redis`, and the function of each of its subcommands.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -20,7 +20,7 @@ struct options {
   std::string set;
   std::string into;
   std::vector<std::string> pairs;
-  database_map databases; ///< Of these three flags.
+  database_map databases; ///< Parsed from these three flags.
   std::chrono::milliseconds pause_max = backup::order{}.pause_max;
 
   std::string file;

@@ -1,4 +1,5 @@
-/// Writes stored values of any size to an RDB file of Redis 7.0, in bounded memory.
+/// For `troupe redis export`: reads the keys of a database from the copy of a shard, and writes
+/// them to an RDB file of Redis 7.0. Values of any size need only bounded memory.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -60,7 +61,7 @@ private:
   error failure_;
   std::optional<std::uint32_t> selected_;
 
-  // Of the present value.
+  // The state of the present value.
   const stored_database* from_ = nullptr;
   std::string_view key_;
   router::redis::dump_writer elements_;

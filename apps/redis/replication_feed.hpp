@@ -58,7 +58,7 @@ public:
     link_.close();
   }
 
-  /// Of the end of the last command.
+  /// The replication offset of the end of the last command.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
 
   /// Why no more will arrive. Commands may be left.
@@ -81,8 +81,8 @@ private:
   error end_;
 
   data_file spool_;
-  std::uint64_t first_offset_ = 0; // Of the spool.
-  std::uint64_t parsed_bytes_ = 0; // Of the spool; the parser has got them.
+  std::uint64_t first_offset_ = 0; // The replication offset of the spool.
+  std::uint64_t parsed_bytes_ = 0; // The parser has got so much of the spool.
   router::redis::resp_parser parser_;
   std::uint64_t offset_ = 0;
   std::uint64_t confirmed_ = 0;

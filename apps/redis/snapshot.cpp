@@ -158,7 +158,7 @@ error snapshot::load(
 error snapshot::compare(const database_finder& find, target& cluster, differences& out) {
   constexpr auto page_count_max = std::size_t{1'024};
   constexpr auto page_bytes_max = std::size_t{1} << 20;
-  const target_database* database = nullptr; // Of `page`.
+  const target_database* database = nullptr; // The database of `page`.
   auto page = std::vector<source_value>{};
   auto page_bytes = std::size_t{0};
   auto present = std::map<const target_database*, std::uint64_t>{};

@@ -31,7 +31,7 @@ public:
   [[nodiscard]] error check_beginning();
 
   /// Reads all of it. Fails if it is damaged, if a database has no target, or if troupe cannot
-  /// store a key and the order does not skip that. The rest needs this first.
+  /// store a key and the options do not skip that. The rest needs this first.
   [[nodiscard]] error check(std::size_t value_bytes_max);
 
   /// How many keys each database has that is not skipped.

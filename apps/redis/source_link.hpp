@@ -1,6 +1,6 @@
-/// A connection to the Redis from which the data comes.
+/// A blocking connection to the Redis that `troupe redis` copies from.
 ///
-/// Each wait ends with the patience of the order. A connection that cannot be made, breaks or is
+/// Each wait ends with the `deadline` option. A connection that cannot be made, breaks or is
 /// silent fails with ec::link_lost, and so does a Redis that is not ready. Other errors last.
 #pragma once
 
@@ -33,7 +33,7 @@ public:
   /// within `wait`.
   [[nodiscard]] expected<std::string_view> poll(std::uint64_t count_max, duration wait);
 
-  /// The same, but there is at least one byte.
+  /// Like `poll`, but there is at least one byte.
   [[nodiscard]] expected<std::string_view> receive(std::uint64_t count_max);
 
   /// Returns a line without its end. A master sends empty ones while it prepares a copy. An error
@@ -64,7 +64,7 @@ private:
   const options* options_;
   int descriptor_ = -1;
   std::string buffer_;
-  std::string_view unread_; // Of `buffer_`.
+  std::string_view unread_; // The rest of `buffer_`.
 };
 
 } // namespace troupe::apps::redis

@@ -93,7 +93,7 @@ constexpr auto divisible_commands = std::to_array<divisible_command>({
 
 struct time_word {
   std::string_view command;
-  std::string_view option; ///< Of SET.
+  std::string_view option; ///< The option of SET.
   std::int64_t unit_ms;
   bool is_relative;
 };

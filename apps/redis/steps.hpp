@@ -1,4 +1,5 @@
-/// Cuts values into the commands that an import sends.
+/// Turns the values and replicated commands of a Redis into *steps*, the writes that an import
+/// sends.
 ///
 /// The same value always gives the same steps, so that a later process numbers them alike.
 #pragma once
@@ -71,7 +72,7 @@ private:
 
 // Turns a command that a Redis sends to its replicas into commands for slots.
 //
-// Expiries become absolute and are held (`router::held_expiry`). Commands whose keys are
+// Expiries become absolute and are held (`router::redis::held_expiry`). Commands whose keys are
 // independent are split by slots, and those with very many elements into several.
 // Pure. The same command always gives the same number of steps, which is below its size in bytes.
 // Source: the propagation of commands in Redis 5.0 to 7.4.

@@ -23,7 +23,7 @@ namespace rpc = router::v1;
 /// replica.
 constexpr auto rpc_deadline = duration{std::chrono::seconds{15}};
 
-/// Of one question; a node has a limit for the calls under way.
+/// The calls in one rpc; a node has a limit for the calls under way.
 constexpr auto rpc_calls_max = 2'048;
 
 /// Returns the error in a reply, if it is one. Those of the cluster pass.
@@ -96,7 +96,7 @@ error target::prepare(const database_map& databases) {
   }
   if (!databases.anchor().set.empty())
     return {};
-  // Nodes of release 0.3 have neither the question nor that port.
+  // Nodes of release 0.3 have neither the rpc nor that port.
   const auto reply = client_->ask(rpc::RedisUrlQuery{}, rpc_deadline);
   if (reply && !reply->url().empty())
     backup::warn(fmt::format(
@@ -166,7 +166,7 @@ expected<std::vector<std::string>> target::send(std::span<const slot_call> calls
   auto result = std::vector<std::string>(calls.size());
   for (std::size_t next = 0; next < calls.size();) {
     auto query = rpc::ImportCalls{};
-    auto indexes = std::vector<std::size_t>{}; // Of the calls in `query`.
+    auto indexes = std::vector<std::size_t>{}; // The indexes of the calls in `query`.
     for (; next < calls.size() && query.calls_size() < rpc_calls_max; ++next) {
       auto& call = *query.add_calls();
       call.set_slot(calls[next].in.value());

@@ -1,5 +1,5 @@
-/// The cluster that gets the data. All functions block, and repeat their questions after passing
-/// errors, such as a failover, until the patience is over.
+/// The client with which `troupe redis` writes to the cluster. All functions block, and retry their
+/// rpcs after transient errors, such as a failover, until the timeout.
 #pragma once
 
 #include "apps/base/admin_client.hpp"
@@ -34,7 +34,7 @@ public:
   [[nodiscard]] error connect(const std::string& address);
   [[nodiscard]] std::size_t value_bytes_max() const { return value_bytes_max_; }
 
-  /// Is called before each question. It must not ask one itself.
+  /// Is called before each rpc. It must not send one itself.
   void call_meanwhile(std::function<void()> x) { meanwhile_ = std::move(x); }
 
   /// Call it before keys go to `x`. Creates the set of the URL that troupe prints, as its first

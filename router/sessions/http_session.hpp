@@ -27,12 +27,12 @@ namespace troupe::router {
 inline constexpr auto sessions_path = std::string_view{"/sessions/"};
 
 struct session_request {
-  std::string method; ///< Of HTTP.
+  std::string method; ///< The method of HTTP.
   std::string path;   ///< Begins with `sessions_path`.
   std::string query;  ///< Without the question mark.
   std::string body;
   std::string if_match{};      ///< The field of the request; or empty.
-  std::string if_none_match{}; ///< The same.
+  std::string if_none_match{}; ///< That field; or empty.
 };
 
 struct session_attribute {
@@ -46,11 +46,11 @@ struct session_response {
   std::string type = "application/json";
   std::string body = "{}\n";
   std::string etag{};  ///< For the field ETag, if not empty.
-  std::string allow{}; ///< The same for Allow.
+  std::string allow{}; ///< The methods for Allow.
 
   // What `body` says, for services of this node.
-  std::string why{};                           ///< Of a refusal.
-  std::vector<session_attribute> attributes{}; ///< Of a whole session.
+  std::string why{};                           ///< The reason of a refusal.
+  std::vector<session_attribute> attributes{}; ///< Set for a whole session.
   std::int64_t idle_s = 0;
   std::optional<std::uint64_t> left_ms{}; ///< None: it never expires.
 };
@@ -60,10 +60,10 @@ enum class session_action : std::uint8_t { read, change, remove };
 /// What a client wants to do with a session, or with one of its attributes.
 struct session_operation {
   session_action action{};
-  std::string key;         ///< Of the session, in the shards.
+  std::string key;         ///< The key of the session, in the shards.
   std::string attribute{}; ///< Empty: the whole session.
-  std::string value{};     ///< Of the attribute.
-  std::int64_t idle_s = 0; ///< Of the session.
+  std::string value{};     ///< The new value of the attribute.
+  std::int64_t idle_s = 0; ///< The idle timeout of the session.
 
   std::optional<std::uint64_t> version{}; ///< That the attribute must have.
   bool must_exist = false;                ///< The attribute, or without one the session.

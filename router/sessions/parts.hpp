@@ -1,4 +1,4 @@
-/// The part of a node that this folder has.
+/// The part of a node that serves the sessions of web applications.
 #pragma once
 
 #include "actors/parts/part.hpp"

@@ -51,7 +51,7 @@ public:
   }
 
   struct value {
-    std::string_view text; ///< Of a text or a number.
+    std::string_view text; ///< The content of a text or a number.
     bool is_scalar = false;
   };
 

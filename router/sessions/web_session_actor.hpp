@@ -1,4 +1,4 @@
-/// Answers requests of HTTP clients about sessions.
+/// The actor that reads and changes stored web sessions, for HTTP clients and the services of apps.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

@@ -92,7 +92,7 @@ std::shared_ptr<const storage::store> session_stores::find(shard_id shard) const
 /// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
 /// read, the actor ends with the error, and with it the node.
 using session_search_actor = caf::typed_actor<
-  // From the node's questions. Rows that were written in the last moments may be missing.
+  // From the node's rpcs. Rows that were written in the last moments may be missing.
   caf::replies_to<session_filter>::with<sessions_found>>;
 
 struct session_search_state {
@@ -168,7 +168,7 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   return {in.child("session-search", start_search), in.child("web-sessions", start_http)};
 }
 
-// -- questions
+// -- rpcs
 
 /// Searches the shards of this node.
 template <class Query>
@@ -346,7 +346,7 @@ void end_all(
 constexpr auto older_flag = std::string_view{"--older"};
 constexpr auto key_flag = std::string_view{"--key"};
 
-/// Adds the conditions that were typed to a question.
+/// Adds the conditions that were typed to a request.
 template <class Query>
 expected<Query> ask_with_filter(const parts::invocation& typed) {
   auto result = Query{};

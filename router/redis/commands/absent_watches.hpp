@@ -1,4 +1,5 @@
-/// Lets WATCH notice that an absent key of the spread database was created and deleted again.
+/// Lets WATCH notice that an absent key was created and deleted again, in the database that is
+/// spread over all slots.
 ///
 /// No row is left of such a key. So the master remembers which absent keys are watched, and
 /// looks them up with each deletion; other writes and reads pay nothing. It is a table of fixed

@@ -1,7 +1,7 @@
 /// Commands that block, such as BLPOP.
 ///
 /// A master makes one attempt. If that finds nothing, the port repeats the command when it is the
-/// client's turn (`resumed_commands.hpp`). The parser of such a command sets `data_flag::blocks`,
+/// client's turn. The parser of such a command sets `data_flag::blocks`,
 /// and `number` to the timeout in milliseconds; 0 is none. Transactions and scripts drop the flag.
 #pragma once
 
@@ -83,8 +83,6 @@ may_serve_line(std::string_view line, const note& event, event_class type);
 
 /// Returns the consumer group that an XREADGROUP names. Defined beside that command.
 [[nodiscard]] std::string_view group_of_xreadgroup(const data_command& x);
-
-// -- resumed commands
 
 // What a master does with a blocking command that has waited (`data_flag::has_waited`).
 //

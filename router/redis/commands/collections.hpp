@@ -18,7 +18,7 @@
 
 namespace troupe::router::redis {
 
-/// Of those that are changed one by one, or drawn.
+/// The limit on the elements of a sorted set or stream that are changed one by one, or drawn.
 inline constexpr auto one_command_elements_max = std::uint64_t{250'000};
 
 /// Bounds the memory of a script or transaction. A row that changes again counts again, so the

@@ -1,4 +1,4 @@
-/// Says whether a client may use the keys of a command.
+/// Access control of the Redis port: whether a client may use the keys or channel of a command.
 #pragma once
 
 #include "actors/access/rights.hpp"
@@ -16,7 +16,7 @@ namespace troupe::router::redis {
 [[nodiscard]] std::string
 refusal_of(const data_command& x, const actors::rights_ptr& rights);
 
-/// The same for a channel. Publishing needs `right::write` to its name, and subscribing
+/// Checks the right for a channel. Publishing needs `right::write` to its name, and subscribing
 /// `right::read`.
 [[nodiscard]] std::string channel_refusal(
   std::string_view channel, actors::right needed, const actors::rights_ptr& rights);

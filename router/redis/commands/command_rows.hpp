@@ -1,4 +1,4 @@
-/// The rows of the table of commands.
+/// Builds the rows of the table of Redis commands: name, arity, keys and functions of each.
 ///
 /// To add a command on data, add a row and its functions to the file of its group, such as
 /// `string_commands.cpp`. Its number must be free in all of them.

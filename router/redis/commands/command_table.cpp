@@ -84,7 +84,7 @@ private:
       add_by_id(subcommand);
   }
 
-  /// The same for all letter cases.
+  /// The result is equal for all letter cases.
   static std::size_t first_place_of(std::string_view name) {
     constexpr auto hashed_bytes_max = std::size_t{16};
     auto result = std::size_t{0};

@@ -103,7 +103,7 @@ enum class command_kind : std::uint8_t {
   write,      ///< Changes data.
   connection, ///< Reads or changes the state of the connection.
   cluster,    ///< Reads the cluster's map.
-  server,     ///< Reads facts about the node.
+  server,     ///< Describes the node.
 };
 
 /// Which arguments are keys: `first`, then every `step`-th up to `last`. A negative
@@ -149,9 +149,9 @@ struct command_spec {
   std::string_view summary;
   std::span<const command_spec> subcommands; ///< Ascending by name.
 
-  // Of reads and writes:
-  evaluate_function evaluate = nullptr; ///< Of writes.
-  answer_function answer = nullptr;     ///< Of reads.
+  // The functions of reads and writes:
+  evaluate_function evaluate = nullptr; ///< Executes writes.
+  answer_function answer = nullptr;     ///< Executes reads.
   parse_function parse = nullptr;       ///< Null if all arguments are sent verbatim.
   /// How many arguments after the name are sent verbatim, keys first; 0: all. `parse`
   /// reads the others.

@@ -1,4 +1,4 @@
-/// Commands on data, as a port sends them to the master of a shard.
+/// A parsed Redis read or write, as a port sends it to the master of a shard.
 ///
 /// The port checks all that can be checked without a row, so that a mistyped command
 /// costs no record of the log. docs/internals/formats/command.md describes the encoding.
@@ -34,7 +34,7 @@ enum class data_flag : std::uint16_t {
   from_now = 256,    ///< `number` counts from the time of evaluation, not from 1970.
   replaces = 512,    ///< REPLACE
   blocks = 1024,     ///< See `blocking.hpp`.
-  has_waited = 2048, ///< See `resumed_commands.hpp`.
+  has_waited = 2048, ///< The port repeats a blocked command.
 };
 
 /// What a command needs of the connection that has sent it.
@@ -90,7 +90,7 @@ struct command_syntax_error {
 [[nodiscard]] std::variant<data_command, command_syntax_error>
 parse_data_command(const command_spec& spec, request_arguments request);
 
-/// The same, for a command that is used again. Returns Redis's error, or "" if there is none.
+/// Parses into `out`, for a command that is used again. Returns Redis's error, or "" if there is none.
 [[nodiscard]] std::string parse_data_command(
   const command_spec& spec, request_arguments request, data_command& out);
 
@@ -111,7 +111,7 @@ parse_data_command(const command_spec& spec, request_arguments request);
 /// there is none.
 [[nodiscard]] std::string_view first_argument_of(std::string_view bytes);
 
-/// The same for its origin.
+/// Like `first_argument_of`, for its origin.
 [[nodiscard]] command_origin origin_of(std::string_view bytes);
 
 } // namespace troupe::router::redis

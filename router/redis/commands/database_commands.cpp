@@ -23,7 +23,7 @@ namespace troupe::router::redis {
 
 namespace {
 
-/// Of rows that are loaded only to see their type or expiry.
+/// The total size of rows that are loaded only to see their type or expiry.
 constexpr auto database_loaded_bytes_max = std::size_t{16} << 20;
 
 /// KEYS reads all of them in one evaluation.

@@ -1,4 +1,5 @@
-/// Commands on whole databases, as far as ports and masters share them.
+/// The ids, arguments and replies of SCAN, KEYS, FLUSHDB and the other Redis commands on a whole
+/// database. Both ports and masters use them.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"

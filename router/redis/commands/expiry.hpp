@@ -1,4 +1,4 @@
-/// When a key expires, as requests say it and as rows keep it.
+/// The time to live of Redis keys: parses it in requests, and sets it in rows.
 ///
 /// Source: Redis 7.0, t_string.c and expire.c.
 #pragma once

@@ -21,8 +21,9 @@ namespace troupe::router::redis {
 /// The connection that has sent a command.
 struct port_client {
   actors::client_identity who{};
-  command_origin origin{};    ///< The protocol, and the selected database.
-  std::optional<slot> home{}; ///< Of that database; none if it is the spread one.
+  command_origin origin{}; ///< The protocol, and the selected database.
+  std::optional<slot>
+    home{}; ///< The slot of that database; none if it is the spread one.
 
   /// The set of databases that its key or port is bound to; empty for the common set.
   std::string database_set{};

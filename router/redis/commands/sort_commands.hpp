@@ -1,4 +1,4 @@
-/// What the check of rights must know about SORT.
+/// Tells access control whether a Redis SORT reads further keys through a pattern.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"

@@ -1,4 +1,5 @@
-/// Turns stored values of any type into items (`rdb/value_item.hpp`), and items into stored values.
+/// Reads and builds stored Redis values of any type one element (item) at a time, for DUMP,
+/// RESTORE, COPY, imports and exports.
 #pragma once
 
 #include "router/redis/rdb/value_item.hpp"
@@ -11,7 +12,7 @@ namespace troupe::router::redis {
 
 /// Where a walk through a value continues. It is valid as long as the value does not change.
 struct walk_cursor {
-  std::uint64_t index = 0; ///< Of an element, or of a page of a hash.
+  std::uint64_t index = 0; ///< The index of an element, or of a page of a hash.
 
   // Behind the entries of a stream. Groups and consumers count from 1: 0 is the history, or the
   // group itself.

@@ -119,7 +119,7 @@ public:
     const storage::command& what, slot in, const storage::row_view& rows,
     std::uint64_t wall_ms) const override;
 
-  /// As above, for a command that is decoded.
+  /// Like the other `query`, for a command that is decoded.
   /// @pre `what` is a read, and its keys are in the slot `in`.
   [[nodiscard]] std::optional<std::string> query(
     const data_command& what, slot in, const storage::row_view& rows,

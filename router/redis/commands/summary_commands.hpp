@@ -1,4 +1,4 @@
-/// A short description of a key, for people who browse a database.
+/// Describes the type, size and first elements of a Redis key, for the shell command `redis keys`.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"

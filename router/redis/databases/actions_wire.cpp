@@ -30,7 +30,7 @@ parts::shown view_sets(const v1::RedisSetsQuery::Reply& x, const parts::invocati
   return {parts::to_json_array(x.sets()), std::move(text)};
 }
 
-/// Returns the question unless the command has another number of arguments, or an empty one.
+/// Returns the request unless the command has another number of arguments, or an empty one.
 expected<v1::BindRedisKey> binding_of(
   const parts::invocation& x, std::string_view usage, bool has_key, bool has_set) {
   if (

@@ -1,5 +1,5 @@
-/// The sets of databases of a cluster, the keys that are bound to them, and the settings of
-/// databases. They are the text of an entry in the catalog:
+/// The Redis databases of a cluster. A *set* is a namespace of 16 numbered databases, and an access
+/// key may be bound to one. Sets, bindings and settings are the text of an entry in the catalog:
 ///
 ///     set 1 shop
 ///     key shop-app shop

@@ -1,4 +1,4 @@
-/// Further RESP ports of a node, each for one set of databases.
+/// The setting `resp.database_ports`: further Redis ports, each with 16 databases of its own.
 #pragma once
 
 #include "actors/base/address.hpp"

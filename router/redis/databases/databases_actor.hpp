@@ -1,5 +1,5 @@
-/// Does the work of a `database_directory`: follows and changes the list in the catalog, and runs
-/// the commands on whole databases.
+/// The actor that follows and changes the list of Redis databases in the catalog, and runs commands
+/// on whole databases, such as SCAN. It gets its work from the `database_directory`.
 ///
 /// The node stores the list, too. After a start it must know the set of a key before it has
 /// reached the catalog.
@@ -45,7 +45,8 @@ struct databases_environment {
   const actors::actor_context* context = nullptr;
   database_directory* directory = nullptr;
   const snapshot_cell* locator = nullptr;
-  disk* files = nullptr; ///< Of the node's data directory. Null: the list is not stored.
+  disk* files
+    = nullptr; ///< The files of the node's data directory. Null: the list is not stored.
   data_client_actor client;
   std::size_t reply_bytes_max = 0;
 };

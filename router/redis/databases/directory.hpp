@@ -1,4 +1,5 @@
-/// What this node knows about the databases of the cluster, and the commands on whole databases.
+/// This node's copy of the list of Redis databases. It also serves commands such as SCAN and
+/// FLUSHDB.
 ///
 /// The part `redis_databases` puts a `database_directory*` in the locator when it is prepared.
 /// Thread-safe; no function blocks.

@@ -1,4 +1,5 @@
-/// Visits the keys of a database of either kind, in batches, and counts them.
+/// Iterates in batches over the keys of a Redis database, which lives in one slot or is spread over
+/// all, for KEYS, DBSIZE and FLUSHDB.
 ///
 /// A walk sees each key that exists all the time, once. It is not a snapshot.
 #pragma once

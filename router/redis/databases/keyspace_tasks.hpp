@@ -1,4 +1,4 @@
-/// Executes the commands that `database_directory::serves`, by requests to the shards.
+/// Executes SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL, by requests to the shards.
 ///
 /// A client sees and counts only the keys that it may read. To flush, it must have the right to
 /// write all keys. No I/O; not thread-safe.

@@ -5,7 +5,7 @@
 
 namespace troupe::router::redis {
 
-/// Publishes the `database_directory`, and answers questions about it.
+/// Publishes the `database_directory`, and answers rpcs about it.
 [[nodiscard]] parts::part redis_databases_part();
 
 /// Puts a `script_feature*` and a `script_log*` in the locator.

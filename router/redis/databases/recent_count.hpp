@@ -1,4 +1,4 @@
-/// The last count of some databases, and those who wait for the next one.
+/// Caches the key counts of Redis databases for INFO, and queues callers while a count runs.
 ///
 /// Counting takes at most a twentieth of the time, however often INFO asks. So the count of a small
 /// database is nearly always new, and that of a large one is repeated seldom.

@@ -1,4 +1,4 @@
-/// How the commands on whole databases reach the shards, and how they fail.
+/// How Redis commands on whole databases, such as SCAN, send requests to shards and report errors.
 #pragma once
 
 #include "actors/access/rights.hpp"

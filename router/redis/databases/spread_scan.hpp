@@ -1,4 +1,5 @@
-/// Lists the keys of the spread database, by scans of the masters (`storage/model/row_scan.hpp`).
+/// Lists the keys of the *spread* database, the Redis database 0 whose keys lie in all slots, by
+/// scans of the masters (`storage/model/row_scan.hpp`).
 ///
 /// It divides the slots into parts that one request can cover, and asks for several at a time.
 /// It leaves out the rows of other databases, and jumps over them. Pure; not thread-safe.
@@ -63,10 +64,8 @@ private:
   std::deque<part> parts_;
 };
 
-// -- cursors
+// -- the cursors of SCAN
 
-// The cursors of SCAN in the spread database.
-//
 // A cursor has a slot and 39 bits of a hash of the next key, the *mark*. So it is below 2^53,
 // which JavaScript can hold. The node that has made it remembers the key for some time. Any other
 // node looks for a key with that mark in the slot, and begins the slot again if there is none.

@@ -1,4 +1,4 @@
-// Answers the questions of `troupe redis`. They do not pass a port, so they also reach a database
+// Answers the rpcs of `troupe redis`. They do not pass a port, so they also reach a database
 // that is followed.
 #include "actors/parts/on_demand.hpp"
 #include "router/data/ask_data.hpp"

@@ -58,7 +58,7 @@ struct script_request {
   std::string_view text;
   script_words keys{};
   script_words arguments{};
-  resp_version protocol = resp_version::two; ///< Of the client.
+  resp_version protocol = resp_version::two; ///< The protocol of the client.
   std::uint64_t seed = 0;                    ///< For `math.random`.
   std::size_t reply_bytes_max = 0;
   bool limits_work = true;

@@ -64,7 +64,7 @@ public:
     if (heap_.main == nullptr)
       open();
     auto result = script_result{};
-    order_ = &what;
+    request_ = &what;
     reply_ = &result.reply;
     digest_ = what.digest;
     heap_.run = run_state{
@@ -149,7 +149,7 @@ private:
       lua_rawgeti(in, LUA_REGISTRYINDEX, found->second);
       return {};
     }
-    auto header = read_script_header(order_->text);
+    auto header = read_script_header(request_->text);
     if (!header.failure.empty())
       return std::move(header.failure);
     ++compiled_count_;
@@ -188,18 +188,18 @@ private:
     heap_.run.work = 0;
     heap_.run.next_look_at = 0;
     heap_.run.memory_bytes = 0;
-    set_global(in, "KEYS", order_->keys);
-    set_global(in, "ARGV", order_->arguments);
+    set_global(in, "KEYS", request_->keys);
+    set_global(in, "ARGV", request_->arguments);
     const auto status = lua_pcall(in, 0, 1, 1);
     if (heap_.run.stop != script_stop::none)
       return;
     if (status == 0)
-      pop_reply(in, *order_, *reply_);
+      pop_reply(in, *request_, *reply_);
     else if (status == LUA_ERRRUN)
       put_error(*reply_, text_at(in, -1));
     else
       put_error(*reply_, "ERR Error running script: error in error handling");
-    if (reply_->size() > order_->reply_bytes_max)
+    if (reply_->size() > request_->reply_bytes_max)
       heap_.run.stop = script_stop::reply_size;
   }
 
@@ -212,8 +212,8 @@ private:
   int handler_ = 0;
   int entry_ = 0;
 
-  // Of the present run.
-  const script_request* order_ = nullptr;
+  // The state of the present run.
+  const script_request* request_ = nullptr;
   std::string* reply_ = nullptr;
   std::string_view digest_;
 };

@@ -266,9 +266,7 @@ void push_json_library(lua_State* in) {
   make_json_library(in);
 }
 
-// -- decoding
-
-// `cjson.decode`, with the errors of Lua CJSON 2.1.0. Source: RFC 8259.
+// -- `cjson.decode`, with the errors of Lua CJSON 2.1.0. Source: RFC 8259.
 
 namespace {
 

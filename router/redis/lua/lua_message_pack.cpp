@@ -93,7 +93,7 @@ private:
     luaL_checkstack(in_, 4, "in function mp_encode_lua_table");
     const auto table = lua_gettop(in_);
     auto count = std::size_t{0};
-    auto highest = 0.0; // Of the keys; infinite if one is no index.
+    auto highest = 0.0; // The highest of the keys; infinite if one is no index.
     for (lua_pushnil(in_); lua_next(in_, table) != 0; lua_pop(in_, 1), ++count) {
       const auto key = lua_type(in_, -2) == LUA_TNUMBER ? lua_tonumber(in_, -2) : 0;
       highest = key >= 1 && key == std::floor(key)

@@ -1,4 +1,4 @@
-/// What the libraries of a script share: the state of the present run, its limits, and errors.
+/// What the Lua libraries of Redis scripts share: the state of the current run, limits and errors.
 ///
 /// Lua is compiled as C++, so its errors are exceptions, and destructors run.
 #pragma once
@@ -17,10 +17,10 @@
 
 namespace troupe::router::redis::lua {
 
-/// Of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
+/// The depth of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
 inline constexpr auto nesting_max = 1'000;
 
-/// Of one instance of `cjson`.
+/// The settings of one instance of `cjson`.
 struct json_settings {
   int converts_sparse = 0;
   int sparse_ratio = 2;
@@ -38,7 +38,7 @@ struct run_state {
   script_host* host = nullptr;
   const script_request* request = nullptr;
   script_stop stop = script_stop::none;
-  std::exception_ptr failure{}; ///< Of the host.
+  std::exception_ptr failure{}; ///< An exception of the host.
   std::uint64_t work = 0;
   std::uint64_t host_work = 0;     ///< Included in `work`.
   std::uint64_t next_look_at = 0;  ///< The work at which `ticks` is asked again.
@@ -46,7 +46,7 @@ struct run_state {
   bool was_refused_memory = false; ///< For lack of time.
   bool has_large_values = false;
   coarse_ticks ticks{};
-  resp_version protocol = resp_version::two; ///< Of `redis.call`.
+  resp_version protocol = resp_version::two; ///< The protocol of `redis.call`.
   std::uint64_t random = 0;                  ///< The state of `math.random`.
   json_settings json{};
 };

@@ -44,7 +44,7 @@ public:
   [[nodiscard]] std::optional<std::size_t>
   match_at(std::size_t begin, std::uint64_t steps_max);
 
-  // Of the last `match_at`:
+  // The results of the last `match_at`:
   [[nodiscard]] std::span<const capture> captures() const {
     return {captures_.data(), capture_count_};
   }

@@ -1,4 +1,4 @@
-/// What can be said about the text of a script without Lua: its name, and its first line.
+/// Computes the SHA-1 name of a Redis script, and parses its shebang line. Needs no Lua.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,5 @@
-/// Reads the options of the command CALL: `DEADLINE milliseconds` and `ATTACH name value`.
+/// Parses the options of CALL, with which a Redis client calls a service: `DEADLINE milliseconds`
+/// and `ATTACH name value`.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -51,7 +51,7 @@ void resp_clients::start() {
   if (auto* hub = shared_.environment.hub)
     hub->ports().watch([weak = std::weak_ptr{mailbox_}] {
       if (const auto mailbox = weak.lock())
-        mailbox->visit([](resp_clients& x) { x.take_snapshot(x.now()); });
+        mailbox->post([](resp_clients& x) { x.take_snapshot(x.now()); });
     });
   take_snapshot(now());
 }
@@ -292,8 +292,8 @@ void resp_clients::take_mail() {
     calls_.answered(std::move(answers), at, out_);
   for (const auto& node : mail_.lost)
     calls_.lost(node, at, out_);
-  for (const auto& visit : mail_.visits)
-    visit(*this);
+  for (const auto& call_back : mail_.posted)
+    call_back(*this);
   mail_.clear();
   need_turn_end();
 }
@@ -336,7 +336,7 @@ void resp_clients::arm_timer() {
 void resp_mailbox::content::clear() {
   answers.clear();
   lost.clear();
-  visits.clear();
+  posted.clear();
   changed = false;
 }
 
@@ -364,8 +364,8 @@ void resp_mailbox::changed(const data_snapshot_ptr&) {
   put([](content& x) { x.changed = true; });
 }
 
-void resp_mailbox::visit(std::function<void(resp_clients&)> what) {
-  put([&](content& x) { x.visits.push_back(std::move(what)); });
+void resp_mailbox::post(std::function<void(resp_clients&)> what) {
+  put([&](content& x) { x.posted.push_back(std::move(what)); });
 }
 
 void resp_mailbox::take_all(content& emptied) {

@@ -46,11 +46,11 @@ public:
   struct content {
     std::vector<std::vector<storage::data_answer>> answers; ///< Each of one shard.
     std::vector<node_id> lost;
-    std::vector<std::function<void(resp_clients&)>> visits;
+    std::vector<std::function<void(resp_clients&)>> posted;
     bool changed = false; ///< The locator has a new snapshot.
 
     [[nodiscard]] bool empty() const {
-      return answers.empty() && lost.empty() && visits.empty() && !changed;
+      return answers.empty() && lost.empty() && posted.empty() && !changed;
     }
     void clear();
   };
@@ -64,7 +64,7 @@ public:
   void changed(const data_snapshot_ptr& now) override;
 
   /// Calls `what` on the loop, unless the port closes first.
-  void visit(std::function<void(resp_clients&)> what);
+  void post(std::function<void(resp_clients&)> what);
 
   /// Swaps the events with `emptied`, whose memory is reused.
   /// @pre `emptied` is empty.
@@ -214,7 +214,7 @@ private:
   std::shared_ptr<resp_mailbox> mailbox_;
   resp_mailbox::content mail_;
   data_snapshot_ptr snapshot_ = std::make_shared<data_snapshot>();
-  local_shards local_; // Of the snapshot.
+  local_shards local_; // Derived from the snapshot.
   data_calls calls_;
   data_calls::output out_;
   data_calls::output performing_;  // A member to reuse its memory.

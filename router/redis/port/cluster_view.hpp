@@ -52,8 +52,8 @@ struct shown_node {
   std::uint16_t link_port = 0;
   bool present = false;
   bool speaks_resp3 = false;
-  std::vector<storage::slot_range> slots; ///< Of a master: ascending, merged.
-  std::optional<node_id> master;          ///< Of a replica.
+  std::vector<storage::slot_range> slots; ///< The slots of a master: ascending, merged.
+  std::optional<node_id> master;          ///< Only set for a replica.
   epoch at; ///< The highest of its shards; a replica has its master's.
 
   [[nodiscard]] bool is_replica() const { return master.has_value(); }

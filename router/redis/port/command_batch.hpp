@@ -1,5 +1,5 @@
-/// Commands on data that are parsed before the first of them is executed, so that their rows
-/// can be fetched from memory at the same time.
+/// Redis reads and writes that are parsed before the first of them is executed, so that their rows
+/// can be prefetched from memory together.
 ///
 /// A batch only looks at the input. A command that is not executed is parsed again later.
 /// Pure. Not thread-safe.

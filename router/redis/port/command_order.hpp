@@ -1,4 +1,4 @@
-/// Decides when a command must wait for earlier commands of its connection.
+/// Decides when a pipelined Redis command must wait for earlier commands of its connection.
 ///
 /// A master keeps the order only within a slot: another shard may have no master, and a row of
 /// another slot may be on disk. But a client of "one Redis" relies on the order of all its

@@ -218,7 +218,7 @@ bool command_runner::admit(const context& c) {
 bool command_runner::reach_database(const context& c) {
   if (c.spec.group == "sentinel") // Clients ask just when the catalog may have no master.
     return true;
-  // The facts about the node and the cluster are there also while the catalog is not.
+  // The descriptions of the node and the cluster are there also while the catalog is not.
   const auto describes
     = c.spec.id == command_id::info || c.spec.id == command_id::config_get
       || (c.spec.kind == command_kind::cluster && c.in.feature_of(c.spec) == nullptr);

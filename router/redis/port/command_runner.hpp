@@ -1,5 +1,5 @@
-/// Executes the commands of one connection in their order: answers some at once, and makes
-/// requests, jobs and tasks of the others.
+/// Executes the commands of one Redis connection in order. It answers some at once. The others
+/// become requests to shards, jobs of several steps, or tasks for a feature such as scripts.
 ///
 /// A command on data leaves at once, unless it would overtake another (`command_order`). A command
 /// that may concern any key, such as CALL, SCAN or PUBLISH, begins when all earlier ones are
@@ -33,7 +33,7 @@ public:
   void
   execute(request_arguments request, const port_environment& in, pipeline_output& out);
 
-  /// The same for a command of a batch. Returns false if it has not taken it: then the runner is
+  /// Like `execute`, for a command of a batch. Returns false if it has not taken it: then the runner is
   /// busy, or the command needs `execute`.
   /// @pre `takes_batches()`.
   [[nodiscard]] bool

@@ -247,7 +247,7 @@ void resp_connection::ask(pipeline_call x) {
 task_done resp_connection::reply_to(std::uint64_t ticket) {
   return sure_reply(
     [mailbox = clients_.mailbox(), weak = weak_from_this(), ticket](std::string reply) {
-      mailbox->visit([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
+      mailbox->post([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
         if (const auto self = weak.lock())
           actors::contain(*self, [&] { self->called(ticket, std::move(reply)); });
       });
@@ -257,10 +257,10 @@ task_done resp_connection::reply_to(std::uint64_t ticket) {
     });
 }
 
-// The hub does not call it after the end of the pipeline, but this object may end before the visit.
+// The hub does not call it after the end of the pipeline, but this object may end before the loop runs it.
 connection_terms resp_connection::with_wake(connection_terms x) {
   x.wake = [this, mailbox = clients_.mailbox()] {
-    mailbox->visit([weak = weak_from_this()](resp_clients&) {
+    mailbox->post([weak = weak_from_this()](resp_clients&) {
       if (const auto self = weak.lock())
         actors::contain(*self, [&] { self->woken(); });
     });

@@ -1,4 +1,4 @@
-/// The errors for keys of several slots in the spread database.
+/// The CROSSSLOT errors of the Redis database 0, whose keys are spread over all slots.
 ///
 /// A client that does not speak Redis Cluster and gets one is usually at the wrong port. Libraries
 /// often hide the error, so the node logs it, too.

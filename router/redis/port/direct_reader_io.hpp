@@ -1,5 +1,5 @@
-/// Answers reads from the rows of this node's replicas: from a master on any loop, and from a
-/// slave on its own loop.
+/// The fast path of Redis reads: answers them from this node's replicas, without a message. It
+/// reads a master on any event loop, and a slave only on its own loop.
 ///
 /// It reads the clocks once, at the first read. So an object serves only commands that have
 /// arrived, and whose predecessors were answered, before it was created.

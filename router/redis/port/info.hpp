@@ -21,7 +21,7 @@ inline constexpr auto redis_version = "7.0.15";
 struct sentinel_info;
 
 struct port_info {
-  std::string version; ///< Of troupe.
+  std::string version; ///< The version of troupe.
   std::uint64_t process_id = 0;
   std::uint16_t port = 0;
   duration uptime{};

@@ -137,7 +137,7 @@ public:
   [[nodiscard]] std::string take_replies() { return runner_.queue().take_ready(); }
   [[nodiscard]] bool has_replies() const { return !replies().empty(); }
 
-  /// As above, in two steps that keep the buffer for the next replies.
+  /// Like `take_replies`, in two steps that keep the buffer for the next replies.
   [[nodiscard]] std::string_view replies() const { return queue().ready(); }
   void drop_replies() { runner_.queue().drop_ready(); }
 
@@ -173,7 +173,8 @@ private:
   command_runner runner_;
   bool needs_login_ = false; // It has not logged in yet.
   resp_parser parser_;
-  std::vector<std::string_view> arguments_; // Of the current command; reuses its memory.
+  std::vector<std::string_view>
+    arguments_; // The words of the current command; reuses its memory.
 
   parsed_commands ahead_;
   bool is_drained_ = false; // `resume` has taken all input.

@@ -1,4 +1,4 @@
-/// What a pipeline asks its caller to do.
+/// The I/O that a Redis connection must perform for its commands: requests, waits, calls and tasks.
 #pragma once
 
 #include "router/data/call.hpp"
@@ -22,10 +22,11 @@ struct pipeline_request {
   slot in;
   bool writes = false;
   storage::command what;
-  std::vector<std::string> keys;     ///< Of a read only.
+  std::vector<std::string> keys;     ///< Set for a read only.
   bool for_slaves = false;           ///< Slaves may answer this read.
   std::optional<seen_record> seen{}; ///< They must show at least this; none: anything.
-  std::optional<storage::ack_mode> ack{}; ///< Of a write; none: that of the shard.
+  std::optional<storage::ack_mode>
+    ack{}; ///< The durability of a write; none: that of the shard.
   const command_spec* spec = nullptr; ///< For statistics; null for a part of a command.
   bool takes = false;                 ///< Its reply may be the only copy of its values.
 };
@@ -61,7 +62,7 @@ struct pipeline_output {
   boost::container::small_vector<pipeline_request, 16> requests; ///< In this order.
   std::vector<pipeline_wait> waits;                              ///< After them.
   std::vector<pipeline_call> calls; ///< After all others are answered.
-  std::vector<pipeline_task> tasks; ///< The same.
+  std::vector<pipeline_task> tasks; ///< Also after all others.
   bool closes
     = false; ///< Close the connection at once: its subscriptions have lost messages.
   // For statistics:

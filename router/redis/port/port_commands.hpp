@@ -1,4 +1,4 @@
-/// Commands that the port answers at once: about the connection, the cluster and the node.
+/// Redis commands that the port answers without a shard, such as PING, HELLO, SELECT and CLUSTER.
 #pragma once
 
 #include "router/redis/port/client_state.hpp"

@@ -1,4 +1,4 @@
-/// Facts about the node and the cluster that commands report.
+/// The state that all event loops of the Redis port share, and each loop's view of the cluster.
 #pragma once
 
 #include "router/data/messages.hpp"
@@ -53,7 +53,7 @@ public:
 private:
   const resp_shared& shared_;
   data_snapshot_ptr snapshot_;
-  std::optional<cluster_view> view_; // Of the snapshot.
+  std::optional<cluster_view> view_; // Derived from the snapshot.
   port_info info_;
   std::function<wall_point()> wall_time_;
 };

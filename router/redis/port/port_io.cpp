@@ -61,7 +61,7 @@ private:
   std::mutex mutex_;
   port_totals at_reset_;
 
-  // Of the last sample. At most one is taken each second, when a client asks.
+  // The values of the last sample. At most one is taken each second, when a client asks.
   std::optional<time_point> sampled_;
   std::uint64_t sampled_commands_ = 0;
   std::uint64_t commands_per_second_ = 0;
@@ -252,7 +252,7 @@ void client_list_feature::run(port_task task, task_done done) {
   const auto listing
     = std::make_shared<client_listing>(task, std::move(done), loops_.size());
   for (const auto& loop : loops_)
-    loop->visit([listing](resp_clients& x) { listing->visit(x); });
+    loop->post([listing](resp_clients& x) { listing->visit(x); });
 }
 
 class asio_port final : public resp_port {

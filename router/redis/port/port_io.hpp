@@ -71,7 +71,7 @@ struct resp_environment {
   /// Returns the certificates for a new connection. Null: no TLS.
   std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
   logger log;
-  std::string version; ///< Of the program.
+  std::string version; ///< The version of the program.
   std::uint64_t seed = 0;
   actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 

@@ -109,7 +109,7 @@ private:
   key_places::const_iterator unsent_;
   key_places::const_iterator unanswered_;
 
-  std::vector<std::string> values_; // Of MGET.
+  std::vector<std::string> values_; // The replies of MGET.
   std::size_t value_bytes_ = 0;
   std::int64_t sum_ = 0;
   std::string failure_; // The first one.

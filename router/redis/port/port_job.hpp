@@ -1,4 +1,4 @@
-/// A command that takes several steps, such as an MGET of keys in several slots.
+/// A Redis command that takes several steps, such as an MGET of keys in several slots.
 ///
 /// A job begins when all earlier commands of its connection are answered, and the later ones wait
 /// for its reply. Pure. Not thread-safe.

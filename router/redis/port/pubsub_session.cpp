@@ -147,7 +147,7 @@ void pubsub_session::perform(pubsub_client::output&& x, pipeline_output& out) {
 // of blocked commands are, but a subscriber cannot block.
 void pubsub_session::push_only_messages(std::string_view replies) {
   const auto has_arrays = only_subscribes() || !client_.last_command->is_data();
-  const auto has_lines = client_.replies != reply_mode::off; // Of MONITOR.
+  const auto has_lines = client_.replies != reply_mode::off; // Lines of MONITOR.
   while (const auto size = size_of_first_reply(replies)) {
     const auto x = replies.substr(0, size);
     if (

@@ -454,7 +454,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   return {std::make_unique<resp_port_of_node>(std::move(*opened))};
 }
 
-// -- questions
+// -- rpcs
 
 void tell_url(
   const parts::rpc_context& in, const v1::RedisUrlQuery&,

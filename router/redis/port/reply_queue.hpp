@@ -1,4 +1,5 @@
-/// The commands of one connection that are under way, and their replies.
+/// Keeps the replies of one Redis connection in the order of its commands. Shards may answer in any
+/// order; a reply waits until those before it are there.
 ///
 /// Shards may answer in any order; a reply waits until those before it are there. An inner request
 /// is a part of a command. Its reply keeps its place in the order, but does not go to the client.
@@ -147,7 +148,7 @@ private:
     std::optional<order_class> what; // None: no read or write.
     reply_route to = reply_route::client;
     data_status status = data_status::done;
-    slot in; // Of a read or write.
+    slot in; // The slot of a read or write.
     std::size_t bytes = 0;
     std::optional<std::string> reply;
     std::string after;                // Replies to later commands that needed no shard.
@@ -168,11 +169,11 @@ private:
   void read_again(slot_of_reply& x, pipeline_output& out);
 
   vector_queue<slot_of_reply, 32> waiting_; // In the order of the commands.
-  std::uint64_t first_ticket_ = 1;          // Of the first in `waiting_`.
-  std::size_t request_bytes_ = 0;           // Of the requests in `waiting_`.
-  std::size_t held_reply_bytes_ = 0;        // Of the replies in `waiting_`.
+  std::uint64_t first_ticket_ = 1;          // The ticket of the first in `waiting_`.
+  std::size_t request_bytes_ = 0;           // Size of the requests in `waiting_`.
+  std::size_t held_reply_bytes_ = 0;        // Size of the replies in `waiting_`.
   std::size_t write_count_ = 0;             // In `waiting_`.
-  command_order order_;                     // Of `waiting_`.
+  command_order order_;                     // Covers `waiting_`.
   reply_forecast read_replies_;             // For the reads in `waiting_`.
   reply_forecast write_replies_{0};         // For the writes; most replies are short.
   reply_forecast taken_replies_;            // Knows the size for `order_class::take`.

@@ -1,8 +1,8 @@
-/// What a connection has watched, and what it has queued since MULTI.
+/// The transaction of a Redis connection: the keys of WATCH, and the commands queued since MULTI.
 ///
 /// Together they have the limits of one request. The commands on data become one command for
 /// their master (`transaction_commands.hpp`). The port and its features answer the others before or
-/// after that (`transaction_jobs.hpp`).
+/// after that (`port_job.hpp`).
 ///
 /// Pure. Not thread-safe.
 #pragma once
@@ -86,7 +86,7 @@ private:
   bool is_open_ = false;
   bool is_spoiled_ = false;
   std::vector<queued_command> commands_;
-  std::optional<slot> queued_slot_; // Of their keys, in the spread database.
+  std::optional<slot> queued_slot_; // The slot of their keys, in the spread database.
   bool has_unchecked_slots_ = false;
   std::string cross_slot_error_;
 

@@ -12,7 +12,7 @@ namespace troupe::router::redis {
 
 namespace {
 
-// The same as in Redis.
+// These limits are as in Redis.
 constexpr auto restricted_argument_count_max = std::int64_t{10};
 constexpr auto restricted_bulk_max = std::int64_t{16} << 10;
 

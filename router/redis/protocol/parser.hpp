@@ -166,7 +166,7 @@ private:
   std::size_t at_ = 0;                // Everything before it is parsed.
   std::size_t scanned_ = 0;           // There is no line break between `at_` and this.
   std::size_t missing_ = 0;           // Arguments to come. 0: no request has begun.
-  std::optional<std::size_t> length_; // Of the next argument, once announced.
+  std::optional<std::size_t> length_; // The length of the next argument, once announced.
   std::vector<place> places_;
 
   enum class mode : std::uint8_t { reading, skipping, broken };

@@ -1,4 +1,4 @@
-/// Appends replies to a buffer.
+/// Appends Redis replies in RESP2 or RESP3 to a buffer.
 ///
 /// Source: Redis serialization protocol specification, versions 2 and 3.
 #pragma once

@@ -1,4 +1,5 @@
-/// One command that blocks, from its first attempt to its reply.
+/// The state machine of one blocking Redis command, such as BLPOP, from its first attempt to its
+/// reply. A *line* is the queue of the clients that wait at a key.
 ///
 /// After an attempt that has found nothing, the client joins the lines of its keys. When all nodes
 /// know of that, it looks at the keys once more. So an element is either seen by that look, or
@@ -28,7 +29,7 @@ struct blocked_attempt {
   slot in;
   bool writes = false;
   storage::command what;
-  std::vector<std::string> keys{}; ///< Of a read only.
+  std::vector<std::string> keys{}; ///< Set for a read only.
 };
 
 class blocked_command {

@@ -1,4 +1,4 @@
-/// What one connection has to do with other clients: its subscriptions, and a command that blocks.
+/// Executes SUBSCRIBE, PUBLISH, MONITOR and blocking commands for one Redis connection.
 ///
 /// `execute` and `block` begin a command. Call them only when all earlier
 /// commands of the connection are answered, and take no later command while `is_busy()`. Most

@@ -1,4 +1,4 @@
-/// Settings of channels and blocked commands. `keys()` describes them.
+/// The settings of Redis Pub/Sub and blocking commands. `keys()` describes them.
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -10,7 +10,7 @@
 
 namespace troupe::router::redis {
 
-/// Of a channel or pattern that a client subscribes to. A client that waits for a longer key polls.
+/// Size of a channel or pattern that a client subscribes to. A client that waits for a longer key polls.
 inline constexpr auto topic_name_bytes_max = std::size_t{16} << 10U;
 
 struct pubsub_config {
@@ -25,7 +25,7 @@ struct pubsub_config {
   byte_size queue_max = mib(32);
   bool close_on_loss = true;
 
-  /// Of a message with its channel. Not a setting: half of `link.frame_bytes_max`.
+  /// The size of a message with its channel. Not a setting: half of `link.frame_bytes_max`.
   std::size_t message_bytes_max = std::size_t{8} << 20U;
 
   [[nodiscard]] static const std::vector<config_key>& keys();

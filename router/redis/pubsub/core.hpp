@@ -1,4 +1,4 @@
-/// Passes messages and wake-ups between the clients of all nodes.
+/// Routes the messages of Redis Pub/Sub, and the wake-ups of blocked clients, between all nodes.
 ///
 /// Each node knows the interests of all others, and sends a message only where it is wanted.
 /// A node begins its sessions when it first needs them, so an unused core sends nothing.

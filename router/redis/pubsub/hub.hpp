@@ -1,4 +1,4 @@
-/// Shares the `pubsub_core` of a node between its ports, its masters and `pubsub_actor`.
+/// Shares a node's state of Redis Pub/Sub (`pubsub_core`) between its ports, masters and actor.
 ///
 /// All of them call the core directly, under one lock, so a local message takes no detour. Only
 /// the actor sends packets and has timers; the hub calls for it when it is needed.
@@ -108,7 +108,7 @@ public:
   /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
   void when_confirmed(std::function<void()> done);
 
-  /// The same after `pubsub_core::await_delivery`.
+  /// Like `when_confirmed`, but after `pubsub_core::await_delivery`.
   void when_delivered(bool of_all_nodes, std::function<void()> done);
 
   void store_events(event_request x);
@@ -146,7 +146,7 @@ private:
   pubsub_core core_;
   pubsub_inboxes inboxes_;
   listener_id last_listener_;
-  std::map<listener_id, std::function<void()>> tasks_; // Of `when_...`.
+  std::map<listener_id, std::function<void()>> tasks_; // The callbacks of `when_...`.
   std::vector<event_request> event_requests_;          // At most one for each connection.
   std::function<void()> call_actor_;
   time_point next_turn_ = time_point::max();

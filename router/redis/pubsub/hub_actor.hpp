@@ -1,5 +1,5 @@
-/// The actor beside `pubsub_hub`. It exchanges packets with other nodes, runs the timers, and
-/// keeps `notify-keyspace-events` in the catalog. It has no timer while nothing waits.
+/// The actor of Redis Pub/Sub. It exchanges packets with other nodes, runs the timers, and keeps
+/// `notify-keyspace-events` in the catalog. It has no timer while nothing waits.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

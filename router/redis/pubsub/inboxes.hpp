@@ -1,4 +1,4 @@
-/// The messages and signals that wait for the connections of a node, within limits.
+/// Bounded queues of the Pub/Sub messages and wake-ups that Redis connections have not yet taken.
 ///
 /// Subscribers share the bytes of a message. Not thread-safe.
 #pragma once

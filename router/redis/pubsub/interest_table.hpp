@@ -1,4 +1,5 @@
-/// Which nodes have clients for which topics, as far as this node knows. It includes this node.
+/// The routing table of Redis Pub/Sub: which nodes, including this one, have clients that wait for
+/// a channel, pattern or key.
 ///
 /// Cost: O(log topics), and for a message also the patterns whose plain beginning fits it.
 #pragma once

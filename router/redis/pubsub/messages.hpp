@@ -1,4 +1,4 @@
-/// The actor that connects the hub to other nodes, as others see it.
+/// The interface of the actor that carries Redis Pub/Sub between nodes.
 #pragma once
 
 #include "actors/remote/codec.hpp"

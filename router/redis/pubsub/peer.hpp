@@ -1,4 +1,4 @@
-/// The exchange with one other node: sessions, batches and their repetition.
+/// Reliable, ordered delivery of Redis Pub/Sub to one other node: sessions, batches and resends.
 ///
 /// One batch is under way at a time, and all that happens meanwhile goes into the next one. So
 /// a link that breaks for a moment loses nothing. Nothing is sent before the first `connect` or
@@ -83,7 +83,7 @@ public:
   /// What `add` and `ask_for_delivery` have accepted so far.
   [[nodiscard]] progress sent() const { return sent_; }
 
-  /// Whether these messages are acknowledged and these delivery_requests answered, or their session has ended.
+  /// Whether these messages are acknowledged and these requests answered, or their session has ended.
   [[nodiscard]] bool has_settled(progress x) const {
     return settled_.messages >= x.messages
            && settled_.delivery_requests >= x.delivery_requests;

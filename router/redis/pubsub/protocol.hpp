@@ -21,7 +21,7 @@ struct pubsub_topic {
   topic_kind kind = topic_kind::channel;
   std::uint32_t scope = 0; ///< The index of a set of databases. Of a key: its database.
   std::string name{};
-  /// Of a key: a `place_in_line`, or from release 0.3 the name of a line.
+  /// Only for a key: a `place_in_line`, or from release 0.3 the name of a line.
   std::string line{};
 
   [[nodiscard]] std::size_t bytes() const { return 64 + name.size() + line.size(); }
@@ -43,7 +43,7 @@ inline constexpr auto wake_with_error = std::string_view{"error"};
 struct topic_interest {
   std::uint32_t count = 0;
   std::uint64_t since_us
-    = 0; ///< Of a key: the wall time at which the first began to wait.
+    = 0; ///< Only for a key: the wall time at which the first began to wait.
 
   friend bool operator==(const topic_interest&, const topic_interest&) = default;
 };
@@ -68,7 +68,7 @@ using message_ptr = std::shared_ptr<const pubsub_message>;
 struct event_setting {
   std::uint32_t set = 0;
   std::uint16_t flags = 0;   ///< See `event_flags.hpp`.
-  std::uint64_t version = 0; ///< Of its entry in the catalog.
+  std::uint64_t version = 0; ///< The version of its entry in the catalog.
 };
 
 /// The receiver applies the members in this order.

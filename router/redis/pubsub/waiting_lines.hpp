@@ -1,5 +1,5 @@
-/// Decides whose turn it is when a master of this node changes a key that clients wait for, and
-/// which other commands must wait meanwhile.
+/// Serves blocked Redis clients first come, first served. When a master of this node changes a key
+/// that they wait for, it decides whose turn it is, and which other commands must wait meanwhile.
 ///
 /// A *line* has the clients of all nodes that wait for the same thing at one key. A *round* gives
 /// them turns, line after line, until the key has nothing for them. Each line has its own round,
@@ -103,7 +103,7 @@ private:
 
   struct line_record {
     std::set<std::pair<std::uint64_t, std::int64_t>> waiters; // By `since_us`.
-    std::size_t shared_count = 0; // Of those with several keys.
+    std::size_t shared_count = 0; // Counts those with several keys.
     std::optional<round_id> round;
     std::set<std::int64_t> in_turn;
     bool has_more = false; // Further waiters get turns in this round.

@@ -60,9 +60,9 @@ private:
 
   value_type type_ = value_type::unknown;
   std::string body_;
-  std::uint64_t count_ = 0; // Of the elements, or of the nodes of a stream.
+  std::uint64_t count_ = 0; // The number of the elements, or of the nodes of a stream.
 
-  // Of a stream.
+  // The state of a stream.
   std::uint64_t entry_count_ = 0;
   stream_id first_id_{};
   stream_id node_id_{};
@@ -71,10 +71,10 @@ private:
   std::int64_t node_size_ = 0;
   std::string groups_;
   std::uint64_t group_count_ = 0;
-  std::vector<delivery> deliveries_; // Of the last group.
+  std::vector<delivery> deliveries_; // The pending entries of the last group.
   std::string consumers_;
   std::uint64_t consumer_count_ = 0;
-  std::string owned_ids_; // Of the last consumer.
+  std::string owned_ids_; // The pending ids of the last consumer.
 };
 
 } // namespace troupe::router::redis

@@ -43,7 +43,7 @@ public:
   rdb_file_reader(byte_source from, const rdb_limits& limits)
       : in_{std::move(from), limits} {}
 
-  /// Returns null at the end, or after failure. Skips a value that was not read.
+  /// Returns null at the end, or after a failure. Skips a value that was not read.
   [[nodiscard]] const rdb_key* next_key();
 
   /// Reads the value of the last key, as `read_rdb_value` does.
@@ -58,7 +58,7 @@ public:
 
   [[nodiscard]] std::uint64_t offset() const { return in_.offset(); }
 
-  /// Of the content; known at the end, even if the file has none.
+  /// The checksum of the content; known at the end, even if the file has none.
   [[nodiscard]] std::uint64_t checksum() const { return checksum_; }
 
   /// The database that is selected in the commands that follow, if a master has sent the file.

@@ -1,4 +1,5 @@
-/// The numbers of the RDB format, up to Redis 8.8 and Valkey 9.1.
+/// The type codes, encodings and checksum of RDB, the snapshot format up to Redis 8.8 and Valkey
+/// 9.1.
 ///
 /// Source: rdb.h of Redis 7.4 and of Valkey, and the files in tests/data/rdb.
 #pragma once

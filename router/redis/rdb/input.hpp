@@ -22,13 +22,13 @@ namespace troupe::router::redis {
 using byte_source = std::function<std::string_view()>;
 
 struct rdb_limits {
-  /// Of a key, a string, or an element.
+  /// The size of a key, a string, or an element.
   std::size_t text_bytes_max = std::size_t{6} << 20;
-  /// Of a ziplist, listpack or the like, which is read as a whole.
+  /// The size of a ziplist, listpack or the like, which is read as a whole.
   std::size_t packed_bytes_max = std::size_t{256} << 20;
-  /// Of all compressed strings together. A few bytes can stand for many.
+  /// The unpacked size of all compressed strings together. A few bytes can stand for many.
   std::uint64_t unpacked_bytes_max = std::numeric_limits<std::uint64_t>::max();
-  /// Of a stream's groups, and of the consumers and the pending entries of one group.
+  /// The number of a stream's groups, and of the consumers and the pending entries of one group.
   std::size_t group_size_max = 10'000'000;
 };
 
@@ -44,7 +44,7 @@ public:
 
   [[nodiscard]] const rdb_limits& limits() const { return limits_; }
   [[nodiscard]] std::uint64_t offset() const { return before_chunk_ + used_; }
-  /// Of the bytes before `offset`.
+  /// The checksum of the bytes before `offset`.
   [[nodiscard]] std::uint64_t checksum() const;
 
   [[nodiscard]] bool is_good() const { return !failure_; }
@@ -79,7 +79,7 @@ public:
 
 private:
   [[nodiscard]] bool has_bytes();
-  /// The same, but the end of the input is damage.
+  /// Like `has_bytes`, but the end of the input is damage.
   [[nodiscard]] bool expect_bytes();
   std::uint64_t length(std::uint8_t first);
   void refuse_size(std::uint64_t size, std::size_t bytes_max);
@@ -88,9 +88,9 @@ private:
   byte_source source_;
   rdb_limits limits_;
   std::string_view chunk_;
-  std::size_t used_ = 0; // Of `chunk_`.
+  std::size_t used_ = 0; // The read bytes of `chunk_`.
   std::uint64_t before_chunk_ = 0;
-  std::uint64_t checksum_ = 0; // Of the bytes before `chunk_`.
+  std::uint64_t checksum_ = 0; // Covers the bytes before `chunk_`.
   error failure_;
   std::string refusal_;
 };

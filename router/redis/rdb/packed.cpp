@@ -12,7 +12,7 @@ namespace {
 
 constexpr auto packed_end_mark = '\xff';
 constexpr auto packed_count_max = std::uint64_t{0xffff}; // Means "this many or more".
-constexpr auto long_length_mark = std::uint64_t{254};    // Of ziplists and zipmaps.
+constexpr auto long_length_mark = std::uint64_t{254};    // In ziplists and zipmaps.
 
 /// An element of a listpack ends with its size, for readers from the end. Returns how many bytes
 /// that takes. Redis changes to the next width one early, except at the first step.

@@ -55,7 +55,7 @@ private:
   bool is_good_ = true;
   std::optional<std::uint64_t> count_; // None if the header has no room for it.
   std::uint64_t read_count_ = 0;
-  unsigned width_ = 0; // Of an intset.
+  unsigned width_ = 0; // The bytes of each integer of an intset.
 };
 
 class listpack_writer {

@@ -1,4 +1,4 @@
-/// A value of any type and size as a sequence of items, so that nobody has to hold all of it.
+/// A Redis value of any type and size as a sequence of items, so that it need not fit into memory.
 ///
 /// Readers of RDB and walks through stored values produce items. Writers of DUMP payloads,
 /// digests and builders of stored values take them.
@@ -30,7 +30,7 @@ enum class item_kind : std::uint8_t {
   history, ///< `id`: the last one; `deleted_id`: the highest; `count`: entries ever added.
   group, ///< `name`; `id`: the last delivered; `count`: entries read, or `unknown_count`.
   consumer, ///< `name`: the group; `value`: the consumer; `time_ms`: when it was seen.
-  pending, ///< The same names; `id`; `time_ms` of the last delivery; `count` of deliveries.
+  pending, ///< A consumer's names; `id`; `time_ms` of the last delivery; `count` of deliveries.
 };
 
 inline constexpr auto unknown_count = ~std::uint64_t{0};
@@ -46,7 +46,7 @@ struct value_item {
   std::uint64_t count = 0;
   std::span<const std::string_view> fields{}; ///< Names and values in turn.
 
-  /// Of all its texts.
+  /// The size of all its texts.
   [[nodiscard]] std::size_t bytes() const;
 };
 
@@ -70,7 +70,7 @@ void put_item(std::string& piece, const value_item& x);
 /// entries, the times and counts of deliveries, and the cached count of a HyperLogLog.
 struct value_digest {
   std::uint64_t count
-    = 0; ///< Of the items so far, which is the index of a list's next element.
+    = 0; ///< Counts the items so far, which is the index of a list's next element.
   std::uint64_t sum = 0;
 
   void add(const value_item& x);

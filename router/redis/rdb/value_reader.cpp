@@ -472,7 +472,7 @@ private:
   const item_sink& each_;
 
   std::string buffer_;
-  std::vector<std::string_view> names_; // Of the master entry.
+  std::vector<std::string_view> names_; // The fields of the master entry.
   std::vector<integer_digits> name_digits_;
   std::vector<std::string_view> values_;
   std::vector<std::string_view> fields_;

@@ -1,4 +1,4 @@
-/// Reads one value in any encoding of Redis 2 to 8.8, or of Valkey up to 9.1.
+/// Reads one value of an RDB file or DUMP payload, in any encoding up to Redis 8.8 and Valkey 9.1.
 ///
 /// Source: Redis 7.4, rdb.c (rdbLoadObject).
 #pragma once

@@ -235,7 +235,8 @@ void script_manager::end_storing(job& x, const expected<std::uint64_t>& version)
 namespace {
 
 std::size_t stored_script_bytes(const storage::catalog_entry& x) {
-  constexpr auto overhead_bytes = std::size_t{64}; // Of an entry in the registry.
+  constexpr auto overhead_bytes
+    = std::size_t{64}; // The cost of an entry in the registry.
   return overhead_bytes + x.key.size() + x.value.size();
 }
 

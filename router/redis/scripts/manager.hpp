@@ -1,8 +1,8 @@
-/// Does the work on scripts that needs the catalog, so that a script that one node has seen serves
-/// EVALSHA on all nodes, also after a restart.
+/// Stores Redis scripts in the catalog and loads them from there, so that a script that one node
+/// has seen serves EVALSHA on all nodes, also after a restart.
 ///
 /// A node reads a script from the catalog when a client names one that its `script_cache` lacks. It
-/// stores one script at a time, so that it cannot exceed the limits of `stored_script.hpp`. Without
+/// stores one script at a time, so that it cannot exceed the limits on its entries. Without
 /// the catalog, EVAL works all the same, and the cache answers for the others.
 ///
 /// Not thread-safe. Each task is answered within `script_task_deadline`.

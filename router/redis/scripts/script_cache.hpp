@@ -1,5 +1,4 @@
-/// The scripts that this node has in memory. When it is full, it forgets those that were not used
-/// for the longest time. Thread-safe.
+/// An LRU cache of the texts of Redis scripts, by their SHA-1 digests, for EVALSHA.
 #pragma once
 
 #include "actors/base/lru_map.hpp"

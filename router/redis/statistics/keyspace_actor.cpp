@@ -101,7 +101,7 @@ private:
     if (!round_.empty() || next_round_.empty())
       return;
     round_ = std::exchange(next_round_, {});
-    // After a failure the totals has the last known counts.
+    // After a failure the totals have the last known counts.
     parts::ask_admin(
       self_, *node_->names, v1::RedisCountsQuery{}, node_counts_deadline * 3 / 2,
       [this](const expected<v1::RedisCountsQuery::Reply>&) {

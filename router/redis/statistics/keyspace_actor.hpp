@@ -1,4 +1,4 @@
-/// Collects the numbers about databases for INFO, the shell and the metrics. Each node has one.
+/// Collects the statistics of Redis databases from all nodes, for INFO, the shell and the metrics.
 #pragma once
 
 #include "actors/parts/part.hpp"
@@ -20,7 +20,7 @@ class database_directory;
 /// INFO does not wait longer for the counts of a node.
 inline constexpr auto node_counts_deadline = duration{std::chrono::milliseconds{300}};
 
-/// Asks for the current counts of all nodes in the `keyspace_totals`. Wishes that arrive during a round
+/// Asks for the current counts of all nodes in the `keyspace_totals`. Requests that arrive during a round
 /// share the next one.
 struct counts_request {
   /// Is dropped after the round, or if the actor ends. Its deleter continues the work.
@@ -43,7 +43,7 @@ using keyspace_actor = caf::typed_actor<
   // Private.
   caf::reacts_to<outside_work_finished>, caf::reacts_to<caf::tick_atom>>;
 
-/// What the port, the actor and the questions of one node share. Thread-safe.
+/// What the port, the actor and the rpcs of one node share. Thread-safe.
 class cluster_keyspace final : public keyspace_source {
 public:
   cluster_keyspace(const parts::locator& locator, std::uint64_t run)

@@ -1,6 +1,6 @@
 /// Hits, misses, expired and evicted keys of the whole cluster, as one node knows them.
 ///
-/// Each node counts what its replicas evaluate. The totals adds up how these counts grow. So a sum
+/// Each node counts what its replicas evaluate. This class adds up how these counts grow. So a sum
 /// never falls when a node restarts or leaves, which monitoring would take for a reset.
 /// Thread-safe.
 #pragma once
@@ -49,8 +49,6 @@ private:
   counts_by_database totals_;
   counts_by_database at_reset_;
 };
-
-// -- metrics
 
 // The metrics of each database, with the labels `set` and `database`. A database gets them when
 // it is first used. Thread-safe.

@@ -1,4 +1,5 @@
-/// Tells without a lock which keys blocked clients name, so that other keys cost no lock.
+/// A lock-free counting filter of the keys that blocked Redis clients wait for, as in BLPOP.
+/// Commands on other keys then need no lock.
 #pragma once
 
 #include "router/redis/values/database.hpp"

@@ -1,5 +1,5 @@
-/// The stored rows of a slot, with the changes that one evaluation has made so far. It knows
-/// nothing of expiry and databases; commands use it through `live_rows`.
+/// The write buffer of a Redis command, transaction or script: the stored rows of a slot, with the
+/// changes so far. A *family* is the further rows that hold the elements of a large value.
 ///
 /// Deleting or replacing a row that owns a family (`storage/model/families.hpp`) also ends the
 /// family.

@@ -1,4 +1,3 @@
-// Reads of a tree. Changes are in `tree_editor.cpp`.
 #include "router/redis/values/counted_tree.hpp"
 
 #include "storage/model/families.hpp"
@@ -15,7 +14,7 @@ namespace troupe::router::redis {
 /// An inner page, and the entry of it that the path follows.
 struct tree_step {
   std::string_view page{};
-  std::size_t previous_at = 0; ///< Of the entry before, if there is one.
+  std::size_t previous_at = 0; ///< The offset of the entry before, if there is one.
   std::size_t at = 0;
   std::size_t end = 0;
   tree_child child{};
@@ -39,7 +38,7 @@ public:
 
   boost::container::small_vector<tree_step, 6> steps; ///< From the root on.
   std::string_view leaf;
-  std::uint64_t first_rank = 0; ///< Of the leaf.
+  std::uint64_t first_rank = 0; ///< The first rank in the leaf.
   std::uint64_t end_rank = 0;
   /// Keys from this one on belong to later leaves. None: there are no later leaves.
   std::optional<tree_text> limit;
@@ -299,7 +298,7 @@ void tree_value::remove() {
 
 // -- changes
 
-// Changes of a `counted_tree`. Each builds the new bytes of one leaf, and `rewrite` then adapts the
+// Each change builds the new bytes of one leaf, and `rewrite` then adapts the
 // pages above it.
 
 namespace {
@@ -646,7 +645,7 @@ std::uint64_t tree_editor::merge_into_leaf(
   return count;
 }
 
-// -- counted_tree
+// -- the changes that callers ask for
 
 void counted_tree::insert_at(
   std::uint64_t rank, std::span<const std::string_view> values) {

@@ -1,5 +1,5 @@
-/// A B+ tree in the rows of a family, during the evaluation of one command. Inner pages count
-/// the entries below them, so access by rank and by key both read one page of each level.
+/// The B+ tree in which Redis lists, sets, sorted sets and streams are stored. Its pages are the
+/// value's *family*: further rows that are deleted with the key. An object serves one command.
 ///
 /// A tree has either keys, which are unique and ordered as bytes, or none, as in a list.
 ///
@@ -198,8 +198,8 @@ private:
   std::uint64_t last_row_ = 0;
   std::uint64_t size_ = 0;
 
-  mutable std::uint64_t found_count_ = 0;   // Of rows.
-  mutable std::uint64_t lacking_count_ = 0; // Of rows.
+  mutable std::uint64_t found_count_ = 0;   // Counts rows.
+  mutable std::uint64_t lacking_count_ = 0; // Counts rows.
 };
 
 /// A value that is one tree: the row of its key has the id of the family, if any, and the root.

@@ -1,4 +1,4 @@
-/// A database, as far as the master of its slot must know it. Each command carries this.
+/// The id, slot, memory limit and eviction policy of a Redis database. Each command carries them.
 #pragma once
 
 #include "storage/model/record.hpp"

@@ -1,4 +1,4 @@
-/// Counts what happens to the keys of each database, on the replicas of one node. Thread-safe.
+/// Counts the hits, misses, expiries and evictions of each Redis database on one node.
 #pragma once
 
 #include "router/redis/values/database.hpp"

@@ -1,4 +1,4 @@
-/// Keeps a database within its budget.
+/// Evicts keys, so that a Redis database stays within its `maxmemory`.
 ///
 /// A hand goes round the positions of the index. Of each sample, the fifth that the policy values
 /// least may be evicted. The hand is stored, so an evaluation that has waited for the rows of a

@@ -1,4 +1,4 @@
-/// The leases of GETLEASE, as far as other writes must know them.
+/// The leases of GETLEASE, with which only one of the clients that miss a cached key recomputes it.
 ///
 /// A lease is a row of its own. A write of its key deletes that row and wakes the waiting clients.
 /// So that no write has to look for the row, each node remembers the leases that it has seen.

@@ -1,5 +1,4 @@
-/// The keys of a database during one evaluation: a command, a transaction or a script. Hides
-/// expired rows, and shows the changes that were made so far.
+/// The keys of a Redis database during one *evaluation*: a command, a transaction or a script.
 ///
 /// Finding an expired row adds its deletion to the changes. So does deleting or replacing a
 /// row that owns a family (`storage/model/families.hpp`), with the end of the family. Keys must

@@ -1,5 +1,5 @@
-/// What an evaluation tells to clients other than its own. The master's node receives the notes
-/// when the evaluation is committed (`storage::evaluation::notes`).
+/// *Notes* are the effects of a Redis command on other clients: published messages, keyspace
+/// notifications and wake-ups. The master's node gets them at the commit.
 #pragma once
 
 #include "actors/base/ids.hpp"
@@ -45,7 +45,7 @@ struct note {
   std::uint32_t database = 0; ///< See `database_terms::id`.
   std::string_view name{};
   std::string_view text{};
-  event_class of{}; ///< Of an event.
+  event_class of{}; ///< The class of an event.
 };
 
 void put_note(std::string& notes, const note& x);
@@ -88,7 +88,7 @@ public:
   /// A master has stepped down with these notes. The next one may still commit their record.
   virtual void dropped(std::string_view /*notes*/) {}
 
-  /// The same object in each call. Null: no client ever waits.
+  /// Returns the same object in each call. Null: no client ever waits.
   [[nodiscard]] virtual const awaited_keys* awaited() const { return nullptr; }
 
   /// Gets notes before their commit, and before the master evaluates the next command.

@@ -1,4 +1,4 @@
-/// Numbers and texts in the rows of sorted sets and streams.
+/// Writes and reads the varints and length-prefixed texts in the rows of Redis collections.
 #pragma once
 
 #include "actors/base/bytes.hpp"

@@ -15,7 +15,7 @@ namespace troupe::router::redis {
 /// Cost: O(pattern * text).
 [[nodiscard]] bool matches_pattern(std::string_view pattern, std::string_view text);
 
-/// The same with a limit. Subtracts its steps from `steps_left`. If that becomes 0, it gives
+/// Matches with a limit. Subtracts its steps from `steps_left`. If that becomes 0, it gives
 /// up and returns false.
 [[nodiscard]] bool
 matches_pattern(std::string_view pattern, std::string_view text, std::size_t& steps_left);

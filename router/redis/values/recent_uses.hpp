@@ -1,4 +1,4 @@
-/// Remembers when and how often keys were used on this node, for the evictions of its masters.
+/// Remembers when and how often Redis keys were used on this node, for LRU and LFU eviction.
 ///
 /// Reads write no row, so this is all that is known of them. It is a table of fixed size, in which
 /// a key displaces another with the same place. Time is the version of the last write to the

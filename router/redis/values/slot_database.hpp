@@ -1,5 +1,5 @@
-/// A database that lives in one slot, during one evaluation: where the rows of its keys are, the
-/// index of these keys, and its counts.
+/// A numbered Redis database, all of whose keys live in one slot: the names of its rows, the index
+/// of its keys, and its counts. An object serves one command, transaction or script.
 ///
 /// The rows of keys have a prefix with the *generation*. `flush` begins a new one, and leaves a row
 /// that has expired. Each time the master wants to delete that row, it deletes a part of the old
@@ -46,7 +46,7 @@ public:
   /// Returns the key of the row of a client's key. It is valid until the next call.
   [[nodiscard]] std::string_view row_of(std::string_view key);
 
-  /// The same, before that row is changed.
+  /// Like `row_of`, before that row is changed.
   [[nodiscard]] std::string_view row_to_change(std::string_view key);
 
   /// The inverse of `row_of`. None for other rows, including those of other generations.
@@ -95,7 +95,7 @@ public:
   /// Brings the index and the numbers of keys up to date, and puts them among the changes.
   void save();
 
-  /// The same with the count of bytes. Call it once, at the end.
+  /// Like `save`, but with the count of bytes. Call it once, at the end.
   void finish();
 
 private:
@@ -106,7 +106,8 @@ private:
   };
 
   struct counts_row {
-    std::array<index_size, 2> indexes{}; // Of keys without and with an expiry.
+    std::array<index_size, 2>
+      indexes{}; // The indexes of keys without and with an expiry.
     std::uint64_t bytes = 0;
     std::uint64_t hand = 0;
     bool evicts_later = false;

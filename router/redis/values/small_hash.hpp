@@ -62,7 +62,8 @@ private:
 /// Where a field is in the bytes, or would be added.
 struct field_place {
   std::size_t at = 0;
-  std::size_t size = 0;  ///< Of name, value and their lengths. 0: there is no such field.
+  std::size_t size
+    = 0; ///< Covers name, value and their lengths. 0: there is no such field.
   std::size_t index = 0; ///< So many fields are before it.
   std::optional<std::string_view> value{};
 };

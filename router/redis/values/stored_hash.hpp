@@ -1,4 +1,4 @@
-/// A hash in the rows of a slot, during the evaluation of one command.
+/// Reads and changes a stored Redis hash during one command.
 ///
 /// A small hash is one row (`small_hash.hpp`). When it outgrows that, it becomes a family,
 /// and stays one.
@@ -127,9 +127,9 @@ private:
   live_rows* rows_;
   std::string_view key_;
   bool is_other_ = false;
-  storage::row_ref head_{}; // Of the key.
+  storage::row_ref head_{}; // The row of the key.
 
-  // Of a family.
+  // The state of a family.
   std::string family_;
   bool looks_into_pages_ = false;
   std::uint64_t size_ = 0;

@@ -1,5 +1,5 @@
-/// A list in the rows of a slot, during the evaluation of one command: a `counted_tree` without
-/// keys. Its header says what happens if rows are only on disk.
+/// Reads and changes a stored Redis list during one command. It is a B+ tree without keys;
+/// `counted_tree.hpp` says what happens if rows are only on disk.
 #pragma once
 
 #include "router/redis/values/counted_tree.hpp"

@@ -1,5 +1,5 @@
-/// A set in the rows of a slot, during the evaluation of one command: a `counted_tree` without
-/// values. Its header says what happens if rows are only on disk.
+/// Reads and changes a stored Redis set during one command. It is a B+ tree without values;
+/// `counted_tree.hpp` says what happens if rows are only on disk.
 ///
 /// The key of a member is its position, which is a hash value, and then the member. So a number
 /// can say where a scan continues, however the set changes. Ranks give fair random members.

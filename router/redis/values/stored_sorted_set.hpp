@@ -1,4 +1,4 @@
-/// A sorted set in the rows of a slot, during the evaluation of one command.
+/// Reads and changes a stored Redis sorted set during one command.
 ///
 /// Its order is a `counted_tree` whose keys are score and member. The tree's header says what
 /// happens if rows are only on disk. A set that has a family also has a `score_index`; a smaller
@@ -50,7 +50,7 @@ public:
   /// Counts the members with a lower score, and if `with_equal` also those with this one.
   [[nodiscard]] std::uint64_t count_below(double score, bool with_equal) const;
 
-  /// The same for the bytes of members. The result means nothing unless the members ascend
+  /// Counts likewise, by the bytes of members. The result means nothing unless the members ascend
   /// with their ranks, as they do if all have one score.
   [[nodiscard]] std::uint64_t count_below(std::string_view member, bool with_equal) const;
 
@@ -73,7 +73,7 @@ public:
   /// Returns whether the member is new.
   bool put(std::string_view member, double score);
 
-  /// The same, for a caller that knows `score_of(member)`.
+  /// Like the other `put`, for a caller that knows `score_of(member)`.
   void put(std::string_view member, double score, std::optional<double> old_score);
 
   /// Returns whether there was such a member.

@@ -1,4 +1,4 @@
-/// A stream in the rows of a slot, during the evaluation of one command.
+/// Reads and changes a stored Redis stream during one command.
 ///
 /// Its entries are a `counted_tree` whose keys are their ids. The tree's header says what happens
 /// if rows are only on disk. docs/internals/formats/sorted-sets-and-streams.md has the rows.

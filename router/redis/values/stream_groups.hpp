@@ -104,7 +104,7 @@ private:
   void remove_all(const std::string& prefix);
 
   counted_tree tree_;
-  std::uint64_t last_number_; // Of groups and consumers.
+  std::uint64_t last_number_; // Numbers both groups and consumers.
 };
 
 } // namespace troupe::router::redis

@@ -1,4 +1,4 @@
-/// The id of an entry of a stream.
+/// The id of an entry of a Redis stream: milliseconds and a sequence number.
 #pragma once
 
 #include "router/redis/values/packed_bytes.hpp"

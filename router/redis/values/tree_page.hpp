@@ -1,4 +1,4 @@
-/// The bytes of a page of a `counted_tree`: entries, each a key and a value.
+/// The bytes of a page in the B+ tree of a Redis collection: entries, each a key and a value.
 ///
 /// There is no header, not even a count. So a change of one entry changes one stretch of the
 /// bytes, which is what a patch logs. No function reads outside of the page, whatever its bytes
@@ -44,7 +44,7 @@ struct tree_child {
   /// No key below the child is less, and all keys before it are. Empty in the first entry.
   tree_text bound{};
   std::uint64_t row = 0;
-  std::uint64_t count = 0; ///< Of the entries in the leaves below.
+  std::uint64_t count = 0; ///< The number of the entries in the leaves below.
 };
 
 inline void put_tree_child(std::string& out, const tree_child& x) {
