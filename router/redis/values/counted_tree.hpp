@@ -110,9 +110,6 @@ public:
   [[nodiscard]] std::uint64_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
 
-  /// Whether all entries are in the root, although long keys and values may have rows.
-  [[nodiscard]] bool is_one_page() const { return height_ == 0; }
-
   // -- by rank, for all trees
 
   /// Returns none if `rank` is too high, or a page is lacking.

@@ -27,6 +27,15 @@ inline void put_ordered(std::string& out, std::uint64_t x) {
   append_big_endian(out, x, 8);
 }
 
+/// Turns the hash of an element into its position in a scan. With the bits in this order, a bucket
+/// of linear hashing is one range of positions, and a split halves that range.
+[[nodiscard]] inline std::uint32_t reversed_bits(std::uint32_t bits) {
+  bits = (bits & 0x5555'5555U) << 1 | (bits >> 1 & 0x5555'5555U);
+  bits = (bits & 0x3333'3333U) << 2 | (bits >> 2 & 0x3333'3333U);
+  bits = (bits & 0x0f0f'0f0fU) << 4 | (bits >> 4 & 0x0f0f'0f0fU);
+  return __builtin_bswap32(bits);
+}
+
 /// Behind the end, it reads zeros and empty texts: a row that is only on disk appears empty.
 class packed_reader {
 public:

@@ -24,15 +24,6 @@ constexpr auto member_bytes_in_bucket = std::size_t{127};
 constexpr auto record_score_at = std::size_t{4};
 constexpr auto record_head_bytes = record_score_at + 8;
 
-/// With the bits of the hash reversed, each bucket is one range of positions, and a split
-/// halves that range.
-std::uint32_t score_position(std::uint32_t bits) {
-  bits = (bits & 0x5555'5555U) << 1 | (bits >> 1 & 0x5555'5555U);
-  bits = (bits & 0x3333'3333U) << 2 | (bits >> 2 & 0x3333'3333U);
-  bits = (bits & 0x0f0f'0f0fU) << 4 | (bits >> 4 & 0x0f0f'0f0fU);
-  return __builtin_bswap32(bits);
-}
-
 std::uint64_t score_bits(double x) {
   return x == 0 ? 0 : std::bit_cast<std::uint64_t>(x);
 }
@@ -162,13 +153,13 @@ void score_index::fit(std::uint64_t member_count) {
 }
 
 std::uint32_t score_index::scan(std::uint32_t from, const scored_visitor& each) const {
-  const auto position_of = [](const record& x) { return score_position(x.hash()); };
+  const auto position_of = [](const record& x) { return reversed_bits(x.hash()); };
   auto records = std::vector<record>{};
   auto goes_on = true;
   // Each repetition of the evaluation may ask for as many buckets as it has, and some more.
   auto lacking_left = 32;
   do {
-    const auto number = bucket_of(score_position(from));
+    const auto number = bucket_of(reversed_bits(from));
     const auto bucket = family_->rows().find_part(key_of(score_bucket_mark, number));
     lacking_left += bucket ? 1 : -1;
     records.clear();
@@ -215,7 +206,7 @@ std::uint32_t score_index::position_behind(std::uint32_t bucket) const {
   const auto all = std::bit_ceil(bucket_count_);
   const auto is_split = (bucket | all / 2) < bucket_count_;
   const auto width = (std::uint64_t{1} << 32) / (is_split ? all : all / 2);
-  return static_cast<std::uint32_t>(score_position(bucket) + width);
+  return static_cast<std::uint32_t>(reversed_bits(bucket) + width);
 }
 
 std::string score_index::key_of(char kind, std::uint64_t number) const {

@@ -2,6 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
+#include "router/redis/values/packed_bytes.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/row_prefetcher.hpp"
 
@@ -39,13 +40,6 @@ std::uint32_t page_of(std::uint32_t hash, std::uint32_t page_count) {
 
 /// Returns the page that page `x` was split from.
 std::uint32_t origin_of(std::uint32_t x) { return x ^ std::bit_floor(x); }
-
-std::uint32_t reversed(std::uint32_t bits) {
-  bits = (bits & 0x5555'5555U) << 1 | (bits >> 1 & 0x5555'5555U);
-  bits = (bits & 0x3333'3333U) << 2 | (bits >> 2 & 0x3333'3333U);
-  bits = (bits & 0x0f0f'0f0fU) << 4 | (bits >> 4 & 0x0f0f'0f0fU);
-  return __builtin_bswap32(bits);
-}
 
 /// Appends a name to a page.
 void put_name(std::string& page, std::string_view name) {
@@ -330,18 +324,18 @@ std::vector<std::string_view> stored_hash::names_in(std::uint32_t page) const {
 // split divides the range in two. Redis scans its own tables in this order, too.
 
 std::uint32_t stored_hash::position_of(std::string_view field) const {
-  return reversed(hash_of(field));
+  return reversed_bits(hash_of(field));
 }
 
 std::uint32_t stored_hash::page_at(std::uint32_t position) const {
-  return page_of(reversed(position), page_count_);
+  return page_of(reversed_bits(position), page_count_);
 }
 
 std::uint32_t stored_hash::position_behind(std::uint32_t page) const {
   const auto all = std::bit_ceil(page_count_);
   const auto is_split = page >= all / 2 || page + all / 2 < page_count_;
   const auto bits = static_cast<int>(std::bit_width(all)) - (is_split ? 1 : 2);
-  return bits <= 0 ? 0 : reversed(page) + (std::uint32_t{1} << (32 - bits));
+  return bits <= 0 ? 0 : reversed_bits(page) + (std::uint32_t{1} << (32 - bits));
 }
 
 } // namespace troupe::router::redis
