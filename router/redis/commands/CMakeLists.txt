@@ -1,6 +1,5 @@
 troupe_library(NAME router_redis_commands
   SOURCES
-    absent_watches.cpp
     bitmap_commands.cpp
     blocking.cpp
     command_rights.cpp

@@ -6,7 +6,7 @@
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/awaited_keys.hpp"
 #include "router/redis/values/eviction.hpp"
-#include "router/redis/values/small_hash.hpp"
+#include "router/redis/values/stored_hash.hpp"
 #include "storage/model/key_slot.hpp"
 
 #include <algorithm>

@@ -8,9 +8,9 @@
 #pragma once
 
 #include "actors/base/config.hpp"
-#include "router/redis/commands/absent_watches.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/redis/commands/script_environment.hpp"
+#include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/values/database_statistics.hpp"
 #include "router/redis/values/live_rows.hpp"
 #include "router/redis/values/notes.hpp"

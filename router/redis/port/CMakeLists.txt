@@ -4,14 +4,12 @@ troupe_library(NAME router_redis_port
     client_filter.cpp
     client_state.cpp
     clients_io.cpp
-    cluster_replies.cpp
     cluster_view.cpp
     command_batch.cpp
     command_order.cpp
     command_replies.cpp
     command_runner.cpp
     command_stats.cpp
-    config_commands.cpp
     connection_io.cpp
     cross_slots.cpp
     direct_reader_io.cpp
@@ -24,7 +22,6 @@ troupe_library(NAME router_redis_port
     port_io.cpp
     pubsub_session.cpp
     reply_queue.cpp
-    resp_metrics.cpp
     sentinel.cpp
     port_job.cpp
     transaction.cpp

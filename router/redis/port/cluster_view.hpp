@@ -17,6 +17,7 @@
 #pragma once
 
 #include "router/data/map.hpp"
+#include "router/redis/protocol/reply.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -126,5 +127,29 @@ private:
   std::size_t assigned_count_ = 0;
   std::size_t served_count_ = 0;
 };
+
+// Replies to the subcommands of CLUSTER.
+//
+// Source: Redis 7.0, cluster.c; the forms that redis-py, redis-cli and redis-benchmark
+// read.
+
+/// One entry for each range of slots, with its master and replicas: [first, last, [host,
+/// port, id, []] ...].
+[[nodiscard]] std::string
+cluster_slots_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+/// One entry for each node that is shown as a master, with its slots and replicas.
+[[nodiscard]] std::string
+cluster_shards_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+/// One line for each node.
+[[nodiscard]] std::string
+cluster_nodes_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+[[nodiscard]] std::string
+cluster_info_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+/// `-MOVED slot host:port`
+[[nodiscard]] std::string moved_reply(slot in, const shown_endpoint& to);
 
 } // namespace troupe::router::redis

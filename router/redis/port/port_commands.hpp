@@ -2,7 +2,9 @@
 #pragma once
 
 #include "router/redis/port/client_state.hpp"
+#include "router/redis/port/port_job.hpp"
 
+#include <memory>
 #include <string>
 
 namespace troupe::router::redis {
@@ -12,5 +14,14 @@ namespace troupe::router::redis {
 [[nodiscard]] std::string answer_at_port(
   const command_spec& spec, request_arguments request, client_state& client,
   const client_activity& activity, const port_environment& in);
+
+// CONFIG GET and CONFIG SET. Features have the names that can be set.
+
+/// Returns the settings whose names match one of the patterns.
+[[nodiscard]] std::string config_get_reply(
+  request_arguments patterns, const client_state& client, const port_environment& in);
+
+/// Checks all names, and then sets one after the other until one fails.
+[[nodiscard]] std::unique_ptr<port_job> make_config_set_job(request_arguments pairs);
 
 } // namespace troupe::router::redis

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "router/data/messages.hpp"
+#include "router/redis/port/command_stats.hpp"
 #include "router/redis/port/port_commands.hpp"
 #include "router/redis/port/port_io.hpp"
-#include "router/redis/port/resp_metrics.hpp"
 #include "router/redis/port/sentinel.hpp"
 #include "router/redis/pubsub/hub.hpp"
 

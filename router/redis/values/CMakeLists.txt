@@ -13,13 +13,10 @@ troupe_library(NAME router_redis_values
     notes.cpp
     pattern.cpp
     recent_uses.cpp
-    score_index.cpp
     slot_database.cpp
-    small_hash.cpp
     stored_hash.cpp
     stored_list.cpp
     stored_set.cpp
     stored_sorted_set.cpp
     stored_stream.cpp
-    stream_groups.cpp
   DEPS troupe::storage_model troupe::router_redis_protocol)

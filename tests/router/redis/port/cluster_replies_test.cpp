@@ -1,4 +1,4 @@
-#include "router/redis/port/cluster_replies.hpp"
+#include "router/redis/port/cluster_view.hpp"
 #include "tests/router/data/cluster_fixture.hpp"
 
 #include <string>

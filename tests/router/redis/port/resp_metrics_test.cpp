@@ -1,4 +1,4 @@
-#include "router/redis/port/resp_metrics.hpp"
+#include "router/redis/port/command_stats.hpp"
 
 #include <doctest/doctest.h>
 
