@@ -2,7 +2,6 @@
 
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/commands/database_commands.hpp"
-#include "router/redis/commands/transaction_commands.hpp"
 #include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/awaited_keys.hpp"
 #include "router/redis/values/eviction.hpp"

@@ -12,7 +12,6 @@
 #include <optional>
 #include <unordered_map>
 #include <utility>
-#include <vector>
 
 namespace troupe::router::redis {
 

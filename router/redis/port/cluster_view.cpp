@@ -5,10 +5,8 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <string_view>
 #include <system_error>
 #include <utility>
-#include <vector>
 
 namespace troupe::router::redis {
 

@@ -3,7 +3,6 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <string>
 
 namespace troupe::router::redis {
 

@@ -6,7 +6,6 @@
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/row_prefetcher.hpp"
 
-#include <algorithm>
 #include <array>
 #include <bit>
 #include <utility>

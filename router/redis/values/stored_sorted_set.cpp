@@ -2,7 +2,6 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
-#include "router/redis/values/packed_bytes.hpp"
 #include "router/redis/values/row_types.hpp"
 
 #include <algorithm>
@@ -10,7 +9,6 @@
 #include <bit>
 #include <iterator>
 #include <utility>
-#include <vector>
 
 namespace troupe::router::redis {
 

@@ -4,7 +4,6 @@
 #include "router/redis/values/row_types.hpp"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 #include <vector>
 
