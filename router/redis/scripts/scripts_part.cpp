@@ -34,8 +34,7 @@ namespace troupe::router::redis {
 
 namespace {
 
-// The actor around the node's `script_manager`.
-
+/// The actor around the node's `script_manager`.
 using script_manager_actor = caf::typed_actor<
   // See `script_manager::run`.
   caf::reacts_to<script_task>>;
