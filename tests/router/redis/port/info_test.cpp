@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 namespace {
 
 struct port_info_fixture {
-  port_info info{
+  port_info port{
     .version = "0.1.0",
     .process_id = 42,
     .port = 7'501,
@@ -27,7 +27,7 @@ struct port_info_fixture {
   info_statistics statistics;
 
   [[nodiscard]] std::string info(const std::vector<std::string_view>& sections) const {
-    return info_reply(sections, info, client, statistics);
+    return info_reply(sections, port, client, statistics);
   }
 
   [[nodiscard]] bool
