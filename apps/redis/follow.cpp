@@ -6,11 +6,12 @@
 #include "actors/base/text.hpp"
 #include "apps/backup/progress.hpp"
 #include "apps/base/connection.hpp"
+#include "apps/redis/import_run.hpp"
 #include "apps/redis/live_comparison.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 #include "apps/redis/replication_feed.hpp"
 #include "apps/redis/snapshot.hpp"
-#include "apps/redis/translation.hpp"
+#include "apps/redis/steps.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
@@ -37,7 +38,7 @@ struct feed_place {
 
 class follower {
 public:
-  explicit follower(const order& what) : order_{what} {}
+  explicit follower(const options& what) : options_{what} {}
 
   error run() {
     if (auto why = open())
@@ -53,7 +54,7 @@ public:
         lost_at = steady_clock::now();
       if (!source_is_lost_ || !(was_connected || is_connected_))
         return with_advice(why);
-      if (steady_clock::now() - *lost_at > order_.deadline)
+      if (steady_clock::now() - *lost_at > options_.deadline)
         return with_advice(why);
       if (is_connected_)
         backup::warn(sentence_of(why) + "; connecting again");
@@ -72,9 +73,9 @@ private:
   }
 
   error open() {
-    auto why = cluster_.connect(order_.address());
+    auto why = cluster_.connect(options_.address());
     if (!why)
-      why = cluster_.prepare(order_.databases);
+      why = cluster_.prepare(options_.databases);
     if (!why)
       why = run_.load();
     if (why)
@@ -82,7 +83,7 @@ private:
     cluster_.call_meanwhile([this] { feed_.pump(); });
     const auto& record = run_.record();
     if (!run_.is_following()) {
-      for (const auto source : order_.databases.named_sources())
+      for (const auto source : options_.databases.named_sources())
         if (auto used = run_.check_free(source))
           return used;
       return {};
@@ -91,7 +92,7 @@ private:
       return fail(
         ec::wrong_state,
         "the last follower was finishing; run 'troupe redis finish --force'");
-    if (record.identity() != order_.databases.text())
+    if (record.identity() != options_.databases.text())
       return fail(
         ec::already_exists,
         fmt::format(
@@ -99,7 +100,7 @@ private:
           record.identity()));
     if (auto taken = take_over())
       return taken;
-    can_continue_ = record.stage() == ImportRecord::FOLLOWING && !order_.restart;
+    can_continue_ = record.stage() == ImportRecord::FOLLOWING && !options_.restart;
     if (can_continue_)
       run_.stop_replacing();
     done_ = read_ = {record.offset(), record.selected()};
@@ -143,7 +144,7 @@ private:
     // After a failover, the new master may lack commands that some slots have got.
     const auto is_doubtful = answer->id != id && sent_offset_ > read_.offset;
     if (can_continue_ && (answer->needs_copy || is_doubtful)) {
-      if (!order_.replace)
+      if (!options_.replace)
         return fail(
           ec::wrong_state,
           fmt::format(
@@ -196,14 +197,14 @@ private:
   }
 
   error get_copy(const sync_answer& answer, const std::function<error()>& waiting) {
-    say("waiting for a copy of " + to_string(*order_.server));
+    say("waiting for a copy of " + to_string(*options_.server));
     auto file = data_file{};
-    if (auto why = file.create_spool(order_.spool_directory))
+    if (auto why = file.create_spool(options_.spool_directory))
       return why;
     if (auto why = feed_.receive_copy(file, waiting))
       return of_source(why);
     auto copy
-      = snapshot{file, "the copy of " + to_string(*order_.server), order_, [this] {
+      = snapshot{file, "the copy of " + to_string(*options_.server), options_, [this] {
                    feed_.pump();
                    return pulse();
                  }};
@@ -229,7 +230,7 @@ private:
   }
 
   error begin_run(const snapshot& copy) {
-    auto sources = order_.databases.named_sources();
+    auto sources = options_.databases.named_sources();
     for (const auto& each : copy.key_counts())
       sources.push_back(each.first);
     for (const auto source : sources)
@@ -237,7 +238,7 @@ private:
         return why;
     if (auto why = take_over())
       return why;
-    if (auto why = run_.begin(true, order_.databases.text()))
+    if (auto why = run_.begin(true, options_.databases.text()))
       return why;
     make_writer();
     for (const auto source : sources)
@@ -270,7 +271,7 @@ private:
       return of_source(feed_.end());
     if (auto why = pulse())
       return why;
-    // Questions pump, too, so the spool may have grown since.
+    // Rpcs pump, too, so the spool may have grown since.
     feed_.pump(has_more || feed_.has_unread() ? duration{} : duration{100ms});
     return {};
   }
@@ -374,7 +375,7 @@ private:
     has_news_ = feed_.lag_bytes() > 0;
     say(fmt::format(
       "following: at offset {}, behind by {} bytes and {:.1f} s", done_.offset,
-      feed_.lag_bytes(), std::chrono::duration<double>{feed_.lag_time()}.count()));
+      feed_.lag_bytes(), to_seconds(feed_.lag_time())));
   }
 
   // -- finishing
@@ -397,7 +398,7 @@ private:
 
   /// Returns why the follower must not finish.
   error objection() {
-    auto source = source_link{order_};
+    auto source = source_link{options_};
     auto why = source.open();
     if (!why)
       why = catch_up(source);
@@ -412,7 +413,7 @@ private:
     };
     if (run_.record().finish() == ImportRecord::COMPARED) {
       const auto found = compare_live(
-        source, cluster_, order_, {[this] { return failure_ = pulse(); }, check_quiet});
+        source, cluster_, options_, {[this] { return failure_ = pulse(); }, check_quiet});
       if (!found || found->count() > 0)
         return found ? found->verdict() : found.error();
       say(fmt::format("compared {} keys: no difference", found->compared_count()));
@@ -445,11 +446,11 @@ private:
     });
   }
 
-  const order& order_;
+  const options& options_;
   connection client_;
-  target cluster_{client_, order_.deadline};
-  import_run run_{cluster_, order_};
-  replication_feed feed_{order_};
+  target cluster_{client_, options_.deadline};
+  import_run run_{cluster_, options_};
+  replication_feed feed_{options_};
   std::optional<batch_writer> writer_;
   bool is_owner_ = false;
 
@@ -475,6 +476,96 @@ private:
 
 } // namespace
 
-error follow_server(const order& x) { return follower{x}.run(); }
+error follow_server(const options& x) { return follower{x}.run(); }
+
+// -- `troupe redis finish`
+
+// Tells a follower to finish, through the record of its run, or finishes in its place.
+
+namespace {
+
+/// A follower learns of a new owner before its next round. The present one has ended after this.
+constexpr auto last_round_time = std::chrono::seconds{5};
+
+error finish_by_force(import_run& run) {
+  if (auto why = run.take_over())
+    return why;
+  const auto& record = run.record();
+  const auto is_loading = record.stage() == ImportRecord::LOADING;
+  if (is_loading)
+    backup::warn("the first copy has not ended, so keys are missing");
+  if (is_loading || record.sent_offset() > record.offset())
+    std::this_thread::sleep_for(last_round_time);
+  return run.release();
+}
+
+error wait_for_follower(import_run& run, const options& x) {
+  const auto want = [&run](ImportRecord::Finish how) {
+    return run.change([how](ImportRecord& record) {
+      record.set_finish(how);
+      record.clear_objection();
+      return error{};
+    });
+  };
+  if (auto why = want(x.no_compare ? ImportRecord::UNCOMPARED : ImportRecord::COMPARED))
+    return why;
+  backup::say(
+    "waiting for the follower to catch up"
+    + std::string{x.no_compare ? "" : " and compare"});
+  auto heard_at = std::chrono::steady_clock::now();
+  while (run.is_following()) {
+    const auto pulse = run.record().pulse();
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+    if (auto why = run.load())
+      return why;
+    if (run.is_following() && run.record().finish() == ImportRecord::NOT_WANTED)
+      return fail(
+        ec::wrong_state,
+        "not finished, and still following: " + run.record().objection());
+    const auto now = std::chrono::steady_clock::now();
+    if (run.record().pulse() != pulse)
+      heard_at = now;
+    if (now - heard_at < x.deadline)
+      continue;
+    if (auto why = want(ImportRecord::NOT_WANTED))
+      return why;
+    return fail(
+      ec::deadline_exceeded,
+      "no follower has answered; start 'troupe redis follow' again, or add --force to take "
+      "what has arrived");
+  }
+  return {};
+}
+
+} // namespace
+
+error finish_following(const options& x) {
+  auto client = connection{};
+  auto cluster = target{client, x.deadline};
+  auto run = import_run{cluster, x};
+  auto why = cluster.connect(x.address());
+  if (!why)
+    why = run.load();
+  if (why)
+    return why;
+  if (!run.record().follows())
+    return fail(
+      ec::not_found,
+      fmt::format(
+        "database {} follows no Redis; use the --set, --into and --map of 'troupe redis follow'",
+        to_string(x.databases.anchor())));
+  // Success would be taken for that of a new follower which still waits for its copy.
+  if (!run.is_following())
+    return fail(
+      ec::wrong_state,
+      fmt::format(
+        "the last follower of database {} has finished already; if you have started a new "
+        "one, wait until it says 'following'",
+        to_string(x.databases.anchor())));
+  why = x.force ? finish_by_force(run) : wait_for_follower(run, x);
+  if (!why)
+    backup::say("finished: clients can write now");
+  return why;
+}
 
 } // namespace troupe::apps::redis

@@ -29,7 +29,7 @@ struct sync_answer {
 class replication_feed {
 public:
   /// @pre `what` has a server, and outlives this object.
-  explicit replication_feed(const order& what) : order_{&what}, link_{what} {}
+  explicit replication_feed(const options& what) : options_{&what}, link_{what} {}
 
   /// Connects, and asks for the commands behind `offset`; with an empty `id`, for a copy.
   /// `waiting` is called while the Redis is not ready. Fails as `source_link` does.
@@ -58,7 +58,7 @@ public:
     link_.close();
   }
 
-  /// Of the end of the last command.
+  /// The replication offset of the end of the last command.
   [[nodiscard]] std::uint64_t offset() const { return offset_; }
 
   /// Why no more will arrive. Commands may be left.
@@ -75,14 +75,14 @@ private:
   [[nodiscard]] expected<std::string> next_line(const std::function<error()>& waiting);
   void acknowledge();
 
-  const order* order_;
+  const options* options_;
   source_link link_;
   bool is_streaming_ = false;
   error end_;
 
   data_file spool_;
-  std::uint64_t first_offset_ = 0; // Of the spool.
-  std::uint64_t parsed_bytes_ = 0; // Of the spool; the parser has got them.
+  std::uint64_t first_offset_ = 0; // The replication offset of the spool.
+  std::uint64_t parsed_bytes_ = 0; // The parser has got so much of the spool.
   router::redis::resp_parser parser_;
   std::uint64_t offset_ = 0;
   std::uint64_t confirmed_ = 0;

@@ -22,16 +22,16 @@ public:
   /// @param name for messages
   /// @param meanwhile is called for each part of the file; its error ends the reading
   snapshot(
-    data_file& file, std::string name, const order& what,
+    data_file& file, std::string name, const options& what,
     std::function<error()> meanwhile)
-      : file_{&file}, name_{std::move(name)}, order_{&what}, meanwhile_{
-                                                               std::move(meanwhile)} {}
+      : file_{&file}, name_{std::move(name)}, options_{&what}, meanwhile_{
+                                                                 std::move(meanwhile)} {}
 
   /// Tells a wrong kind of file at once, and needs no cluster.
   [[nodiscard]] error check_beginning();
 
   /// Reads all of it. Fails if it is damaged, if a database has no target, or if troupe cannot
-  /// store a key and the order does not skip that. The rest needs this first.
+  /// store a key and the options do not skip that. The rest needs this first.
   [[nodiscard]] error check(std::size_t value_bytes_max);
 
   /// How many keys each database has that is not skipped.
@@ -66,7 +66,7 @@ private:
 
   data_file* file_;
   std::string name_;
-  const order* order_;
+  const options* options_;
   std::function<error()> meanwhile_;
   router::redis::rdb_limits limits_{};
 

@@ -1,11 +1,11 @@
-/// A connection to the Redis from which the data comes.
+/// A blocking connection to the Redis that `troupe redis` copies from.
 ///
-/// Each wait ends with the patience of the order. A connection that cannot be made, breaks or is
+/// Each wait ends with the `deadline` option. A connection that cannot be made, breaks or is
 /// silent fails with ec::link_lost, and so does a Redis that is not ready. Other errors last.
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "apps/redis/orders.hpp"
+#include "apps/redis/options.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace troupe::apps::redis {
 class source_link {
 public:
   /// @pre `what` has a server, and outlives this object.
-  explicit source_link(const order& what) : order_{&what} {}
+  explicit source_link(const options& what) : options_{&what} {}
   source_link(const source_link&) = delete;
   source_link& operator=(const source_link&) = delete;
   ~source_link() { close(); }
@@ -33,7 +33,7 @@ public:
   /// within `wait`.
   [[nodiscard]] expected<std::string_view> poll(std::uint64_t count_max, duration wait);
 
-  /// The same, but there is at least one byte.
+  /// Like `poll`, but there is at least one byte.
   [[nodiscard]] expected<std::string_view> receive(std::uint64_t count_max);
 
   /// Returns a line without its end. A master sends empty ones while it prepares a copy. An error
@@ -61,10 +61,10 @@ private:
   [[nodiscard]] bool wait_for(short event, duration wait) const;
   [[nodiscard]] error error_of(std::string_view reply) const;
 
-  const order* order_;
+  const options* options_;
   int descriptor_ = -1;
   std::string buffer_;
-  std::string_view unread_; // Of `buffer_`.
+  std::string_view unread_; // The rest of `buffer_`.
 };
 
 } // namespace troupe::apps::redis

@@ -3,14 +3,13 @@
 #include "apps/backup/shard_copies.hpp"
 #include "router/redis/databases/admin.pb.h"
 #include "router/redis/databases/database_list.hpp"
+#include "router/redis/databases/key_walk.hpp"
 #include "router/redis/import/import.pb.h"
 #include "router/redis/port/admin.pb.h"
-#include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <numeric>
 
 #include <fmt/format.h>
 
@@ -22,10 +21,10 @@ namespace rpc = router::v1;
 
 /// Above the deadline of a node's calls, and well below the 60 s for which a Redis waits for its
 /// replica.
-constexpr auto question_deadline = duration{std::chrono::seconds{15}};
+constexpr auto rpc_deadline = duration{std::chrono::seconds{15}};
 
-/// Of one question; a node has a limit for the calls under way.
-constexpr auto question_calls_max = 2'048;
+/// The calls in one rpc; a node has a limit for the calls under way.
+constexpr auto rpc_calls_max = 2'048;
 
 /// Returns the error in a reply, if it is one. Those of the cluster pass.
 error error_in_reply(std::string_view reply) {
@@ -43,20 +42,11 @@ error read_page(
   std::string_view reply, std::string& cursor, std::vector<std::string>& keys) {
   if (auto why = error_in_reply(reply))
     return why;
-  const auto list_at = reply.find('*', 1);
-  auto malformed = fail(ec::malformed, "the node's list of keys is malformed");
-  if (!reply.starts_with("*2\r\n$") || list_at == std::string_view::npos)
-    return malformed;
-  auto list = router::redis::read_reply(reply.substr(list_at));
-  auto* elements = list ? std::get_if<router::redis::resp_array>(&*list) : nullptr;
-  if (elements == nullptr)
-    return malformed;
-  keys.clear();
-  for (auto& x : *elements)
-    if (auto* key = std::get_if<std::string>(&x))
-      keys.push_back(std::move(*key));
-  const auto head = reply.substr(0, list_at - 2);
-  cursor = head.substr(head.rfind('\n') + 1);
+  auto page = router::redis::read_scan_reply(reply);
+  if (!page)
+    return fail(ec::malformed, "the node's list of keys is malformed");
+  cursor = std::to_string(page->cursor);
+  keys = std::move(page->keys);
   return {};
 }
 
@@ -75,7 +65,7 @@ error target::ask(const Query& query, Accept accept) {
   return backup::keep_trying(timeout_, [&]() -> error {
     if (meanwhile_)
       meanwhile_();
-    auto reply = client_->ask(query, question_deadline);
+    auto reply = client_->ask(query, rpc_deadline);
     return reply ? accept(*reply) : reply.error();
   });
 }
@@ -106,8 +96,8 @@ error target::prepare(const database_map& databases) {
   }
   if (!databases.anchor().set.empty())
     return {};
-  // Nodes of release 0.3 have neither the question nor that port.
-  const auto reply = client_->ask(rpc::RedisUrlQuery{}, question_deadline);
+  // Nodes of release 0.3 have neither the rpc nor that port.
+  const auto reply = client_->ask(rpc::RedisUrlQuery{}, rpc_deadline);
   if (reply && !reply->url().empty())
     backup::warn(fmt::format(
       "clients of {} will not see these keys, which go to the databases of the port "
@@ -176,8 +166,8 @@ expected<std::vector<std::string>> target::send(std::span<const slot_call> calls
   auto result = std::vector<std::string>(calls.size());
   for (std::size_t next = 0; next < calls.size();) {
     auto query = rpc::ImportCalls{};
-    auto indexes = std::vector<std::size_t>{}; // Of the calls in `query`.
-    for (; next < calls.size() && query.calls_size() < question_calls_max; ++next) {
+    auto indexes = std::vector<std::size_t>{}; // The indexes of the calls in `query`.
+    for (; next < calls.size() && query.calls_size() < rpc_calls_max; ++next) {
       auto& call = *query.add_calls();
       call.set_slot(calls[next].in.value());
       call.set_command(calls[next].what.bytes);

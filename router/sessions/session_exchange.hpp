@@ -30,8 +30,8 @@ struct session_exchange_environment {
 
 class session_exchange : public std::enable_shared_from_this<session_exchange> {
 public:
-  session_exchange(session_order order, session_exchange_environment in)
-      : order_{std::move(order)}, in_{std::move(in)} {}
+  session_exchange(session_operation operation, session_exchange_environment in)
+      : operation_{std::move(operation)}, in_{std::move(in)} {}
 
   /// Lives until it has responded.
   void begin();
@@ -53,8 +53,12 @@ private:
   void remove_attribute();
 
   // One step each, in the slot of the session.
-  void read(data_read_request x, session_exchange_environment::answered then);
-  void write(data_write_request x, session_exchange_environment::answered then);
+  // If its request fails, a step responds with the error and does not continue.
+  using on_reply = std::function<void(const data_reply&)>;
+  [[nodiscard]] session_exchange_environment::answered unless_failed(on_reply then);
+  void read(data_read_request x, on_reply then);
+  template <class What>
+  void write(What what, on_reply then);
 
   /// Reads rows as they are stored.
   void fetch(
@@ -78,7 +82,7 @@ private:
   void fail(const error& why) { in_.respond(response_for(why)); }
   [[nodiscard]] std::string part_of(std::string_view field) const;
 
-  session_order order_;
+  session_operation operation_;
   session_exchange_environment in_;
   unsigned attempts_ = 0;
 

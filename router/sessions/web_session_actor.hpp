@@ -1,4 +1,4 @@
-/// Answers requests of HTTP clients about sessions.
+/// The actor that reads and changes stored web sessions, for HTTP clients and the services of apps.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -14,7 +14,7 @@
 namespace troupe::router {
 
 struct web_session_call {
-  session_order what;
+  session_operation what;
   std::function<void(session_response)> done; ///< Called once, in the actor.
 };
 

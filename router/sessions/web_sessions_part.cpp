@@ -1,23 +1,132 @@
 #include "actors/base/config_value.hpp"
+#include "actors/base/text.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/parts/journal_note.hpp"
 #include "actors/parts/view.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "router/data/snapshot_cell.hpp"
 #include "router/redis/commands/data_command.hpp"
 #include "router/sessions/parts.hpp"
-#include "router/sessions/session_search_actor.hpp"
+#include "router/sessions/web_session.hpp"
 #include "router/sessions/web_session_actor.hpp"
 #include "router/sessions/web_sessions.pb.h"
 #include "storage/model/key_slot.hpp"
+#include "storage/model/store.hpp"
+#include "storage/model/store_opener.hpp"
 #include "storage/shards/parts.hpp"
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
+#include <mutex>
+#include <string>
 #include <utility>
+#include <vector>
+
+#include <caf/allowed_unsafe_message_type.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router {
+
+struct sessions_found {
+  std::size_t count = 0;
+  std::vector<web_session> sessions; ///< At most `session_filter::kept_max`.
+};
+
+} // namespace troupe::router
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::session_filter)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::sessions_found)
 
 namespace troupe::router {
 
 namespace {
+
+/// The stores of this node's replicas, for searches that read all their rows.
+///
+/// It keeps what the shards open, and prolongs no store's life. Thread-safe.
+class session_stores {
+public:
+  /// Returns an opener that does the same as `open`, and remembers the stores.
+  /// @pre this object outlives the result.
+  [[nodiscard]] storage::store_opener watch(storage::store_opener open);
+
+  /// Returns null if this node has no replica of the shard.
+  [[nodiscard]] std::shared_ptr<const storage::store> find(shard_id shard) const;
+
+private:
+  mutable std::mutex mutex_;
+  // The name of a replica's directory has the shard (storage/log/replica_files.hpp). While a
+  // store is replaced, a replica has two.
+  using place = std::pair<std::string, storage::store_number>;
+  std::map<place, std::weak_ptr<const storage::store>> stores_;
+};
+
+storage::store_opener session_stores::watch(storage::store_opener open) {
+  return [this, open = std::move(open)](
+           const std::string& directory, storage::store_number number) {
+    auto result = open(directory, number);
+    if (result) {
+      const auto lock = std::lock_guard{mutex_};
+      std::erase_if(stores_, [](const auto& x) { return x.second.expired(); });
+      stores_.insert_or_assign(std::pair{directory, number}, *result);
+    }
+    return result;
+  };
+}
+
+std::shared_ptr<const storage::store> session_stores::find(shard_id shard) const {
+  const auto name = "/shard-" + to_string(shard) + "-";
+  const auto lock = std::lock_guard{mutex_};
+  for (const auto& [where, rows] : stores_)
+    if (has_substring(where.first, name))
+      if (auto result = rows.lock())
+        return result;
+  return nullptr;
+}
+
+/// Searches the shards of which this node is the master for sessions of web servers.
+///
+/// Reading blocks on the disk, so production spawns the actor detached. If a row cannot be
+/// read, the actor ends with the error, and with it the node.
+using session_search_actor = caf::typed_actor<
+  // From the node's rpcs. Rows that were written in the last moments may be missing.
+  caf::replies_to<session_filter>::with<sessions_found>>;
+
+struct session_search_state {
+  static inline constexpr const char* name = "session-search";
+};
+
+session_search_actor::behavior_type make_session_search(
+  session_search_actor::stateful_pointer<session_search_state> self,
+  const actors::actor_context* context, const snapshot_cell* locator,
+  const session_stores* stores, const web_sessions_config& config) {
+  actors::install_defaults(self, context);
+  return {
+    [=](const session_filter& wanted) {
+      const auto search = session_search{config, wanted};
+      const auto wall_ms = storage::to_wall_ms(context->clock->wall_time());
+      const auto now = locator->read();
+      auto result = sessions_found{};
+      for (const auto& [shard, route] : now->map->shards()) {
+        const auto rows = route.master == now->self ? stores->find(shard) : nullptr;
+        if (!rows)
+          continue;
+        for (const auto& range : now->map->slots_of(shard))
+          for (auto in = range.first; in <= range.last; in = in.next()) {
+            const auto before = result.sessions.size();
+            search.visit(*rows, in, wall_ms, result.sessions);
+            result.count += result.sessions.size() - before;
+            if (result.sessions.size() > wanted.kept_max)
+              result.sessions.resize(wanted.kept_max);
+          }
+      }
+      return result;
+    },
+  };
+}
 
 using namespace std::chrono_literals;
 using parts::tone;
@@ -41,31 +150,25 @@ constexpr auto deletions_at_once = std::size_t{64};
 void prepare_sessions(parts::environment& in) {
   auto* stores = in.make<session_stores>();
   in.locator->put(stores);
-  auto tools = in.locator->get<storage::shards_tools>();
+  auto tools = in.get<storage::shards_tools>();
   tools.open_store = stores->watch(std::move(tools.open_store));
   in.locator->put(std::move(tools));
 }
 
 std::vector<actors::child_spec> children(parts::environment& in) {
-  const auto start_search = [&in](auto&) -> expected<actors::child_handle> {
-    const auto search = in.spawn_blocking(
-      make_session_search, &in.context, in.locator->get<const snapshot_cell*>(),
-      static_cast<const session_stores*>(in.locator->get<session_stores*>()),
+  const auto start_search = [&in] {
+    return in.spawn_blocking(
+      make_session_search, &in.context, in.get<const snapshot_cell*>(),
+      static_cast<const session_stores*>(in.get<session_stores*>()),
       in.config_of<web_sessions_config>());
-    in.locator->put(search);
-    return actors::child_handle{search};
   };
-  const auto start_http
-    = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto sessions = engine.spawn(
-      make_web_sessions, &in.context, in.locator->get<data_client_actor>());
-    in.locator->put(sessions);
-    return actors::child_handle{sessions};
+  const auto start_http = [&in] {
+    return in.engine->spawn(make_web_sessions, &in.context, in.get<data_client_actor>());
   };
-  return {{"session-search", start_search}, {"web-sessions", start_http}};
+  return {in.child("session-search", start_search), in.child("web-sessions", start_http)};
 }
 
-// -- questions
+// -- rpcs
 
 /// Searches the shards of this node.
 template <class Query>
@@ -73,11 +176,9 @@ void search(
   const parts::rpc_context& in, const v1::SessionFilter& wanted, std::size_t kept_max,
   const parts::answer<Query>& to,
   const std::function<void(const sessions_found&, std::uint64_t wall_ms)>& done) {
-  const auto actor = in.node->locator->get<session_search_actor>();
-  if (!actor) {
-    to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-    return;
-  }
+  const auto actor = in.get<session_search_actor>();
+  if (!actor)
+    return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto wall_ms = storage::to_wall_ms(in.node->context.clock->wall_time());
   auto filter = session_filter{wanted.user(), std::nullopt, wanted.key(), kept_max};
   if (wanted.has_age_ms())
@@ -133,16 +234,14 @@ void list_own(
 void list(
   const parts::rpc_context& in, const v1::SessionsQuery& x,
   const parts::answer<v1::SessionsQuery>& to) {
-  auto question = v1::OwnSessionsQuery{};
-  *question.mutable_wanted() = x.wanted();
+  auto query = v1::OwnSessionsQuery{};
+  *query.mutable_wanted() = x.wanted();
   const auto all = std::make_shared<v1::SessionsQuery::Reply>();
   cluster::ask_all<v1::OwnSessionsQuery>(
-    in, question, answer_deadline(in),
+    in, query, answer_deadline(in),
     [all](const std::string& node, expected<v1::OwnSessionsQuery::Reply> y) {
-      if (!y) {
-        all->add_silent_nodes(node);
-        return;
-      }
+      if (!y)
+        return all->add_silent_nodes(node);
       all->set_count(all->count() + y->count());
       all->mutable_sessions()->MergeFrom(y->sessions());
     },
@@ -163,10 +262,8 @@ struct deletions {
 void delete_sessions(
   const parts::rpc_context& in, const std::shared_ptr<parts::gathering<deletions>>& all) {
   auto& left = all->state.left;
-  if (left.empty()) {
-    all->one_less();
-    return;
-  }
+  if (left.empty())
+    return all->one_less();
   const auto key = std::move(left.back().key);
   left.pop_back();
   const auto words = std::vector<std::string_view>{"del", key};
@@ -174,9 +271,7 @@ void delete_sessions(
   request.in = storage::key_slot(key);
   request.what = redis::encode_request(words);
   request.time_left = write_deadline;
-  in.self
-    ->request(
-      in.node->locator->get<data_client_actor>(), 2 * write_deadline, std::move(request))
+  in.self->request(in.get<data_client_actor>(), 2 * write_deadline, std::move(request))
     .then(
       [in, all](const data_reply&) { delete_sessions(in, all); },
       [all](const error& why) {
@@ -193,10 +288,8 @@ void end_own(
     const auto count = found.count;
     const auto all = parts::gathering<deletions>::make(
       deletions_at_once, [to, count](const deletions& done) {
-        if (done.why) {
-          to.fail(done.why);
-          return;
-        }
+        if (done.why)
+          return to.fail(done.why);
         auto reply = v1::EndOwnSessions::Reply{};
         reply.set_count(count);
         to(std::move(reply));
@@ -210,27 +303,25 @@ void end_own(
 
 /// "of ann, older than 8 h"
 std::string text_of(const v1::SessionFilter& x) {
-  auto result = std::string{};
-  const auto add = [&](const std::string& condition) {
-    result += (result.empty() ? "" : ", ") + condition;
-  };
+  auto all = std::vector<std::string>{};
   if (!x.user().empty())
-    add("of " + x.user());
+    all.push_back("of " + x.user());
   if (x.has_age_ms())
-    add("older than " + parts::readable_seconds(static_cast<double>(x.age_ms()) / 1'000));
+    all.push_back(
+      "older than " + parts::readable_seconds(static_cast<double>(x.age_ms()) / 1'000));
   if (!x.key().empty())
-    add("whose keys begin with " + shown_part(x.key()));
-  return result;
+    all.push_back("whose keys begin with " + shown_part(x.key()));
+  return join(all, ", ");
 }
 
 void end_all(
   const parts::rpc_context& in, const v1::EndSessions& x,
   const parts::answer<v1::EndSessions>& to) {
-  auto question = v1::EndOwnSessions{};
-  *question.mutable_wanted() = x.wanted();
+  auto query = v1::EndOwnSessions{};
+  *query.mutable_wanted() = x.wanted();
   const auto all = std::make_shared<v1::EndSessions::Reply>();
   cluster::ask_all<v1::EndOwnSessions>(
-    in, question, answer_deadline(in),
+    in, query, answer_deadline(in),
     [all](const std::string& node, const expected<v1::EndOwnSessions::Reply>& y) {
       if (y)
         all->set_count(all->count() + y->count());
@@ -238,10 +329,8 @@ void end_all(
         all->add_silent_nodes(node);
     },
     [all, to, in, x](const error& why) {
-      if (why) {
-        to.fail(why);
-        return;
-      }
+      if (why)
+        return to.fail(why);
       if (all->count() > 0)
         parts::note(
           in, {"sessions",
@@ -257,7 +346,7 @@ void end_all(
 constexpr auto older_flag = std::string_view{"--older"};
 constexpr auto key_flag = std::string_view{"--key"};
 
-/// Adds the conditions that were typed to a question.
+/// Adds the conditions that were typed to a request.
 template <class Query>
 expected<Query> ask_with_filter(const parts::invocation& typed) {
   auto result = Query{};
@@ -301,17 +390,15 @@ parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invoc
     [](const auto& row) {
       return parts::natural_key{{row.user(), row.key()}};
     });
-  auto text = parts::text_table{
-    {{"USER"}, {"KEY"}, {"FORM"}, {"AGE", true}, {"EXPIRES IN", true}},
-    {},
-    "no sessions"};
+  auto text = parts::empty_table("no sessions");
   for (const auto& row : rows)
-    text.rows.push_back(
-      {{row.user()},
-       {row.key()},
-       {row.form()},
-       {row.has_age_seconds() ? parts::readable_seconds(row.age_seconds()) : "?"},
-       {row.has_left_seconds() ? parts::readable_seconds(row.left_seconds()) : "never"}});
+    text.add(
+      {{"USER", row.user()},
+       {"KEY", row.key()},
+       {"FORM", row.form()},
+       {">AGE", row.has_age_seconds() ? parts::readable_seconds(row.age_seconds()) : "?"},
+       {">EXPIRES IN",
+        row.has_left_seconds() ? parts::readable_seconds(row.left_seconds()) : "never"}});
   if (x.count() > rows.size())
     text.notes.push_back(
       {"and " + std::to_string(x.count() - rows.size()) + " more", tone::faint});
@@ -322,7 +409,7 @@ parts::shown view_sessions(const v1::SessionsQuery::Reply& x, const parts::invoc
 }
 
 parts::shown view_end(const v1::EndSessions::Reply& x, const parts::invocation&) {
-  auto text = parts::text_table{{{}}, {{{"ended " + std::to_string(x.count())}}}, {}};
+  auto text = parts::one_line("ended " + std::to_string(x.count()));
   add_silent(x.silent_nodes(), text);
   return {parts::to_json(x), std::move(text)};
 }

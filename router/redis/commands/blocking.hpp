@@ -1,11 +1,12 @@
 /// Commands that block, such as BLPOP.
 ///
 /// A master makes one attempt. If that finds nothing, the port repeats the command when it is the
-/// client's turn (`resumed_commands.hpp`). The parser of such a command sets `data_flag::blocks`,
+/// client's turn. The parser of such a command sets `data_flag::blocks`,
 /// and `number` to the timeout in milliseconds; 0 is none. Transactions and scripts drop the flag.
 #pragma once
 
 #include "router/redis/commands/data_command.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/values/live_rows.hpp"
 
 #include <cstddef>
@@ -21,7 +22,12 @@ namespace troupe::router::redis {
 /// Reads a timeout in seconds, as BLPOP has it. Returns Redis's error, or "" if there is none.
 [[nodiscard]] std::string read_block_seconds(std::string_view text, data_command& out);
 
-/// The same in milliseconds, as XREAD has it.
+/// The `parse_function` of a command whose last argument is that timeout.
+inline std::string read_last_as_timeout(request_arguments request, data_command& out) {
+  return read_block_seconds(request.back(), out);
+}
+
+/// Like `read_block_seconds`, for the milliseconds of XREAD.
 [[nodiscard]] std::string
 read_block_milliseconds(std::string_view text, data_command& out);
 
@@ -74,5 +80,24 @@ may_serve_line(std::string_view line, const note& event, event_class type);
 [[nodiscard]] bool uses_awaited_key(
   const data_command& x, const awaited_keys& awaited,
   const std::function<bool(std::optional<std::string_view>)>& test);
+
+/// Returns the consumer group that an XREADGROUP names. Defined beside that command.
+[[nodiscard]] std::string_view group_of_xreadgroup(const data_command& x);
+
+// What a master does with a blocking command that has waited (`data_flag::has_waited`).
+//
+// Such a command is served by one of its keys, and ignores keys of other types. Its `number`
+// identifies it to `note_reader`, which learns the result from notes.
+
+/// Returns the command as if it waited only for this key. The result points into `x`'s texts.
+[[nodiscard]] data_command narrowed_to(const data_command& x, std::string_view key);
+
+/// Executes a write.
+[[nodiscard]] std::string
+resume_write(const data_command& x, live_rows& rows, const string_evaluator_config& most);
+
+/// Answers XREAD, or the probe of a write.
+[[nodiscard]] std::string
+resume_read(const data_command& x, live_rows& rows, const string_evaluator_config& most);
 
 } // namespace troupe::router::redis

@@ -1,4 +1,4 @@
-/// The rows of the table of commands.
+/// Builds the rows of the table of Redis commands: name, arity, keys and functions of each.
 ///
 /// To add a command on data, add a row and its functions to the file of its group, such as
 /// `string_commands.cpp`. Its number must be free in all of them.
@@ -11,6 +11,9 @@
 #include <type_traits>
 
 namespace troupe::router::redis {
+
+/// The limits on values and replies, which the function of each command gets.
+using bounds = string_evaluator_config;
 
 inline constexpr auto one_key = key_positions{1, 1, 1};
 inline constexpr auto all_keys = key_positions{1, -1, 1};
@@ -44,6 +47,12 @@ with_keys(command_spec::keys_function find, command_spec x) {
   return x;
 }
 
+/// Marks a command whose reply is random, so that the port sends a seed with it.
+constexpr command_spec with_seed(command_spec x) {
+  x.is_random = true;
+  return x;
+}
+
 /// The row of a command such as XGROUP. The rows of its subcommands are `data_spec`s with names
 /// like "xgroup|create". Their arguments begin with the subcommand.
 /// @param number one of a command that the port answers
@@ -62,35 +71,28 @@ inline void replace_by_error(std::string& out, std::size_t begin, std::string_vi
 }
 
 // The rows of each file.
-[[nodiscard]] std::span<const command_spec> bitfield_commands();
 [[nodiscard]] std::span<const command_spec> bitmap_commands();
 [[nodiscard]] std::span<const command_spec> blocking_commands();
 [[nodiscard]] std::span<const command_spec> copy_commands();
 [[nodiscard]] std::span<const command_spec> database_commands();
 [[nodiscard]] std::span<const command_spec> hash_commands();
-[[nodiscard]] std::span<const command_spec> hash_scan_commands();
 [[nodiscard]] std::span<const command_spec> hyperloglog_commands();
 [[nodiscard]] std::span<const command_spec> import_commands();
 [[nodiscard]] std::span<const command_spec> key_commands();
 [[nodiscard]] std::span<const command_spec> lcs_commands();
 [[nodiscard]] std::span<const command_spec> lease_commands();
 [[nodiscard]] std::span<const command_spec> list_commands();
-[[nodiscard]] std::span<const command_spec> list_pop_commands();
 [[nodiscard]] std::span<const command_spec> object_commands();
 [[nodiscard]] std::span<const command_spec> port_commands();
 [[nodiscard]] std::span<const command_spec> pubsub_commands();
 [[nodiscard]] std::span<const command_spec> script_commands();
-[[nodiscard]] std::span<const command_spec> set_algebra_commands();
 [[nodiscard]] std::span<const command_spec> set_commands();
 [[nodiscard]] std::span<const command_spec> sort_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_commands();
-[[nodiscard]] std::span<const command_spec> sorted_set_pop_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_range_commands();
-[[nodiscard]] std::span<const command_spec> sorted_set_scan_commands();
 [[nodiscard]] std::span<const command_spec> sorted_set_union_commands();
 [[nodiscard]] std::span<const command_spec> stream_commands();
 [[nodiscard]] std::span<const command_spec> stream_group_commands();
-[[nodiscard]] std::span<const command_spec> stream_info_commands();
 [[nodiscard]] std::span<const command_spec> stream_pending_commands();
 [[nodiscard]] std::span<const command_spec> stream_read_commands();
 [[nodiscard]] std::span<const command_spec> string_commands();

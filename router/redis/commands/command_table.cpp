@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <array>
-#include <vector>
 
 namespace troupe::router::redis {
 
@@ -16,35 +15,28 @@ class command_index {
 public:
   command_index() {
     for (auto part :
-         {bitfield_commands(),
-          bitmap_commands(),
+         {bitmap_commands(),
           blocking_commands(),
           copy_commands(),
           database_commands(),
           hash_commands(),
-          hash_scan_commands(),
           hyperloglog_commands(),
           import_commands(),
           key_commands(),
           lcs_commands(),
           lease_commands(),
           list_commands(),
-          list_pop_commands(),
           object_commands(),
           port_commands(),
           pubsub_commands(),
           script_commands(),
-          set_algebra_commands(),
           set_commands(),
           sort_commands(),
           sorted_set_commands(),
-          sorted_set_pop_commands(),
           sorted_set_range_commands(),
-          sorted_set_scan_commands(),
           sorted_set_union_commands(),
           stream_commands(),
           stream_group_commands(),
-          stream_info_commands(),
           stream_pending_commands(),
           stream_read_commands(),
           string_commands(),
@@ -92,7 +84,7 @@ private:
       add_by_id(subcommand);
   }
 
-  /// The same for all letter cases.
+  /// The result is equal for all letter cases.
   static std::size_t first_place_of(std::string_view name) {
     constexpr auto hashed_bytes_max = std::size_t{16};
     auto result = std::size_t{0};

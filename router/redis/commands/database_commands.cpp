@@ -6,16 +6,14 @@
 
 #include "actors/base/random.hpp"
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/eviction.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -25,7 +23,7 @@ namespace troupe::router::redis {
 
 namespace {
 
-/// Of rows that are loaded only to see their type or expiry.
+/// The total size of rows that are loaded only to see their type or expiry.
 constexpr auto database_loaded_bytes_max = std::size_t{16} << 20;
 
 /// KEYS reads all of them in one evaluation.
@@ -39,21 +37,6 @@ std::string not_for_spread_database(const data_command& x) {
     "ERR database 0 is spread over all shards, so a transaction or script cannot use {} on it; "
     "select another database",
     upper_case(x.spec->name)));
-}
-
-/// Reads a number as `strtoul` does.
-std::optional<std::uint64_t> read_database_cursor(std::string_view text) {
-  if (text.empty())
-    return 0;
-  const auto is_negative = text.starts_with('-');
-  if (is_negative || text.starts_with('+'))
-    text.remove_prefix(1);
-  auto result = std::uint64_t{0};
-  const auto* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, result);
-  if (parsed.ec != std::errc{} || parsed.ptr != end)
-    return std::nullopt;
-  return is_negative ? 0 - result : result;
 }
 
 std::string read_database_scan(request_arguments request, data_command&) {
@@ -86,8 +69,7 @@ std::uint64_t list_database_part(
 }
 
 void database_scan(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto what = scan_request{};
   if (const auto wrong = read_scan_request(x.from(0), what); !wrong.empty())
     return put_error(out, wrong);
@@ -103,8 +85,7 @@ void database_scan(
 }
 
 void database_keys(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   if (rows.database().is_spread()) {
     out += not_for_spread_database(x);
     return;
@@ -132,8 +113,7 @@ void database_keys(
 }
 
 void database_key_count(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   if (rows.database().is_spread())
     out += not_for_spread_database(x);
   else
@@ -141,8 +121,7 @@ void database_key_count(
 }
 
 void database_counts(
-  const data_command&, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command&, live_rows& rows, const bounds&, std::string& out) {
   const auto size
     = rows.database().is_spread() ? database_size{} : rows.in_one_slot().size();
   put_array(out, 3);
@@ -151,8 +130,7 @@ void database_counts(
 }
 
 void database_random_key(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   if (rows.database().is_spread()) {
     out += not_for_spread_database(x);
     return;
@@ -186,8 +164,7 @@ std::string read_flush_mode(request_arguments request, data_command&) {
   return request.size() == 1 || is_mode ? "" : "ERR syntax error";
 }
 
-std::string
-flush_database(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string flush_database(const data_command& x, live_rows& rows, const bounds&) {
   if (rows.database().is_spread())
     return not_for_spread_database(x);
   rows.in_one_slot().flush();
@@ -196,8 +173,7 @@ flush_database(const data_command& x, live_rows& rows, const string_evaluator_co
   return simple_reply("OK");
 }
 
-std::string
-refuse_flushall(const data_command&, live_rows&, const string_evaluator_config&) {
+std::string refuse_flushall(const data_command&, live_rows&, const bounds&) {
   return error_reply(
     "ERR databases may be on different shards, so a transaction or script cannot use FLUSHALL; use "
     "FLUSHDB");
@@ -217,8 +193,7 @@ bool is_database_number(std::int64_t x) {
   return x >= 0 && x < std::int64_t{databases_per_set};
 }
 
-std::string
-refuse_move(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string refuse_move(const data_command& x, live_rows& rows, const bounds&) {
   const auto to = read_database_number(x.arguments[1]);
   if (!to)
     return error_reply(not_an_integer);
@@ -232,8 +207,7 @@ refuse_move(const data_command& x, live_rows& rows, const string_evaluator_confi
     "ERR MOVE is not supported, because databases may be on different shards; use DUMP and RESTORE");
 }
 
-std::string
-refuse_swapdb(const data_command& x, live_rows&, const string_evaluator_config&) {
+std::string refuse_swapdb(const data_command& x, live_rows&, const bounds&) {
   const auto first = read_database_number(x.arguments[0]);
   const auto second = read_database_number(x.arguments[1]);
   if (!first || !second)
@@ -247,8 +221,7 @@ refuse_swapdb(const data_command& x, live_rows&, const string_evaluator_config&)
     "ERR SWAPDB is not supported, because databases may be on different shards");
 }
 
-std::string expire_stored_rows(
-  const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string expire_stored_rows(const data_command& x, live_rows& rows, const bounds&) {
   // The rows may have to be loaded, so it asks for more of them only when it knows their sizes.
   constexpr auto first_load_count = std::size_t{16};
   auto pending_eviction = std::optional<database_terms>{};
@@ -272,8 +245,7 @@ std::string expire_stored_rows(
   return {};
 }
 
-std::string delete_keys_quietly(
-  const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string delete_keys_quietly(const data_command& x, live_rows& rows, const bounds&) {
   for (const auto key : x.arguments) {
     rows.remove(key);
     rows.tell_waiters(event_class::generic, "del", key);
@@ -281,14 +253,8 @@ std::string delete_keys_quietly(
   return simple_reply("OK");
 }
 
-std::string
-only_make_room(const data_command&, live_rows&, const string_evaluator_config&) {
+std::string only_make_room(const data_command&, live_rows&, const bounds&) {
   return simple_reply("OK");
-}
-
-constexpr command_spec with_seed_for_database(command_spec x) {
-  x.is_random = true;
-  return x;
 }
 
 constexpr std::uint16_t database_command_number(command_id x) {
@@ -324,7 +290,7 @@ constexpr auto database_command_rows = std::array{
   data_spec(
     "move", 742, 3, "write fast", one_key, "generic", "1.0.0",
     "Fails if the key exists: databases may be on different shards.", refuse_move),
-  with_seed_for_database(data_spec(
+  with_seed(data_spec(
     "randomkey", database_command_number(randomkey_id), 1, "readonly", {}, "generic",
     "1.0.0", "Returns a random key of the database.", database_random_key)),
   data_spec(
@@ -341,7 +307,7 @@ constexpr auto database_command_rows = std::array{
 std::span<const command_spec> database_commands() { return database_command_rows; }
 
 std::string read_scan_request(request_arguments arguments, scan_request& out) {
-  const auto cursor = read_database_cursor(arguments[0]);
+  const auto cursor = parse_scan_cursor(arguments[0]);
   if (!cursor)
     return "ERR invalid cursor";
   out.cursor = *cursor;
@@ -376,9 +342,7 @@ std::size_t key_matcher::steps_for(std::string_view key) const {
 
 std::string keys_reply(const std::vector<std::string>& keys) {
   auto result = std::string{};
-  put_array(result, keys.size());
-  for (const auto& x : keys)
-    put_bulk(result, x);
+  put_bulk_array(result, keys);
   return result;
 }
 

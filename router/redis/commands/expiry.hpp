@@ -1,4 +1,4 @@
-/// When a key expires, as requests say it and as rows keep it.
+/// The time to live of Redis keys: parses it in requests, and sets it in rows.
 ///
 /// Source: Redis 7.0, t_string.c and expire.c.
 #pragma once
@@ -12,8 +12,6 @@
 #include <string_view>
 
 namespace troupe::router::redis {
-
-inline constexpr auto not_an_integer = "ERR value is not an integer or out of range";
 
 enum class time_unit : std::uint8_t { seconds, milliseconds };
 inline constexpr auto in_seconds = time_unit::seconds;

@@ -2,8 +2,8 @@
 
 #include "actors/base/bytes.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/execute.hpp"
 #include "router/redis/commands/expiry.hpp"
+#include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/protocol/read_reply.hpp"
 #include "router/redis/rdb/packed.hpp"
 #include "storage/model/key_slot.hpp"
@@ -52,14 +52,14 @@ data_command import_command_of(std::uint16_t id, const database_terms& database 
 /// Shorter than the id of a family, so it belongs to none.
 std::string import_position_key(const database_terms& database) {
   auto result = std::string{"i"};
-  put_little_endian(result, database.id, 4);
+  append_little_endian(result, database.id, 4);
   return result;
 }
 
 /// Returns the error of a step, or "" if there is none.
 std::string execute_import_step(
   std::string_view bytes, const command_origin& origin, live_rows& rows,
-  const string_evaluator_config& most) {
+  const bounds& most) {
   auto x = decode_data_command(bytes);
   if (!x || x->spec->id == command_id{import_batch_id})
     return "ERR the master does not know this command";
@@ -70,8 +70,7 @@ std::string execute_import_step(
   return reply.starts_with('-') ? reply.substr(1, reply.size() - 3) : std::string{};
 }
 
-std::string import_batch(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string import_batch(const data_command& x, live_rows& rows, const bounds& most) {
   const auto run = static_cast<std::uint64_t>(x.number);
   const auto key = import_position_key(rows.database());
   auto done = std::uint64_t{0};
@@ -103,8 +102,8 @@ std::string import_batch(
   }
   if (done != done_before) {
     auto bytes = std::string{};
-    put_little_endian(bytes, run, 8);
-    put_little_endian(bytes, done, 8);
+    append_little_endian(bytes, run, 8);
+    append_little_endian(bytes, done, 8);
     rows.put_part(key, std::move(bytes));
   }
   return integer_reply(count);
@@ -113,8 +112,7 @@ std::string import_batch(
 // -- steps
 
 /// Arguments: key, staging key, items.
-std::string
-import_piece(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string import_piece(const data_command& x, live_rows& rows, const bounds&) {
   const auto key = x.arguments[0];
   const auto is_whole = !x.has(follows_a_piece) && x.has(completes_the_value);
   const auto growing = is_whole ? key : x.arguments[1];
@@ -139,8 +137,7 @@ import_piece(const data_command& x, live_rows& rows, const string_evaluator_conf
   return simple_reply("OK");
 }
 
-std::string
-import_release(const data_command& x, live_rows& rows, const string_evaluator_config&) {
+std::string import_release(const data_command& x, live_rows& rows, const bounds&) {
   const auto found = rows.find(x.arguments[0]);
   if (found && found->expire_at_ms >= held_expiry)
     put_until(
@@ -168,7 +165,7 @@ std::string bytes_of_digest(const digest_progress& x) {
     x.is_done ? 1U : 0U};
   auto result = std::string{};
   for (const auto each : numbers)
-    put_little_endian(result, each, 8);
+    append_little_endian(result, each, 8);
   return result;
 }
 
@@ -187,8 +184,7 @@ std::optional<digest_progress> digest_in(std::string_view bytes) {
 }
 
 void import_digest(
-  const data_command& x, live_rows& rows, const string_evaluator_config&,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto result = digest_in(x.arguments[1]);
   if (!result)
     return put_error(out, "ERR the cursor of a digest is malformed");
@@ -248,7 +244,7 @@ storage::command batch_command(
   auto texts = std::vector<std::string>{staging_key(in)};
   for (const auto& each : steps) {
     auto& text = texts.emplace_back();
-    put_little_endian(text, each.position, 8);
+    append_little_endian(text, each.position, 8);
     text += static_cast<char>(each.continues);
     text += each.what.bytes;
   }

@@ -69,4 +69,8 @@ struct digest_progress {
 /// Returns none for an error.
 [[nodiscard]] std::optional<digest_progress> read_digest_reply(std::string_view reply);
 
+// The progress of an import is a row of `space::app`. Its key is the prefix and a database's id.
+inline constexpr auto import_record_slot = slot{0};
+inline constexpr auto import_record_prefix = "import/";
+
 } // namespace troupe::router::redis

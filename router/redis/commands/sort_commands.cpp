@@ -4,9 +4,8 @@
 #include "router/redis/commands/sort_commands.hpp"
 
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_replies.hpp"
-#include "router/redis/commands/expiry.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/stored_hash.hpp"
 #include "router/redis/values/stored_list.hpp"
@@ -124,7 +123,7 @@ public:
       read_sorted_set(stored_sorted_set{rows_, key});
     else if (found)
       read_list(stored_list{rows_, key});
-    return trouble();
+    return failure();
   }
 
   std::string sort() {
@@ -153,7 +152,7 @@ public:
       for (const auto pattern : options_.gets) {
         out.push_back(look_up(pattern, x.element));
         if (is_spent())
-          return trouble();
+          return failure();
       }
     }
     return {};
@@ -168,7 +167,7 @@ private:
 
   [[nodiscard]] bool is_spent() const { return spent_ > sort_budget; }
 
-  [[nodiscard]] std::string trouble() const {
+  [[nodiscard]] std::string failure() const {
     return is_spent() ? "ERR too much to sort in one command; use a sorted set" : "";
   }
 
@@ -267,7 +266,7 @@ private:
     for (auto& x : items_) {
       x.text = options_.by ? look_up(*options_.by, x.element) : x.element;
       if (is_spent())
-        return trouble();
+        return failure();
       if (options_.is_alpha || !x.text)
         continue;
       const auto number = parse_sort_weight(*x.text);
@@ -294,8 +293,8 @@ private:
 using sort_values = std::vector<std::optional<std::string_view>>;
 
 void store_sort_values(
-  std::string_view key, const sort_values& values, live_rows& rows,
-  const string_evaluator_config& most, std::string& out) {
+  std::string_view key, const sort_values& values, live_rows& rows, const bounds& most,
+  std::string& out) {
   auto bytes = std::uint64_t{0};
   for (const auto& x : values)
     bytes += x.value_or("").size() + 2;
@@ -322,8 +321,7 @@ void store_sort_values(
 }
 
 void put_sort_values(
-  const sort_values& values, resp_version in, const string_evaluator_config& most,
-  std::string& out) {
+  const sort_values& values, resp_version in, const bounds& most, std::string& out) {
   auto writer = element_writer{out, most};
   put_array(out, values.size());
   for (const auto& x : values) {
@@ -337,8 +335,7 @@ void put_sort_values(
 
 template <bool MayStore>
 void sort_answer(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most,
-  std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto options = sort_options{};
   if (const auto failure = read_sort<MayStore>(x.from(0), options); !failure.empty())
     return put_error(out, failure);
@@ -363,8 +360,7 @@ void sort_answer(
   rows.end_command(); // The keys that patterns have made end with `run`.
 }
 
-std::string sort_evaluate(
-  const data_command& x, live_rows& rows, const string_evaluator_config& most) {
+std::string sort_evaluate(const data_command& x, live_rows& rows, const bounds& most) {
   auto result = std::string{};
   sort_answer<true>(x, rows, most, result);
   return result;

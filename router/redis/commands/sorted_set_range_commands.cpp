@@ -2,11 +2,9 @@
 ///
 /// Source: Redis 7.0, t_zset.c.
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
-#include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/sorted_set_changes.hpp"
-#include "router/redis/commands/sorted_set_text.hpp"
+#include "router/redis/commands/sorted_sets.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
@@ -15,8 +13,6 @@
 namespace troupe::router::redis {
 
 namespace {
-
-using limits = string_evaluator_config;
 
 /// What the name of a command decides.
 struct zrange_form {
@@ -107,7 +103,7 @@ rank_range zrange_ranks(const stored_sorted_set& set, const zrange_request& aske
 
 template <const zrange_form& Form>
 void zrange(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   auto asked = zrange_request{};
   if (const auto failure = read_zrange(x.from(0), Form, asked); !failure.empty())
     return put_error(out, failure);
@@ -125,7 +121,7 @@ void zrange(
     replace_by_error(out, begin, reply_size_refusal(most));
 }
 
-std::string zrangestore(const data_command& x, live_rows& rows, const limits& most) {
+std::string zrangestore(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked = zrange_request{};
   if (const auto failure = read_zrange(x.from(0), zrange_stores, asked); !failure.empty())
     return error_reply(failure);
@@ -145,7 +141,7 @@ std::string check_member_range(request_arguments request, data_command&) {
 }
 
 template <range_kind Kind>
-void zcount(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void zcount(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   auto range = member_range{Kind};
   if (const auto failure = range.read(x.arguments[1], x.arguments[2]); !failure.empty())
     return put_error(out, failure);
@@ -156,7 +152,7 @@ void zcount(const data_command& x, live_rows& rows, const limits&, std::string& 
 }
 
 template <range_kind Kind>
-std::string zremrange(const data_command& x, live_rows& rows, const limits& most) {
+std::string zremrange(const data_command& x, live_rows& rows, const bounds& most) {
   auto range = member_range{Kind};
   if (const auto failure = range.read(x.arguments[1], x.arguments[2]); !failure.empty())
     return error_reply(failure);

@@ -2,11 +2,9 @@
 ///
 /// Source: Redis 7.0, t_zset.c.
 #include "actors/base/text.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
-#include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/sorted_set_changes.hpp"
-#include "router/redis/commands/sorted_set_text.hpp"
+#include "router/redis/commands/sorted_sets.hpp"
 #include "router/redis/protocol/integer.hpp"
 #include "router/redis/values/stored_set.hpp"
 
@@ -22,8 +20,6 @@
 namespace troupe::router::redis {
 
 namespace {
-
-using limits = string_evaluator_config;
 
 enum class zcombination : std::uint8_t { unite, intersect, subtract };
 enum class zcombined_to : std::uint8_t { reply, key, count };
@@ -281,7 +277,7 @@ zcombine(const data_command& x, live_rows& rows, zcombination how, zcombined_to 
 
 template <zcombination How>
 void zcombine_reply(
-  const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+  const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   const auto done = zcombine(x, rows, How, zcombined_to::reply);
   if (!done.failure.empty())
     return put_error(out, done.failure);
@@ -295,14 +291,14 @@ void zcombine_reply(
 }
 
 template <zcombination How>
-std::string zcombine_store(const data_command& x, live_rows& rows, const limits&) {
+std::string zcombine_store(const data_command& x, live_rows& rows, const bounds&) {
   const auto done = zcombine(x, rows, How, zcombined_to::key);
   if (!done.failure.empty())
     return error_reply(done.failure);
   return store_sorted_set(rows, x.arguments[0], done.members, x.spec->name);
 }
 
-void zintercard(const data_command& x, live_rows& rows, const limits&, std::string& out) {
+void zintercard(const data_command& x, live_rows& rows, const bounds&, std::string& out) {
   const auto done = zcombine(x, rows, zcombination::intersect, zcombined_to::count);
   if (!done.failure.empty())
     return put_error(out, done.failure);

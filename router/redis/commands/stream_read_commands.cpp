@@ -2,16 +2,12 @@
 ///
 /// If the entries do not fit into one reply, these return the first ones, as with a smaller COUNT.
 /// Source: Redis 7.0, t_stream.c.
-#include "router/redis/commands/stream_read_commands.hpp"
 
 #include "actors/base/text.hpp"
 #include "router/redis/commands/blocking.hpp"
+#include "router/redis/commands/collections.hpp"
 #include "router/redis/commands/command_rows.hpp"
-#include "router/redis/commands/element_limits.hpp"
-#include "router/redis/commands/expiry.hpp"
-#include "router/redis/commands/resumed_commands.hpp"
-#include "router/redis/commands/stream_progress.hpp"
-#include "router/redis/commands/stream_text.hpp"
+#include "router/redis/commands/streams.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
@@ -24,8 +20,6 @@
 namespace troupe::router::redis {
 
 namespace {
-
-using limits = string_evaluator_config;
 
 constexpr auto xread_stream_count_max = std::uint64_t{16'384};
 
@@ -128,7 +122,7 @@ std::vector<std::size_t> xread_keys(request_arguments words) {
 /// The streams that have something for the client.
 class xread_reply {
 public:
-  xread_reply(resp_version in, const limits& most)
+  xread_reply(resp_version in, const bounds& most)
       : in_{in}, bytes_left_{most.reply_max.bytes} {}
 
   [[nodiscard]] resp_version protocol() const { return in_; }
@@ -201,7 +195,7 @@ std::vector<stream_id> xread_entries(
 
 // -- XREAD
 
-void xread(const data_command& x, live_rows& rows, const limits& most, std::string& out) {
+void xread(const data_command& x, live_rows& rows, const bounds& most, std::string& out) {
   if (x.has(data_flag::has_waited)) {
     out += resume_read(x, rows, most);
     return;
@@ -317,7 +311,7 @@ void xreadgroup_pending(
     reply.end_stream(key);
 }
 
-std::string xreadgroup(const data_command& x, live_rows& rows, const limits& most) {
+std::string xreadgroup(const data_command& x, live_rows& rows, const bounds& most) {
   auto asked = xread_request{};
   if (const auto failure = read_xread(x.from(0), true, asked); !failure.empty())
     return error_reply(failure);

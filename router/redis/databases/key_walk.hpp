@@ -1,10 +1,11 @@
-/// Visits the keys of a database of either kind, in batches, and counts them.
+/// Iterates in batches over the keys of a Redis database, which lives in one slot or is spread over
+/// all, for KEYS, DBSIZE and FLUSHDB.
 ///
 /// A walk sees each key that exists all the time, once. It is not a snapshot.
 #pragma once
 
 #include "router/redis/databases/database_list.hpp"
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 #include "router/redis/databases/spread_scan.hpp"
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace troupe::router::redis {
 
 /// A database, and how to reach it.
 struct keyspace {
-  shard_asker ask;
+  shard_client ask;
   database_place place{};
   std::vector<storage::slot_range>
     slots{}; ///< Those to visit in the spread database, ascending.

@@ -1,4 +1,4 @@
-/// Executes the commands that `database_directory::serves`, by requests to the shards.
+/// Executes SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB and FLUSHALL, by requests to the shards.
 ///
 /// A client sees and counts only the keys that it may read. To flush, it must have the right to
 /// write all keys. No I/O; not thread-safe.
@@ -6,8 +6,8 @@
 
 #include "router/redis/commands/port_feature.hpp"
 #include "router/redis/databases/database_list.hpp"
-#include "router/redis/databases/shard_asker.hpp"
-#include "router/redis/databases/spread_cursors.hpp"
+#include "router/redis/databases/shard_client.hpp"
+#include "router/redis/databases/spread_scan.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +17,7 @@
 namespace troupe::router::redis {
 
 struct task_environment {
-  shard_asker ask;
+  shard_client ask;
   std::shared_ptr<const database_list> databases;
   std::vector<storage::slot_range>
     slots; ///< All, or those of the node's own shards; ascending.

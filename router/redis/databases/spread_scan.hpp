@@ -1,15 +1,17 @@
-/// Lists the keys of the spread database, by scans of the masters (`storage/model/row_scan.hpp`).
+/// Lists the keys of the *spread* database, the Redis database 0 whose keys lie in all slots, by
+/// scans of the masters (`storage/model/row_scan.hpp`).
 ///
 /// It divides the slots into parts that one request can cover, and asks for several at a time.
 /// It leaves out the rows of other databases, and jumps over them. Pure; not thread-safe.
 #pragma once
 
-#include "router/redis/databases/shard_asker.hpp"
+#include "router/redis/databases/shard_client.hpp"
 #include "storage/model/row_scan.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -60,6 +62,34 @@ private:
 
   std::string prefix_;
   std::deque<part> parts_;
+};
+
+// -- the cursors of SCAN
+
+// A cursor has a slot and 39 bits of a hash of the next key, the *mark*. So it is below 2^53,
+// which JavaScript can hold. The node that has made it remembers the key for some time. Any other
+// node looks for a key with that mark in the slot, and begins the slot again if there is none.
+//
+// Not thread-safe.
+
+[[nodiscard]] std::uint64_t spread_cursor_of(const storage::scan_place& x);
+
+/// Returns none if no slot has such a cursor.
+[[nodiscard]] std::optional<slot> slot_of_cursor(std::uint64_t cursor);
+
+class spread_cursors {
+public:
+  /// Returns the cursor. Forgets the oldest ones if necessary.
+  std::uint64_t remember(const storage::scan_place& x);
+
+  /// Returns none if the key must be looked for.
+  /// @pre the cursor has a slot.
+  [[nodiscard]] std::optional<storage::scan_place> find(std::uint64_t cursor) const;
+
+private:
+  std::map<std::uint64_t, std::string> keys_;
+  std::deque<std::uint64_t> by_age_;
+  std::size_t bytes_ = 0;
 };
 
 } // namespace troupe::router::redis

@@ -1,6 +1,7 @@
 // The library `cmsgpack`. Like that of Redis, it has neither binary nor extension types.
 // Source: MessagePack specification, "Formats".
-#include "router/redis/lua/lua_libraries.hpp"
+#include "actors/base/bytes.hpp"
+#include "router/redis/lua/lua_run.hpp"
 
 #include <algorithm>
 #include <array>
@@ -44,8 +45,7 @@ public:
 private:
   void write(std::uint64_t code, std::uint64_t value = 0, int size = 0) {
     out_ += static_cast<char>(code);
-    for (auto i = size; i-- > 0;)
-      out_ += static_cast<char>(value >> (8 * i));
+    append_big_endian(out_, value, static_cast<std::size_t>(size));
   }
 
   /// @param wide_code that for 16 bits; the one for 32 follows it
@@ -93,7 +93,7 @@ private:
     luaL_checkstack(in_, 4, "in function mp_encode_lua_table");
     const auto table = lua_gettop(in_);
     auto count = std::size_t{0};
-    auto highest = 0.0; // Of the keys; infinite if one is no index.
+    auto highest = 0.0; // The highest of the keys; infinite if one is no index.
     for (lua_pushnil(in_); lua_next(in_, table) != 0; lua_pop(in_, 1), ++count) {
       const auto key = lua_type(in_, -2) == LUA_TNUMBER ? lua_tonumber(in_, -2) : 0;
       highest = key >= 1 && key == std::floor(key)
@@ -170,10 +170,7 @@ private:
   }
 
   [[nodiscard]] std::uint64_t take_number(std::size_t size) {
-    auto result = std::uint64_t{0};
-    for (const auto x : take(size))
-      result = result << 8U | static_cast<unsigned char>(x);
-    return result;
+    return load_big_endian(take(size));
   }
 
   [[nodiscard]] double take_typed_number(std::uint64_t code) {

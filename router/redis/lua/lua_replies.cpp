@@ -1,6 +1,7 @@
 // Converts replies to values of Lua and back.
 // Source: Redis Lua API reference, "Data type conversion".
-#include "router/redis/lua/lua_libraries.hpp"
+#include "actors/base/text.hpp"
+#include "router/redis/lua/lua_run.hpp"
 #include "router/redis/protocol/integer.hpp"
 
 #include <algorithm>
@@ -11,12 +12,6 @@
 namespace troupe::router::redis::lua {
 
 namespace {
-
-std::string_view without_line_ends(std::string_view text) {
-  const auto begin = std::min(text.find_first_not_of("\r\n"), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of("\r\n") + 1);
-}
 
 /// Replaces the value on top of the stack by `{name = value}`.
 void wrap_in_table(lua_State* in, const char* name) {
@@ -255,7 +250,7 @@ void push_error_table(lua_State* in, std::string_view text) {
   push_text(
     in, fmt::format(
           "{} {}", has_code ? text.substr(0, space) : "ERR",
-          without_line_ends(has_code ? text.substr(space + 1) : text)));
+          trimmed(has_code ? text.substr(space + 1) : text, "\r\n")));
   wrap_in_table(in, "err");
 }
 

@@ -1,4 +1,4 @@
-/// What the libraries of a script share: the state of the present run, its limits, and errors.
+/// What the Lua libraries of Redis scripts share: the state of the current run, limits and errors.
 ///
 /// Lua is compiled as C++, so its errors are exceptions, and destructors run.
 #pragma once
@@ -17,10 +17,10 @@
 
 namespace troupe::router::redis::lua {
 
-/// Of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
+/// The depth of JSON, MessagePack and replies. Each level needs a frame on the stack of the thread.
 inline constexpr auto nesting_max = 1'000;
 
-/// Of one instance of `cjson`.
+/// The settings of one instance of `cjson`.
 struct json_settings {
   int converts_sparse = 0;
   int sparse_ratio = 2;
@@ -36,9 +36,9 @@ struct json_settings {
 /// All that a script can change, besides its own values. Each run begins with a new one.
 struct run_state {
   script_host* host = nullptr;
-  const script_request* order = nullptr;
+  const script_request* request = nullptr;
   script_stop stop = script_stop::none;
-  std::exception_ptr failure{}; ///< Of the host.
+  std::exception_ptr failure{}; ///< An exception of the host.
   std::uint64_t work = 0;
   std::uint64_t host_work = 0;     ///< Included in `work`.
   std::uint64_t next_look_at = 0;  ///< The work at which `ticks` is asked again.
@@ -46,7 +46,7 @@ struct run_state {
   bool was_refused_memory = false; ///< For lack of time.
   bool has_large_values = false;
   coarse_ticks ticks{};
-  resp_version protocol = resp_version::two; ///< Of `redis.call`.
+  resp_version protocol = resp_version::two; ///< The protocol of `redis.call`.
   std::uint64_t random = 0;                  ///< The state of `math.random`.
   json_settings json{};
 };
@@ -109,5 +109,35 @@ void add_functions(lua_State* in, std::span<const luaL_Reg> functions);
 
 /// Like `luaL_loadbuffer`, but refuses bytecode, and counts as work.
 [[nodiscard]] int compile(lua_State* in, std::string_view text, const char* name);
+
+// -- the libraries
+
+// Each of these pushes the table of a library.
+void push_bit_library(lua_State* in);
+void push_json_library(lua_State* in);
+void push_message_pack_library(lua_State* in);
+void push_redis_library(lua_State* in);
+void push_struct_library(lua_State* in);
+
+/// Replaces the functions of `string`, on top of the stack, that could run without end.
+void limit_string_library(lua_State* in);
+
+/// Opens all libraries, and makes them and the globals read-only. Pushes the table that has the
+/// globals; scripts cannot reach it.
+void open_sandbox(lua_State* in);
+
+/// Pushes the value of a JSON text.
+/// @pre a zero byte follows `text`.
+void push_json(lua_State* in, std::string_view text, const json_settings& settings);
+
+/// Pushes `{err = text}`. A text of one word gets the code ERR.
+void push_error_table(lua_State* in, std::string_view text);
+
+/// Pushes the value of the reply to a command.
+/// @pre `reply` is valid RESP2 or RESP3.
+void push_reply(lua_State* in, std::string_view reply);
+
+/// Pops the result of a script, and appends the reply to its client.
+void pop_reply(lua_State* in, const script_request& to, std::string& out);
 
 } // namespace troupe::router::redis::lua

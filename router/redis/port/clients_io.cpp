@@ -2,12 +2,10 @@
 
 #include "actors/base/assert.hpp"
 #include "router/redis/port/connection_io.hpp"
-#include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <string>
 #include <string_view>
 #include <utility>
 
@@ -53,7 +51,7 @@ void resp_clients::start() {
   if (auto* hub = shared_.environment.hub)
     hub->ports().watch([weak = std::weak_ptr{mailbox_}] {
       if (const auto mailbox = weak.lock())
-        mailbox->visit([](resp_clients& x) { x.take_snapshot(x.now()); });
+        mailbox->post([](resp_clients& x) { x.take_snapshot(x.now()); });
     });
   take_snapshot(now());
 }
@@ -260,9 +258,10 @@ void resp_clients::send(data_calls::dispatch& what) {
   calls_.answered(std::move(answers), now(), out_);
 }
 
-void resp_clients::call(resp_connection& asker, const resp_call& call, data_call&& what) {
+void resp_clients::call(
+  resp_connection& sender, const resp_call& call, data_call&& what) {
   auto [tag, added] = callers_.add();
-  added = {&asker, call};
+  added = {&sender, call};
   what.tag = tag;
   // The id is not needed: `settle` finds the caller by the tag.
   static_cast<void>(calls_.call(std::move(what), call.since, out_));
@@ -272,12 +271,13 @@ void resp_clients::call(resp_connection& asker, const resp_call& call, data_call
 void resp_clients::settle(data_calls::ending& x, time_point now) {
   const auto* found = callers_.find(x.tag);
   TROUPE_ASSERT(found != nullptr);
-  const auto [asker, call] = *found;
+  const auto [sender, call] = *found;
   callers_.erase(x.tag);
-  actors::contain(
-    *asker, [&, to = asker, of = &call] { to->settled(*of, std::move(x.outcome), now); });
-  if (asker->enter_settled())
-    settled_.push_back(asker);
+  actors::contain(*sender, [&, to = sender, of = &call] {
+    to->settled(*of, std::move(x.outcome), now);
+  });
+  if (sender->enter_settled())
+    settled_.push_back(sender);
 }
 
 // -- what wakes it
@@ -292,8 +292,8 @@ void resp_clients::take_mail() {
     calls_.answered(std::move(answers), at, out_);
   for (const auto& node : mail_.lost)
     calls_.lost(node, at, out_);
-  for (const auto& visit : mail_.visits)
-    visit(*this);
+  for (const auto& call_back : mail_.posted)
+    call_back(*this);
   mail_.clear();
   need_turn_end();
 }
@@ -329,6 +329,55 @@ void resp_clients::arm_timer() {
     calls_.tick(now(), out_);
     need_turn_end();
   });
+}
+
+// -- the mailbox
+
+void resp_mailbox::content::clear() {
+  answers.clear();
+  lost.clear();
+  posted.clear();
+  changed = false;
+}
+
+// Calls `wake_` under the lock, so that `close` waits for it.
+template <class Put>
+void resp_mailbox::put(Put how) {
+  auto lock = std::lock_guard{mutex_};
+  if (!wake_)
+    return;
+  const auto asleep = content_.empty();
+  how(content_);
+  if (asleep)
+    wake_();
+}
+
+void resp_mailbox::take(shard_id, std::vector<storage::data_answer> answers) {
+  put([&](content& x) { x.answers.push_back(std::move(answers)); });
+}
+
+void resp_mailbox::lost(const node_id& node) {
+  put([&](content& x) { x.lost.push_back(node); });
+}
+
+void resp_mailbox::changed(const data_snapshot_ptr&) {
+  put([](content& x) { x.changed = true; });
+}
+
+void resp_mailbox::post(std::function<void(resp_clients&)> what) {
+  put([&](content& x) { x.posted.push_back(std::move(what)); });
+}
+
+void resp_mailbox::take_all(content& emptied) {
+  TROUPE_ASSERT(emptied.empty());
+  auto lock = std::lock_guard{mutex_};
+  std::swap(content_, emptied);
+}
+
+void resp_mailbox::close() {
+  auto lock = std::lock_guard{mutex_};
+  wake_ = nullptr;
+  content_.clear();
 }
 
 } // namespace troupe::router::redis

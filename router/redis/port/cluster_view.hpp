@@ -17,6 +17,7 @@
 #pragma once
 
 #include "router/data/map.hpp"
+#include "router/redis/protocol/reply.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -52,8 +53,8 @@ struct shown_node {
   std::uint16_t link_port = 0;
   bool present = false;
   bool speaks_resp3 = false;
-  std::vector<storage::slot_range> slots; ///< Of a master: ascending, merged.
-  std::optional<node_id> master;          ///< Of a replica.
+  std::vector<storage::slot_range> slots; ///< The slots of a master: ascending, merged.
+  std::optional<node_id> master;          ///< Only set for a replica.
   epoch at; ///< The highest of its shards; a replica has its master's.
 
   [[nodiscard]] bool is_replica() const { return master.has_value(); }
@@ -126,5 +127,29 @@ private:
   std::size_t assigned_count_ = 0;
   std::size_t served_count_ = 0;
 };
+
+// Replies to the subcommands of CLUSTER.
+//
+// Source: Redis 7.0, cluster.c; the forms that redis-py, redis-cli and redis-benchmark
+// read.
+
+/// One entry for each range of slots, with its master and replicas: [first, last, [host,
+/// port, id, []] ...].
+[[nodiscard]] std::string
+cluster_slots_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+/// One entry for each node that is shown as a master, with its slots and replicas.
+[[nodiscard]] std::string
+cluster_shards_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+/// One line for each node.
+[[nodiscard]] std::string
+cluster_nodes_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+[[nodiscard]] std::string
+cluster_info_reply(const cluster_view& x, resp_version in = resp_version::two);
+
+/// `-MOVED slot host:port`
+[[nodiscard]] std::string moved_reply(slot in, const shown_endpoint& to);
 
 } // namespace troupe::router::redis

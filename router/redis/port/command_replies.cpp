@@ -1,7 +1,7 @@
 #include "router/redis/port/command_replies.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/redis/protocol/reply.hpp"
 #include "router/redis/values/pattern.hpp"
 
 #include <algorithm>
@@ -14,16 +14,6 @@ namespace troupe::router::redis {
 
 namespace {
 
-std::vector<std::string_view> words_of(std::string_view text) {
-  auto result = std::vector<std::string_view>{};
-  while (!text.empty()) {
-    auto end = std::min(text.find(' '), text.size());
-    result.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return result;
-}
-
 void put_words(
   std::string& out, resp_version in, const std::vector<std::string_view>& words) {
   put_set(out, in, words.size());
@@ -32,7 +22,7 @@ void put_words(
 }
 
 std::vector<std::string_view> flags_of(const command_spec& x) {
-  auto result = words_of(x.flags);
+  auto result = split_words(x.flags);
   if (x.find_keys != nullptr && !x.has_flag("movablekeys"))
     result.emplace_back("movablekeys");
   return result;
@@ -104,12 +94,9 @@ void put_info(std::string& out, resp_version in, const command_spec& x) {
 void put_docs(std::string& out, resp_version in, const command_spec& x) {
   put_bulk(out, x.name);
   put_map(out, in, x.subcommands.empty() ? 3 : 4);
-  put_bulk(out, "summary");
-  put_bulk(out, x.summary);
-  put_bulk(out, "since");
-  put_bulk(out, x.since);
-  put_bulk(out, "group");
-  put_bulk(out, x.group);
+  put_pair(out, "summary", x.summary);
+  put_pair(out, "since", x.since);
+  put_pair(out, "group", x.group);
   if (x.subcommands.empty())
     return;
   put_bulk(out, "subcommands");
@@ -122,7 +109,7 @@ void put_docs(std::string& out, resp_version in, const command_spec& x) {
 bool passes_filter(
   const command_spec& x, std::string_view kind, const std::string& value) {
   if (kind == "aclcat")
-    return std::ranges::count(categories_of(x), '@' + value) > 0;
+    return has_element(categories_of(x), '@' + value);
   return kind == "pattern" && matches_pattern(value, x.name);
 }
 
@@ -206,9 +193,7 @@ std::string command_list_reply(request_arguments filter) {
         names.push_back(sub.name);
   }
   auto result = std::string{};
-  put_array(result, names.size());
-  for (const auto& name : names)
-    put_bulk(result, name);
+  put_bulk_array(result, names);
   return result;
 }
 
@@ -226,9 +211,7 @@ std::string command_getkeys_reply(request_arguments request) {
   if (keys.empty() && found.spec->group != "scripting")
     return error_reply("ERR Invalid arguments specified for command");
   auto result = std::string{};
-  put_array(result, keys.size());
-  for (const auto& key : keys)
-    put_bulk(result, key);
+  put_bulk_array(result, keys);
   return result;
 }
 

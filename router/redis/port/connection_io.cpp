@@ -2,16 +2,15 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/sure_reply.hpp"
+#include "actors/base/text.hpp"
 #include "router/redis/port/clients_io.hpp"
-#include "router/redis/port/outcome_reply.hpp"
+#include "router/redis/port/reply_queue.hpp"
 #include "router/redis/protocol/reply.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstring>
 #include <limits>
-#include <utility>
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -24,7 +23,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // How long input is discarded after the last reply.
-constexpr auto goodbye = 2s;
+constexpr auto linger_time = 2s;
 
 // Fits most pipelines, so that the input buffer seldom changes its size.
 constexpr auto input_bytes_min = std::size_t{2} << 10;
@@ -42,10 +41,7 @@ bool probe_after(int descriptor, std::chrono::milliseconds silence) {
 
 /// The number of slaves that hold the write, from a master's reply.
 std::uint32_t replica_count(const data_outcome& x) {
-  auto result = std::uint32_t{0};
-  const auto* end = x.reply.data() + x.reply.size();
-  const auto [rest, status] = std::from_chars(x.reply.data(), end, result);
-  return status == std::errc{} && rest == end ? result : 0;
+  return parse_number<std::uint32_t>(x.reply).value_or(0);
 }
 
 } // namespace
@@ -185,8 +181,8 @@ void resp_connection::perform(resp_pipeline::output& out) {
   count_as_blocked(pipeline_.is_waiting());
   for (auto& x : out.calls)
     ask(std::move(x));
-  for (auto& x : out.errands)
-    ask(x);
+  for (auto& x : out.tasks)
+    x.start(reply_to(x.ticket));
   if (out.requests.empty() && out.waits.empty())
     return;
   const auto now = clients_.recent();
@@ -248,12 +244,10 @@ void resp_connection::ask(pipeline_call x) {
     done(error_reply("ERR this port calls no services"));
 }
 
-void resp_connection::ask(pipeline_errand& x) { x.start(reply_to(x.ticket)); }
-
 task_done resp_connection::reply_to(std::uint64_t ticket) {
   return sure_reply(
     [mailbox = clients_.mailbox(), weak = weak_from_this(), ticket](std::string reply) {
-      mailbox->visit([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
+      mailbox->post([weak, ticket, reply = std::move(reply)](resp_clients&) mutable {
         if (const auto self = weak.lock())
           actors::contain(*self, [&] { self->called(ticket, std::move(reply)); });
       });
@@ -263,10 +257,10 @@ task_done resp_connection::reply_to(std::uint64_t ticket) {
     });
 }
 
-// The hub does not call it after the end of the pipeline, but this object may end before the visit.
+// The hub does not call it after the end of the pipeline, but this object may end before the loop runs it.
 connection_terms resp_connection::with_wake(connection_terms x) {
   x.wake = [this, mailbox = clients_.mailbox()] {
-    mailbox->visit([weak = weak_from_this()](resp_clients&) {
+    mailbox->post([weak = weak_from_this()](resp_clients&) {
       if (const auto self = weak.lock())
         actors::contain(*self, [&] { self->woken(); });
     });
@@ -411,7 +405,7 @@ void resp_connection::flush() {
     return close();
   }
   if (done())
-    say_goodbye();
+    begin_lingering();
   watch_command();
   read_on();
 }
@@ -473,17 +467,15 @@ bool resp_connection::done() const {
   return pipeline_.finished() || (phase_ == phase::half_closed && pipeline_.is_idle());
 }
 
-void resp_connection::say_goodbye() {
+void resp_connection::begin_lingering() {
   if (phase_ == phase::half_closed)
     return close();
   phase_ = phase::leaving;
   stream_.end_output();
-  remind(goodbye, &resp_connection::expired);
+  remind(linger_time, &resp_connection::close);
 }
 
 // -- the end
-
-void resp_connection::expired() { close(); }
 
 void resp_connection::close() {
   if (phase_ == phase::closed)

@@ -10,7 +10,6 @@
 #pragma once
 
 #include "actors/net/socket_stream_io.hpp"
-#include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
 #include "router/redis/port/command_watch.hpp"
 #include "router/redis/port/pipeline.hpp"
@@ -99,7 +98,6 @@ private:
   void ask(pipeline_request& x, time_point now);
   void ask(const pipeline_wait& x, time_point now);
   void ask(pipeline_call x);
-  void ask(pipeline_errand& x);
   /// Returns a function that passes a reply to `called`, from any thread.
   [[nodiscard]] task_done reply_to(std::uint64_t ticket);
   void called(std::uint64_t ticket, std::string reply);
@@ -118,7 +116,7 @@ private:
   /// Moves replies to the socket until it accepts no more or none are left.
   void send_replies();
   [[nodiscard]] bool done() const;
-  void say_goodbye();
+  void begin_lingering();
   void watch_command();
   void read_on();
 
@@ -128,9 +126,6 @@ private:
 
   /// Closes the connection if a command is unfinished for too long.
   void look_at_command();
-
-  /// Closes the connection after the time for its last reply.
-  void expired();
 
   void leave_if_idle();
 

@@ -46,8 +46,7 @@ void put_info_bytes(std::string& out, std::string_view name, std::uint64_t bytes
 }
 
 void put_server_info(std::string& out, const info_source& in) {
-  const auto seconds
-    = std::chrono::duration_cast<std::chrono::seconds>(in.info.uptime).count();
+  const auto seconds = in.info.uptime / std::chrono::seconds{1};
   put_info(out, "redis_version", redis_version);
   put_info(out, "troupe_version", in.info.version);
   put_info(out, "redis_mode", in.client.home ? "standalone" : "cluster");
@@ -126,11 +125,8 @@ void put_replication_info(std::string& out, const info_source& in) {
 }
 
 void put_cpu_info(std::string& out, const info_source& in) {
-  const auto in_seconds = [](duration x) {
-    return fmt::format("{:.6f}", std::chrono::duration<double>{x}.count());
-  };
-  put_info(out, "used_cpu_sys", in_seconds(in.statistics.system_time));
-  put_info(out, "used_cpu_user", in_seconds(in.statistics.user_time));
+  put_info(out, "used_cpu_sys", fixed(to_seconds(in.statistics.system_time), 6));
+  put_info(out, "used_cpu_user", fixed(to_seconds(in.statistics.user_time), 6));
 }
 
 void put_commands_info(std::string& out, const info_source& in) {
@@ -213,9 +209,7 @@ std::string info_reply(
     text += fmt::format("{}# {}\r\n", text.empty() ? "" : "\r\n", x.heading);
     x.put(text, {info, client, statistics});
   }
-  auto result = std::string{};
-  put_verbatim(result, client.origin.protocol, text);
-  return result;
+  return verbatim_reply(client.origin.protocol, text);
 }
 
 std::string memory_stats_reply(
@@ -225,8 +219,7 @@ std::string memory_stats_reply(
     key_count += x.size.keys;
   auto result = std::string{};
   const auto put = [&result](std::string_view name, std::uint64_t number) {
-    put_bulk(result, name);
-    put_integer(result, static_cast<std::int64_t>(number));
+    put_number_pair(result, name, number);
   };
   // Nobody counts the bytes of the spread database.
   put_map(result, client.origin.protocol, client.home ? 4 : 3);

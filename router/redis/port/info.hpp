@@ -3,7 +3,7 @@
 
 #include "actors/base/time.hpp"
 #include "router/redis/commands/command_table.hpp"
-#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/port/cluster_view.hpp"
 #include "router/redis/port/command_stats.hpp"
 
@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 
 namespace troupe::router::redis {
 
@@ -22,7 +21,7 @@ inline constexpr auto redis_version = "7.0.15";
 struct sentinel_info;
 
 struct port_info {
-  std::string version; ///< Of troupe.
+  std::string version; ///< The version of troupe.
   std::uint64_t process_id = 0;
   std::uint16_t port = 0;
   duration uptime{};

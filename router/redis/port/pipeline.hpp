@@ -13,18 +13,15 @@
 /// Cost: O(bytes).
 #pragma once
 
-#include "router/data/calls.hpp"
 #include "router/redis/port/command_runner.hpp"
 #include "router/redis/protocol/parser.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace troupe::router::redis {
@@ -66,7 +63,7 @@ public:
   /// Executes `ahead()`, and then goes on as `resume` does.
   void take_ahead(const port_environment& in, output& out);
 
-  /// Reports the outcome of a request, wait, call or errand. Late and repeated reports are ignored.
+  /// Reports the outcome of a request, wait, call or task. Late and repeated reports are ignored.
   /// Call `resume` after the last of several reports.
   void ended(std::uint64_t ticket, data_outcome&& outcome, output& out);
 
@@ -74,29 +71,32 @@ public:
   void resume(const port_environment& in, output& out);
 
   /// Returns whether it has added messages to the replies.
-  [[nodiscard]] bool announce(const sentinel_event& x) { return runner_.announce(x); }
+  [[nodiscard]] bool announce(const sentinel_event& x) {
+    return runner_.pubsub().announce(x);
+  }
 
   /// Call it after `connection_terms::wake`, and then `resume`.
   void woken() {
-    runner_.woken();
+    runner_.pubsub().woken();
     is_drained_ = false;
   }
 
   /// Whether it waits in BLPOP or the like.
-  [[nodiscard]] bool is_blocked() const { return runner_.is_blocked(); }
+  [[nodiscard]] bool is_blocked() const { return runner_.pubsub().is_blocked(); }
   /// Whether that command has its place among the waiting ones.
-  [[nodiscard]] bool is_waiting() const { return runner_.is_waiting(); }
+  [[nodiscard]] bool is_waiting() const { return runner_.pubsub().is_waiting(); }
 
   /// Ends a blocked command and the connection, because the client may be gone. Call `resume` then.
   void give_up_blocked() {
-    runner_.stop_blocking();
+    runner_.pubsub().stop_blocking();
     closing_ = true;
     is_drained_ = false;
   }
 
   /// Whether `resume` would have nothing to do.
   [[nodiscard]] bool is_drained() const {
-    return is_drained_ && pressure_ == memory_pressure::none && !runner_.has_messages();
+    return is_drained_ && pressure_ == memory_pressure::none
+           && !runner_.pubsub().has_messages();
   }
 
   /// The number of the command of which only a part has arrived, or of the login. None if
@@ -128,7 +128,7 @@ public:
   /// Stops taking commands, after the one that has arrived in part. Commands do not block any
   /// more. Call `resume` then.
   void stop() {
-    runner_.stop_blocking();
+    runner_.pubsub().stop_blocking();
     stopping_ = true;
     is_drained_ = false;
   }
@@ -137,7 +137,7 @@ public:
   [[nodiscard]] std::string take_replies() { return runner_.queue().take_ready(); }
   [[nodiscard]] bool has_replies() const { return !replies().empty(); }
 
-  /// As above, in two steps that keep the buffer for the next replies.
+  /// Like `take_replies`, in two steps that keep the buffer for the next replies.
   [[nodiscard]] std::string_view replies() const { return queue().ready(); }
   void drop_replies() { runner_.queue().drop_ready(); }
 
@@ -158,7 +158,7 @@ public:
   [[nodiscard]] client_activity activity() const { return runner_.activity(); }
 
 private:
-  void note_stranger(const port_environment& in);
+  void check_login(const port_environment& in);
   /// These return whether they have taken a command.
   [[nodiscard]] bool take_batch(const port_environment& in, output& out);
   [[nodiscard]] bool take_next(const port_environment& in, output& out);
@@ -171,9 +171,10 @@ private:
   [[nodiscard]] bool may_take() const;
 
   command_runner runner_;
-  bool is_stranger_ = false; // It has not logged in yet.
+  bool needs_login_ = false; // It has not logged in yet.
   resp_parser parser_;
-  std::vector<std::string_view> arguments_; // Of the current command; reuses its memory.
+  std::vector<std::string_view>
+    arguments_; // The words of the current command; reuses its memory.
 
   parsed_commands ahead_;
   bool is_drained_ = false; // `resume` has taken all input.

@@ -22,7 +22,7 @@
 #include "router/data/calls.hpp"
 #include "router/data/sessions.hpp"
 #include "router/data/snapshot_cell.hpp"
-#include "router/redis/commands/keyspace_source.hpp"
+#include "router/redis/commands/port_feature.hpp"
 #include "router/redis/commands/string_evaluator.hpp"
 #include "router/redis/databases/database_ports.hpp"
 #include "router/redis/port/pipeline.hpp"
@@ -71,7 +71,7 @@ struct resp_environment {
   /// Returns the certificates for a new connection. Null: no TLS.
   std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
   logger log;
-  std::string version; ///< Of the program.
+  std::string version; ///< The version of the program.
   std::uint64_t seed = 0;
   actors::port_account* account = nullptr; ///< Null: only the port's own limits apply.
 

@@ -1,4 +1,5 @@
-/// The commands of one connection that are under way, and their replies.
+/// Keeps the replies of one Redis connection in the order of its commands. Shards may answer in any
+/// order; a reply waits until those before it are there.
 ///
 /// Shards may answer in any order; a reply waits until those before it are there. An inner request
 /// is a part of a command. Its reply keeps its place in the order, but does not go to the client.
@@ -13,13 +14,15 @@
 /// Pure. Not thread-safe; each connection owns one.
 #pragma once
 
+#include "router/data/calls.hpp"
+#include "router/redis/port/command_batch.hpp"
 #include "router/redis/port/command_order.hpp"
-#include "router/redis/port/near_rows.hpp"
-#include "router/redis/port/pipeline_config.hpp"
 #include "router/redis/port/pipeline_output.hpp"
-#include "router/redis/port/reply_forecast.hpp"
+#include "router/redis/port/port_config.hpp"
 #include "router/redis/port/vector_queue.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -30,6 +33,37 @@
 #include <vector>
 
 namespace troupe::router::redis {
+
+/// Estimates the total size of the replies that a connection waits for.
+///
+/// Each missing reply is expected to be as large as the largest recent one. The estimate
+/// rises at once and falls slowly, so that a few small replies do not hide large ones.
+class reply_forecast {
+public:
+  /// `first`: expected size of a reply until one has arrived.
+  explicit reply_forecast(std::size_t first) : each_{first} {}
+
+  void asked() { ++missing_count_; }
+
+  /// @pre at least one reply is missing.
+  void answered(std::size_t bytes) {
+    --missing_count_;
+    saw(bytes);
+  }
+
+  /// Reports the size of a reply that nobody had to wait for.
+  void saw(std::size_t bytes) { each_ = std::max(bytes, each_ - each_ / 16); }
+
+  /// The expected size of one reply.
+  [[nodiscard]] std::size_t each() const { return each_; }
+
+  /// The expected size of all missing replies.
+  [[nodiscard]] std::size_t bytes() const { return missing_count_ * each_; }
+
+private:
+  std::size_t each_;
+  std::size_t missing_count_ = 0;
+};
 
 enum class reply_route : std::uint8_t { client, inner, nobody };
 
@@ -49,7 +83,7 @@ public:
   /// Gives the request its ticket, and adds it to `out`.
   void send(pipeline_request&& x, order_class what, reply_route to, pipeline_output& out);
 
-  /// Returns the ticket for a wait, call or errand.
+  /// Returns the ticket for a wait, call or task.
   [[nodiscard]] std::uint64_t add_other(reply_route to);
 
   /// Adds a reply behind those of all commands so far.
@@ -114,7 +148,7 @@ private:
     std::optional<order_class> what; // None: no read or write.
     reply_route to = reply_route::client;
     data_status status = data_status::done;
-    slot in; // Of a read or write.
+    slot in; // The slot of a read or write.
     std::size_t bytes = 0;
     std::optional<std::string> reply;
     std::string after;                // Replies to later commands that needed no shard.
@@ -135,11 +169,11 @@ private:
   void read_again(slot_of_reply& x, pipeline_output& out);
 
   vector_queue<slot_of_reply, 32> waiting_; // In the order of the commands.
-  std::uint64_t first_ticket_ = 1;          // Of the first in `waiting_`.
-  std::size_t request_bytes_ = 0;           // Of the requests in `waiting_`.
-  std::size_t held_reply_bytes_ = 0;        // Of the replies in `waiting_`.
+  std::uint64_t first_ticket_ = 1;          // The ticket of the first in `waiting_`.
+  std::size_t request_bytes_ = 0;           // Size of the requests in `waiting_`.
+  std::size_t held_reply_bytes_ = 0;        // Size of the replies in `waiting_`.
   std::size_t write_count_ = 0;             // In `waiting_`.
-  command_order order_;                     // Of `waiting_`.
+  command_order order_;                     // Covers `waiting_`.
   reply_forecast read_replies_;             // For the reads in `waiting_`.
   reply_forecast write_replies_{0};         // For the writes; most replies are short.
   reply_forecast taken_replies_;            // Knows the size for `order_class::take`.
@@ -151,5 +185,23 @@ private:
   std::string ready_;
   std::vector<inner_reply> inner_;
 };
+
+// -- turning the outcome of a request to a shard into a reply
+
+/// Returns the shard's reply, or an error that names the shard. CLUSTERDOWN and TRYAGAIN
+/// mean that nothing was done; clients retry these by themselves. UNKNOWN means that the
+/// command may have been executed; clients do not retry it.
+[[nodiscard]] std::string reply_of(data_outcome&& x);
+
+/// For so long, the port asks for a reply that may be the only copy of its values.
+inline constexpr auto inquiry_time_max = std::chrono::minutes{5};
+
+/// Returns an empty write with the id of one whose fate is unknown. A shard executes only the first
+/// of the two. So it either returns the missing reply, or never executes the command.
+[[nodiscard]] storage::data_write
+inquiry_about(const storage::request_id& write, std::uint64_t answered_below);
+
+/// Returns what the outcome of an inquiry means for its command.
+[[nodiscard]] data_outcome outcome_after_inquiry(data_outcome&& x, slot in);
 
 } // namespace troupe::router::redis

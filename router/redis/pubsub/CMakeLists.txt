@@ -3,9 +3,6 @@ troupe_library(NAME router_redis_pubsub
     blocked_command.cpp
     client.cpp
     core.cpp
-    core_blocked.cpp
-    core_order.cpp
-    core_peers.cpp
     event_flags.cpp
     feature.cpp
     hub.cpp
@@ -13,8 +10,7 @@ troupe_library(NAME router_redis_pubsub
     inboxes.cpp
     interest_table.cpp
     peer.cpp
-    peer_ports.cpp
-    place_in_line.cpp
+    sentinel_channels.cpp
     pubsub.proto
     pubsub_wire.cpp
     waiting_lines.cpp

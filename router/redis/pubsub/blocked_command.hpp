@@ -1,4 +1,5 @@
-/// One command that blocks, from its first attempt to its reply.
+/// The state machine of one blocking Redis command, such as BLPOP, from its first attempt to its
+/// reply. A *line* is the queue of the clients that wait at a key.
 ///
 /// After an attempt that has found nothing, the client joins the lines of its keys. When all nodes
 /// know of that, it looks at the keys once more. So an element is either seen by that look, or
@@ -8,10 +9,11 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/data/call.hpp"
 #include "router/redis/commands/blocking.hpp"
-#include "router/redis/pubsub/client.hpp"
-#include "router/redis/pubsub/place_in_line.hpp"
+#include "router/redis/commands/data_command.hpp"
 #include "router/redis/pubsub/protocol.hpp"
+#include "router/redis/pubsub/waiting_lines.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -21,6 +23,14 @@
 #include <vector>
 
 namespace troupe::router::redis {
+
+/// A request of a blocked command to the master of its slot.
+struct blocked_attempt {
+  slot in;
+  bool writes = false;
+  storage::command what;
+  std::vector<std::string> keys{}; ///< Set for a read only.
+};
 
 class blocked_command {
 public:

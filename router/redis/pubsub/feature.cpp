@@ -96,9 +96,7 @@ std::string answer_pubsub(const pubsub_hub& hub, const port_task& task) {
     return integer_reply(
       static_cast<std::int64_t>(topics_for(hub, task, topic_kind::pattern).size()));
   auto result = std::string{};
-  put_array(result, pubsub_help.size());
-  for (const auto line : pubsub_help)
-    put_simple(result, line);
+  put_lines(result, pubsub_help);
   return result;
 }
 
@@ -142,7 +140,7 @@ void pubsub_feature::set_config(
     || !actors::permits(rights, actors::right::write, ""))
     return done(
       error_reply("NOPERM this user has no permissions to run the 'config|set' command"));
-  hub_->order(
+  hub_->store_events(
     {set_index_of(client), *flags,
      [hub = hub_, done = std::move(done)](const error& why) {
        if (why)

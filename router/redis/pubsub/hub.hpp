@@ -1,4 +1,4 @@
-/// Shares the `pubsub_core` of a node between its ports, its masters and `pubsub_actor`.
+/// Shares a node's state of Redis Pub/Sub (`pubsub_core`) between its ports, masters and actor.
 ///
 /// All of them call the core directly, under one lock, so a local message takes no detour. Only
 /// the actor sends packets and has timers; the hub calls for it when it is needed.
@@ -9,7 +9,7 @@
 #include "actors/engine/node_clock.hpp"
 #include "router/redis/pubsub/core.hpp"
 #include "router/redis/pubsub/inboxes.hpp"
-#include "router/redis/pubsub/peer_ports.hpp"
+#include "router/redis/pubsub/sentinel_channels.hpp"
 #include "router/redis/values/notes.hpp"
 
 #include <atomic>
@@ -17,7 +17,6 @@
 #include <functional>
 #include <map>
 #include <mutex>
-#include <utility>
 #include <vector>
 
 namespace troupe::router::redis {
@@ -55,7 +54,7 @@ public:
   /// What the actor must do.
   struct turn_output {
     std::vector<pubsub_core::addressed_packet> packets;
-    std::vector<event_request> orders;
+    std::vector<event_request> event_requests;
     time_point wake_at = time_point::max();
   };
 
@@ -91,11 +90,11 @@ public:
     perform(out, lock);
   }
 
-  /// Returns `question(core)`.
-  template <class Question>
-  [[nodiscard]] auto ask(Question question) const {
+  /// Returns `read(core)`.
+  template <class Read>
+  [[nodiscard]] auto ask(Read read) const {
     const auto lock = std::lock_guard{mutex_};
-    return question(core_);
+    return read(core_);
   }
 
   /// @param wake is called for new mail, with the lock held
@@ -109,10 +108,10 @@ public:
   /// Calls `done` after `pubsub_core::confirm`, on any thread and without the lock.
   void when_confirmed(std::function<void()> done);
 
-  /// The same after `pubsub_core::await_delivery`.
+  /// Like `when_confirmed`, but after `pubsub_core::await_delivery`.
   void when_delivered(bool of_all_nodes, std::function<void()> done);
 
-  void order(event_request x);
+  void store_events(event_request x);
 
   /// @param call must cause a `turn` soon. It is called with the lock held.
   void attach(std::function<void()> call);
@@ -147,8 +146,8 @@ private:
   pubsub_core core_;
   pubsub_inboxes inboxes_;
   listener_id last_listener_;
-  std::map<listener_id, std::function<void()>> tasks_; // Of `when_...`.
-  std::vector<event_request> orders_;                  // At most one for each connection.
+  std::map<listener_id, std::function<void()>> tasks_; // The callbacks of `when_...`.
+  std::vector<event_request> event_requests_;          // At most one for each connection.
   std::function<void()> call_actor_;
   time_point next_turn_ = time_point::max();
 };

@@ -1,8 +1,7 @@
-/// The actor that connects the hub to other nodes, as others see it.
+/// The interface of the actor that carries Redis Pub/Sub between nodes.
 #pragma once
 
 #include "actors/remote/codec.hpp"
-#include "cluster/membership/messages.hpp"
 #include "registry/registry_actor.hpp"
 #include "router/redis/pubsub/protocol.hpp"
 

@@ -2,11 +2,35 @@
 
 #include "router/redis/commands/blocking.hpp"
 #include "router/redis/protocol/integer.hpp"
-#include "router/redis/pubsub/place_in_line.hpp"
 
 #include <algorithm>
+#include <initializer_list>
+
+#include <fmt/format.h>
 
 namespace troupe::router::redis {
+
+std::string to_string(const place_in_line& x) {
+  const auto mark = x.line == line_without_turns ? '*' : mark_of_turns;
+  return fmt::format("{}{} {} {} {}", mark, x.waiter, x.client, x.key_count, x.line);
+}
+
+std::optional<place_in_line> parse_place_in_line(std::string_view text) {
+  if (!text.starts_with(mark_of_turns) && !text.starts_with('*'))
+    return std::nullopt;
+  text.remove_prefix(1);
+  auto result = place_in_line{};
+  for (auto* field : {&result.waiter, &result.client, &result.key_count}) {
+    const auto space = text.find(' ');
+    const auto number = parse_integer(text.substr(0, space));
+    if (space == std::string_view::npos || !number)
+      return std::nullopt;
+    *field = *number;
+    text.remove_prefix(space + 1);
+  }
+  result.line = text;
+  return result;
+}
 
 namespace {
 
@@ -192,7 +216,8 @@ void waiting_lines::plan(const round_id& id, time_point due) {
   due_.emplace(due, id);
 }
 
-void waiting_lines::give_turns(line_map::value_type& line, bool is_patient, output& out) {
+void waiting_lines::give_turns(
+  line_map::value_type& line, bool waits_for_each, output& out) {
   auto& [id, record] = line;
   for (const auto& [since_us, number] : record.waiters) {
     auto& waiter = waiters_.at(number);
@@ -200,7 +225,7 @@ void waiting_lines::give_turns(line_map::value_type& line, bool is_patient, outp
       continue;
     out.turns.push_back(
       {waiter.node, {id.kind, id.scope, id.name, waiter.places.at(id)}});
-    waiter.is_skipped = !is_patient || silent_.contains(waiter.node);
+    waiter.is_skipped = !waits_for_each || silent_.contains(waiter.node);
     if (waiter.is_skipped)
       continue;
     record.in_turn.insert(number);

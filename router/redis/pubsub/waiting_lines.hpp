@@ -1,5 +1,5 @@
-/// Decides whose turn it is when a master of this node changes a key that clients wait for, and
-/// which other commands must wait meanwhile.
+/// Serves blocked Redis clients first come, first served. When a master of this node changes a key
+/// that they wait for, it decides whose turn it is, and which other commands must wait meanwhile.
 ///
 /// A *line* has the clients of all nodes that wait for the same thing at one key. A *round* gives
 /// them turns, line after line, until the key has nothing for them. Each line has its own round,
@@ -31,12 +31,29 @@
 
 namespace troupe::router::redis {
 
+/// Begins the lines whose clients get turns. They sort behind all others.
+inline constexpr auto mark_of_turns = '~';
+
+/// Identifies one blocked command in the `line` of a topic. Release 0.3 takes that text for the
+/// name of a line, and so it can wake the command too.
+struct place_in_line {
+  std::int64_t waiter = 0; ///< Identifies the command in the cluster.
+  std::int64_t client = 0; ///< As CLIENT ID says it.
+  std::int64_t key_count = 1;
+  std::string line{}; ///< See `line_of`. Empty: the command only writes this key.
+};
+
+[[nodiscard]] std::string to_string(const place_in_line& x);
+
+/// Returns none for a line of release 0.3.
+[[nodiscard]] std::optional<place_in_line> parse_place_in_line(std::string_view text);
+
 /// A command waits for this many deadlines at most, and so does a round.
 inline constexpr auto turn_deadlines_max = 4;
 
 class waiting_lines {
 public:
-  /// Where a letter reaches a blocked command.
+  /// Where a message reaches a blocked command.
   struct address {
     node_id node;
     pubsub_topic topic;
@@ -86,7 +103,7 @@ private:
 
   struct line_record {
     std::set<std::pair<std::uint64_t, std::int64_t>> waiters; // By `since_us`.
-    std::size_t shared_count = 0; // Of those with several keys.
+    std::size_t shared_count = 0; // Counts those with several keys.
     std::optional<round_id> round;
     std::set<std::int64_t> in_turn;
     bool has_more = false; // Further waiters get turns in this round.
@@ -108,7 +125,7 @@ private:
   [[nodiscard]] bool is_shared(std::uint32_t database, std::string_view key) const;
   void plan(const round_id& id, time_point due);
   void advance(const round_id& id, time_point now, output& out);
-  void give_turns(line_map::value_type& line, bool is_patient, output& out);
+  void give_turns(line_map::value_type& line, bool waits_for_each, output& out);
 
   duration turn_deadline_;
   std::map<std::int64_t, waiter_record> waiters_;

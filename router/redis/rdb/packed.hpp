@@ -55,7 +55,7 @@ private:
   bool is_good_ = true;
   std::optional<std::uint64_t> count_; // None if the header has no room for it.
   std::uint64_t read_count_ = 0;
-  unsigned width_ = 0; // Of an intset.
+  unsigned width_ = 0; // The bytes of each integer of an intset.
 };
 
 class listpack_writer {
@@ -75,8 +75,5 @@ private:
   std::string elements_;
   std::size_t count_ = 0;
 };
-
-/// Appends the lower `size` bytes of `x`.
-void put_little_endian(std::string& out, std::uint64_t x, unsigned size);
 
 } // namespace troupe::router::redis

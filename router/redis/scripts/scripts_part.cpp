@@ -1,18 +1,73 @@
 #include "actors/base/line_limit.hpp"
-#include "router/redis/commands/script_log.hpp"
-#include "router/redis/scripts/manager_actor.hpp"
-#include "router/redis/scripts/parts.hpp"
+#include "actors/engine/behavior.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/data_client_actor.hpp"
+#include "router/redis/commands/script_environment.hpp"
+#include "router/redis/databases/parts.hpp"
+#include "router/redis/scripts/manager.hpp"
 #include "router/redis/scripts/script_feature.hpp"
 
 #include <chrono>
 #include <mutex>
+#include <optional>
 #include <utility>
+#include <variant>
 
+#include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
+
+namespace troupe::router::redis {
+
+struct script_task {
+  port_task task;
+  task_done done;
+};
+
+} // namespace troupe::router::redis
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::redis::script_task)
 
 namespace troupe::router::redis {
 
 namespace {
+
+/// The actor around the node's `script_manager`.
+using script_manager_actor = caf::typed_actor<
+  // See `script_manager::run`.
+  caf::reacts_to<script_task>>;
+
+struct script_manager_state {
+  static inline constexpr const char* name = "redis-scripts";
+  std::optional<script_manager> core;
+};
+
+script_manager_actor::behavior_type make_script_manager(
+  script_manager_actor::stateful_pointer<script_manager_state> self,
+  const actors::actor_context* context, const data_client_actor& client,
+  script_cache* cache) {
+  actors::install_defaults(self, context);
+  const auto ask = [self, client](
+                     const storage::catalog_command& x, duration time_left,
+                     const script_manager_environment::answered& then) {
+    const auto answered = [then](const expected<data_reply>& reply) {
+      then(catalog_reply_of(reply), reply ? reply->at.seq.value() : 0);
+    };
+    if (
+      std::holds_alternative<storage::catalog_put>(x)
+      || std::holds_alternative<storage::catalog_delete>(x))
+      ask_data(self, client, write_catalog(script_entry_prefix, x, time_left), answered);
+    else
+      ask_data(self, client, read_catalog(x, time_left), answered);
+  };
+  self->state.core.emplace(
+    script_manager_environment{ask, [context] { return context->clock->now(); }, cache});
+  return {[self](script_task& x) {
+    self->state.core->run(std::move(x.task), std::move(x.done));
+  }};
+}
 
 class script_log_of_node final : public script_log {
 public:
@@ -53,33 +108,31 @@ private:
 };
 
 void prepare_scripts(parts::environment& in) {
-  auto* book = in.make<script_cache>();
+  auto* cache = in.make<script_cache>();
   script_log* lines = in.make<script_log_of_node>(&in.context);
-  const auto to_keeper = [locator = in.locator](port_task task, task_done done) {
-    if (const auto keeper = locator->get<script_manager_actor>())
-      caf::anon_send(keeper, script_task{std::move(task), std::move(done)});
+  const auto to_manager = [locator = in.locator](port_task task, task_done done) {
+    if (const auto manager = locator->get<script_manager_actor>())
+      caf::anon_send(manager, script_task{std::move(task), std::move(done)});
     else
       done(error_reply("TRYAGAIN this node is not ready"));
   };
-  in.locator->put(book);
+  in.locator->put(cache);
   in.locator->put(lines);
-  in.locator->put(in.make<script_feature>(book, to_keeper, &in.context));
+  in.locator->put(in.make<script_feature>(cache, to_manager, &in.context));
 }
 
 std::vector<actors::child_spec> scripts_children(parts::environment& in) {
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto keeper = engine.spawn(
-      make_script_manager, &in.context, in.locator->get<data_client_actor>(),
-      in.locator->get<script_cache*>());
-    in.locator->put(keeper);
-    return actors::child_handle{keeper};
+  const auto start = [&in] {
+    return in.engine->spawn(
+      make_script_manager, &in.context, in.get<data_client_actor>(),
+      in.get<script_cache*>());
   };
-  return {{"redis-scripts", start}};
+  return {in.child("redis-scripts", start)};
 }
 
 parts::document_apply follow_script_flushes(const parts::locator& locator) {
-  return [book = locator.get<script_cache*>()](const parts::document_text& x) {
-    book->flushed_at(x.version);
+  return [cache = locator.get<script_cache*>()](const parts::document_text& x) {
+    cache->flushed_at(x.version);
     x.done({});
   };
 }

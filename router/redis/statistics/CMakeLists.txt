@@ -2,9 +2,7 @@ troupe_library(NAME router_redis_statistics
   LEVEL 1
   SOURCES
     keyspace_totals.cpp
-    database_metrics.cpp
   COLD
-    key_rpcs.cpp
     keyspace_actor.cpp
     statistics.proto
     statistics_part.cpp

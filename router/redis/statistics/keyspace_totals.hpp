@@ -1,15 +1,18 @@
 /// Hits, misses, expired and evicted keys of the whole cluster, as one node knows them.
 ///
-/// Each node counts what its replicas evaluate. The book adds up how these counts grow. So a sum
+/// Each node counts what its replicas evaluate. This class adds up how these counts grow. So a sum
 /// never falls when a node restarts or leaves, which monitoring would take for a reset.
 /// Thread-safe.
 #pragma once
 
+#include "actors/base/metrics.hpp"
+#include "router/redis/databases/directory.hpp"
 #include "router/redis/values/database_statistics.hpp"
 
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 
 namespace troupe::router::redis {
@@ -45,6 +48,27 @@ private:
   std::map<std::string, node_counts> nodes_;
   counts_by_database totals_;
   counts_by_database at_reset_;
+};
+
+// The metrics of each database, with the labels `set` and `database`. A database gets them when
+// it is first used. Thread-safe.
+
+class database_metrics {
+public:
+  explicit database_metrics(metrics_registry& registry) : registry_{registry} {}
+
+  /// @param own all that this node has counted
+  void show_counts(const database_list& list, const counts_by_database& own);
+
+  /// @param sizes of the databases of `set` that live in one slot
+  void show_sizes(
+    const database_list& list, const std::string& set, const database_sizes& sizes);
+
+private:
+  metrics_registry& registry_;
+  std::mutex mutex_;
+  counts_by_database shown_;
+  std::set<std::uint32_t> sized_;
 };
 
 } // namespace troupe::router::redis

@@ -1,5 +1,7 @@
-/// Numbers and texts in the rows of sorted sets and streams.
+/// Writes and reads the varints and length-prefixed texts in the rows of Redis collections.
 #pragma once
+
+#include "actors/base/bytes.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,8 +24,16 @@ inline void put_packed_text(std::string& out, std::string_view text) {
 
 /// Appends 8 bytes, the highest first, so that keys have the order of their numbers.
 inline void put_ordered(std::string& out, std::uint64_t x) {
-  for (auto shift = 56; shift >= 0; shift -= 8)
-    out += static_cast<char>(x >> shift);
+  append_big_endian(out, x, 8);
+}
+
+/// Turns the hash of an element into its position in a scan. With the bits in this order, a bucket
+/// of linear hashing is one range of positions, and a split halves that range.
+[[nodiscard]] inline std::uint32_t reversed_bits(std::uint32_t bits) {
+  bits = (bits & 0x5555'5555U) << 1 | (bits >> 1 & 0x5555'5555U);
+  bits = (bits & 0x3333'3333U) << 2 | (bits >> 2 & 0x3333'3333U);
+  bits = (bits & 0x0f0f'0f0fU) << 4 | (bits >> 4 & 0x0f0f'0f0fU);
+  return __builtin_bswap32(bits);
 }
 
 /// Behind the end, it reads zeros and empty texts: a row that is only on disk appears empty.
@@ -52,12 +62,7 @@ public:
     return result;
   }
 
-  std::uint64_t ordered() {
-    auto result = std::uint64_t{0};
-    for (const auto x : bytes(8))
-      result = result << 8 | static_cast<std::uint8_t>(x);
-    return result;
-  }
+  std::uint64_t ordered() { return load_big_endian(bytes(8)); }
 
   std::string_view text() { return bytes(number()); }
 

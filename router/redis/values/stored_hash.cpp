@@ -2,15 +2,63 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/sip_hash.hpp"
+#include "router/redis/values/packed_bytes.hpp"
 #include "router/redis/values/row_types.hpp"
 #include "storage/model/row_prefetcher.hpp"
 
-#include <algorithm>
 #include <array>
 #include <bit>
 #include <utility>
 
 namespace troupe::router::redis {
+
+namespace {
+
+constexpr auto short_text_max = std::size_t{0x7f};
+
+std::size_t size_with_length(std::string_view text) {
+  return (text.size() > short_text_max ? 2 : 1) + text.size();
+}
+
+char* copy_with_length(std::string_view text, char* to) {
+  if (text.size() > short_text_max)
+    *to++ = static_cast<char>(0x80 | text.size() >> 8);
+  *to++ = static_cast<char>(text.size());
+  return to + text.copy(to, text.size());
+}
+
+} // namespace
+
+field_place find_field(std::string_view bytes, std::string_view name) {
+  auto result = field_place{};
+  for (auto in = small_hash_reader{bytes}; !in.at_end(); ++result.index) {
+    const auto field = in.next();
+    const auto end = bytes.size() - in.rest_bytes();
+    if (field.name == name) {
+      result.size = end - result.at;
+      result.value = field.value;
+      break;
+    }
+    result.at = end;
+  }
+  return result;
+}
+
+std::size_t count_fields(std::string_view bytes) {
+  auto result = std::size_t{0};
+  for (auto in = small_hash_reader{bytes}; !in.at_end(); ++result)
+    static_cast<void>(in.next());
+  return result;
+}
+
+std::size_t stored_size_of(const hash_field& x) {
+  return size_with_length(x.name) + size_with_length(x.value);
+}
+
+void put_field(std::string& bytes, const field_place& place, const hash_field& x) {
+  bytes.replace(place.at, place.size, stored_size_of(x), '\0');
+  copy_with_length(x.value, copy_with_length(x.name, &bytes[place.at]));
+}
 
 namespace {
 
@@ -39,13 +87,6 @@ std::uint32_t page_of(std::uint32_t hash, std::uint32_t page_count) {
 
 /// Returns the page that page `x` was split from.
 std::uint32_t origin_of(std::uint32_t x) { return x ^ std::bit_floor(x); }
-
-std::uint32_t reversed(std::uint32_t bits) {
-  bits = (bits & 0x5555'5555U) << 1 | (bits >> 1 & 0x5555'5555U);
-  bits = (bits & 0x3333'3333U) << 2 | (bits >> 2 & 0x3333'3333U);
-  bits = (bits & 0x0f0f'0f0fU) << 4 | (bits >> 4 & 0x0f0f'0f0fU);
-  return __builtin_bswap32(bits);
-}
 
 /// Appends a name to a page.
 void put_name(std::string& page, std::string_view name) {
@@ -330,18 +371,18 @@ std::vector<std::string_view> stored_hash::names_in(std::uint32_t page) const {
 // split divides the range in two. Redis scans its own tables in this order, too.
 
 std::uint32_t stored_hash::position_of(std::string_view field) const {
-  return reversed(hash_of(field));
+  return reversed_bits(hash_of(field));
 }
 
 std::uint32_t stored_hash::page_at(std::uint32_t position) const {
-  return page_of(reversed(position), page_count_);
+  return page_of(reversed_bits(position), page_count_);
 }
 
 std::uint32_t stored_hash::position_behind(std::uint32_t page) const {
   const auto all = std::bit_ceil(page_count_);
   const auto is_split = page >= all / 2 || page + all / 2 < page_count_;
   const auto bits = static_cast<int>(std::bit_width(all)) - (is_split ? 1 : 2);
-  return bits <= 0 ? 0 : reversed(page) + (std::uint32_t{1} << (32 - bits));
+  return bits <= 0 ? 0 : reversed_bits(page) + (std::uint32_t{1} << (32 - bits));
 }
 
 } // namespace troupe::router::redis

@@ -1,9 +1,11 @@
-/// The bytes of a page of a `counted_tree`: entries, each a key and a value.
+/// The bytes of a page in the B+ tree of a Redis collection: entries, each a key and a value.
 ///
 /// There is no header, not even a count. So a change of one entry changes one stretch of the
 /// bytes, which is what a patch logs. No function reads outside of the page, whatever its bytes
 /// are. docs/internals/formats/collections.md has the grammar.
 #pragma once
+
+#include "router/redis/values/packed_bytes.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -21,12 +23,6 @@ inline constexpr std::size_t tree_key_bytes_in_page = 128;
 /// A longer value has a row of its own. Its page keeps none of its bytes.
 inline constexpr std::size_t tree_value_bytes_in_page = 400;
 
-inline void put_tree_number(std::string& out, std::uint64_t x) {
-  for (; x >= 0x80; x >>= 7)
-    out += static_cast<char>((x & 0x7f) | 0x80);
-  out += static_cast<char>(x);
-}
-
 /// A key or a value.
 struct tree_text {
   std::string_view start{}; ///< All its bytes, unless it has a row.
@@ -35,11 +31,11 @@ struct tree_text {
 };
 
 inline void put_tree_text(std::string& out, const tree_text& x) {
-  put_tree_number(out, x.start.size() << 1 | (x.row != 0 ? 1U : 0U));
+  put_packed(out, x.start.size() << 1 | (x.row != 0 ? 1U : 0U));
   out += x.start;
   if (x.row != 0) {
-    put_tree_number(out, x.size);
-    put_tree_number(out, x.row);
+    put_packed(out, x.size);
+    put_packed(out, x.row);
   }
 }
 
@@ -48,13 +44,13 @@ struct tree_child {
   /// No key below the child is less, and all keys before it are. Empty in the first entry.
   tree_text bound{};
   std::uint64_t row = 0;
-  std::uint64_t count = 0; ///< Of the entries in the leaves below.
+  std::uint64_t count = 0; ///< The number of the entries in the leaves below.
 };
 
 inline void put_tree_child(std::string& out, const tree_child& x) {
   put_tree_text(out, x.bound);
-  put_tree_number(out, x.row);
-  put_tree_number(out, x.count);
+  put_packed(out, x.row);
+  put_packed(out, x.count);
 }
 
 class tree_page_reader {
