@@ -93,13 +93,10 @@ public:
         return made.error();
       handle_ = std::move(*made);
     }
-    auto headers = header_list{nullptr, libcurl().slist_free_all};
-    for (const auto& x : request.headers) {
+    for (const auto& x : request.headers)
       if (x.find_first_of("\r\n") != std::string::npos)
         return fail(ec::invalid_argument, "a header has a line break");
-      headers.reset(libcurl().slist_append(headers.release(), x.c_str()));
-      TROUPE_ASSERT(headers != nullptr);
-    }
+    const auto headers = make_curl_list(request.headers);
     auto* handle = handle_.get();
     auto transfer = curl_transfer{&request};
     auto reason = std::array<char, CURL_ERROR_SIZE>{};
@@ -133,8 +130,6 @@ public:
   }
 
 private:
-  using header_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
-
   void set_target(const web_request& x) {
     auto* handle = handle_.get();
     set_curl_option(handle, CURLOPT_URL, x.url.c_str());

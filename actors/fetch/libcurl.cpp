@@ -65,4 +65,13 @@ const libcurl_functions& libcurl() {
   return *loaded_libcurl;
 }
 
+curl_list make_curl_list(const std::vector<std::string>& texts) {
+  auto result = curl_list{nullptr, libcurl().slist_free_all};
+  for (const auto& x : texts) {
+    result.reset(libcurl().slist_append(result.release(), x.c_str()));
+    TROUPE_ASSERT(result != nullptr);
+  }
+  return result;
+}
+
 } // namespace troupe::actors

@@ -5,6 +5,8 @@
 #include "actors/base/error.hpp"
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include <curl/curl.h>
 
@@ -35,6 +37,11 @@ struct libcurl_functions {
 
 /// @pre `make_curl_handle` has succeeded.
 [[nodiscard]] const libcurl_functions& libcurl();
+
+using curl_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+/// @pre `make_curl_handle` has succeeded.
+[[nodiscard]] curl_list make_curl_list(const std::vector<std::string>& texts);
 
 /// A refused option shows as a failed transfer.
 template <class Value>

@@ -1,5 +1,6 @@
 #include "apps/front/commands.hpp"
 
+#include "actors/base/text.hpp"
 #include "apps/front/orders.hpp"
 #include "router/front/import/values.hpp"
 
@@ -56,7 +57,7 @@ app_command proxy_compare_command() {
 std::string word_for_sh(const std::string& text) {
   return router::front::nginx::consists_of(text, "-._:/")
            ? text
-           : "'" + router::front::nginx::replaced(text, "'", R"('\'')") + "'";
+           : "'" + replace_all(text, "'", R"('\'')") + "'";
 }
 
 /// A command of the same name that needs a node.

@@ -1,10 +1,10 @@
 #include "apps/front/comparison.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/values.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include <fmt/format.h>
@@ -15,12 +15,8 @@ namespace {
 
 /// The byte that the two hexadecimal digits at the start of `text` stand for.
 std::optional<char> byte_in_hex(std::string_view text) {
-  auto value = static_cast<unsigned char>(0);
-  if (
-    text.size() < 2
-    || std::from_chars(text.data(), text.data() + 2, value, 16).ptr != text.data() + 2)
-    return std::nullopt;
-  return static_cast<char>(value);
+  const auto byte = from_hex(text.substr(0, 2));
+  return byte && !byte->empty() ? std::optional{byte->front()} : std::nullopt;
 }
 
 /// Takes the next text in quotes. nginx writes \x22 for a quote in it, and Apache \".

@@ -36,8 +36,7 @@ std::size_t take_head_line(char* bytes, std::size_t, std::size_t count, void* co
     fields.clear();
     transfer.has_head = line.size() > 9 && line[9] != '1';
   } else if (const auto colon = line.find(':'); colon != line.npos) {
-    const auto value
-      = line.substr(std::min(line.find_first_not_of(" \t", colon + 1), line.size()));
+    const auto value = trimmed(line.substr(colon + 1), " \t");
     fields.emplace_back(lower_case(line.substr(0, colon)), value);
     transfer.is_stream = transfer.is_stream || value.starts_with("text/event-stream");
   }
@@ -58,17 +57,6 @@ std::size_t take_body(char* bytes, std::size_t, std::size_t count, void* context
   return transfer.is_cut ? 0 : count;
 }
 
-using curl_texts = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
-
-curl_texts list_of(const std::vector<std::string>& texts) {
-  auto result = curl_texts{nullptr, libcurl().slist_free_all};
-  for (const auto& x : texts) {
-    result.reset(libcurl().slist_append(result.release(), x.c_str()));
-    TROUPE_ASSERT(result != nullptr);
-  }
-  return result;
-}
-
 } // namespace
 
 curl_proxy::curl_proxy(
@@ -84,9 +72,9 @@ expected<seen_response> curl_proxy::send(const logged_request& x) {
   }
   auto* handle = handle_.get();
   // libcurl leaves out a field without a value.
-  const auto fields
-    = list_of({"Host: " + host_, "Referer: " + x.referer, "User-Agent: " + x.agent});
-  const auto way = list_of({"::" + to_string(address_.where)});
+  const auto fields = actors::make_curl_list(
+    {"Host: " + host_, "Referer: " + x.referer, "User-Agent: " + x.agent});
+  const auto way = actors::make_curl_list({"::" + to_string(address_.where)});
   const auto url = fmt::format("{}://{}/", address_.scheme, host_);
   auto transfer = replay_transfer{order_.compares_bodies};
   set_curl_option(handle, CURLOPT_URL, url.c_str());

@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "apps/front/orders.hpp"
 #include "router/front/import/translate.hpp"
 
@@ -123,7 +124,7 @@ expected<int> import_file(const import_options& x) {
     std::cerr << "No routes are printed. With --partial, the refused parts answer 503.\n";
     return EXIT_FAILURE;
   }
-  if (result->routes.find("\n[[sites]]") == std::string::npos)
+  if (!has_substring(result->routes, "\n[[sites]]"))
     return fail(
       ec::not_found, x.file + " has no server for HTTP, so there are no routes");
   if (result->routes.size() > routes_bytes_max)

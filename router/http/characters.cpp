@@ -48,11 +48,4 @@ bool is_text(std::string_view x) { return all_in(in_text, x); }
 bool is_target(std::string_view x) { return !x.empty() && all_in(in_target, x); }
 bool is_host(std::string_view x) { return all_in(in_host, x); }
 
-int hex_digit(char x) {
-  if (x >= '0' && x <= '9')
-    return x - '0';
-  const auto letter = x | 0x20;
-  return letter >= 'a' && letter <= 'f' ? letter - 'a' + 10 : -1;
-}
-
 } // namespace troupe::router

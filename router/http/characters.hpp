@@ -1,6 +1,7 @@
 /// The sets of characters of HTTP's grammar. Source: RFC 9110, section 5.6; RFC 3986.
 #pragma once
 
+#include <algorithm>
 #include <string_view>
 
 namespace troupe::router {
@@ -18,7 +19,11 @@ namespace troupe::router {
 /// A host, with a port or not. May be empty.
 [[nodiscard]] bool is_host(std::string_view text);
 
-/// Returns the value of a hexadecimal digit; -1 if `x` is none.
-[[nodiscard]] int hex_digit(char x);
+/// Removes the first item of a list and its separator from `rest`, and returns the item.
+inline std::string_view take_item(std::string_view& rest, char separator) {
+  const auto result = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(rest.size(), result.size() + 1));
+  return result;
+}
 
 } // namespace troupe::router

@@ -17,16 +17,16 @@ namespace {
 /// All ports of a node share one.
 expected<std::shared_ptr<cluster::own_certificate>>
 own_certificate_of(const parts::environment& in) {
-  if (auto known = in.locator->get<std::shared_ptr<cluster::own_certificate>>())
+  if (auto known = in.get<std::shared_ptr<cluster::own_certificate>>())
     return {std::move(known)};
-  const auto* keys = in.locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return fail(
       ec::invalid_config,
       "tls.automatic needs a cluster key; make one with 'troupe key init', and name it with "
       "--key-file");
   const auto& config = in.config_of<client_tls_config>();
-  const auto self = in.locator->get<cluster::member>();
+  const auto self = in.get<cluster::member>();
   auto hosts = config.names;
   for (const auto& each : {self.endpoints.http, self.endpoints.resp, self.endpoints.link})
     if (const auto where = actors::parse_address(each))

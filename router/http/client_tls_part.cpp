@@ -14,7 +14,7 @@ namespace {
 void root_certificate(
   const parts::rpc_context& in, const v1::RootCertificateQuery&,
   const parts::answer<v1::RootCertificateQuery>& to) {
-  const auto* keys = in.node->locator->get<cluster::tls_keys*>();
+  const auto* keys = in.get<cluster::tls_keys*>();
   if (keys == nullptr)
     return to.fail(
       fail(ec::wrong_state, "the nodes use no key, so they make no certificates"));

@@ -61,11 +61,10 @@ duration idle_before_accept(int descriptor, bool is_encrypted) {
     = ::recv(descriptor, buffer.data(), buffer.size(), MSG_PEEK | MSG_DONTWAIT);
   const auto input
     = std::string_view{buffer.data(), count > 0 ? static_cast<std::size_t>(count) : 0};
-  const auto waits_for_us = is_encrypted
-                              ? !input.empty()
-                              : input.size() == buffer.size()
-                                  || input.find("\n\r\n") != std::string_view::npos
-                                  || input.find("\n\n") != std::string_view::npos;
+  const auto waits_for_us = is_encrypted ? !input.empty()
+                                         : input.size() == buffer.size()
+                                             || has_substring(input, "\n\r\n")
+                                             || has_substring(input, "\n\n");
   return waits_for_us ? duration{} : std::chrono::milliseconds{info.tcpi_last_data_recv};
 }
 

@@ -1,6 +1,7 @@
 #include "router/http/cookies.hpp"
 
 #include "actors/base/text.hpp"
+#include "router/http/characters.hpp"
 
 #include <algorithm>
 
@@ -8,9 +9,7 @@ namespace troupe::router {
 
 std::string_view value_in(std::string_view list, std::string_view name, char separator) {
   while (!list.empty()) {
-    const auto end = std::min(list.find(separator), list.size());
-    auto item = list.substr(0, end);
-    list.remove_prefix(std::min(end + 1, list.size()));
+    auto item = take_item(list, separator);
     item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
     if (item.size() > name.size() && item.starts_with(name) && item[name.size()] == '=')
       return item.substr(name.size() + 1);
@@ -29,8 +28,7 @@ std::string_view cookie_of(const request_head& x, std::string_view name) {
 std::string without_login(std::string_view cookies) {
   auto result = std::string{};
   for (auto rest = cookies; !rest.empty();) {
-    auto item = rest.substr(0, rest.find(';'));
-    rest.remove_prefix(std::min(item.size() + 1, rest.size()));
+    auto item = take_item(rest, ';');
     item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
     if (item.substr(0, item.find('=')) != login_cookie)
       result.append(result.empty() ? "" : "; ").append(item);

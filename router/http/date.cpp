@@ -1,5 +1,7 @@
 #include "router/http/date.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -29,13 +31,13 @@ date_in_form(std::string_view text, std::string_view form) {
   for (std::size_t i = 0; i < form.size(); ++i) {
     const auto wanted = form[i] != '_' ? form[i] : text[i] == ' ' ? ' ' : 'd';
     const auto which = date_digits.find(wanted);
-    if (which != std::string_view::npos && text[i] >= '0' && text[i] <= '9')
+    if (which != std::string_view::npos && is_digit(text[i]))
       numbers[which] = numbers[which] * 10 + (text[i] - '0');
     else if (which != std::string_view::npos || (wanted != 'N' && text[i] != wanted))
       return std::nullopt;
   }
   auto [year, day, hour, minute, second] = numbers;
-  if (form.find("yyyy") == std::string_view::npos)
+  if (!has_substring(form, "yyyy"))
     year += year < 70 ? 2'000 : 1'900;
   const auto month = std::ranges::find(month_names, text.substr(form.find('N'), 3))
                      - month_names.begin();

@@ -4,7 +4,6 @@
 #include "router/http/characters.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <system_error>
 #include <utility>
 
@@ -191,10 +190,10 @@ private:
     if (has_length_)
       return rejected("several Content-Length");
     has_length_ = true;
-    const auto* end = text.data() + text.size();
-    const auto [rest, failure] = std::from_chars(text.data(), end, head_.body_bytes);
-    if (text.empty() || rest != end || failure != std::errc{})
+    const auto bytes = parse_number<std::uint64_t>(text);
+    if (!bytes)
       return rejected("Content-Length is not a number");
+    head_.body_bytes = *bytes;
     return well_formed;
   }
 
@@ -419,11 +418,10 @@ head_result parse_response(
   const auto version = take_word(line);
   const auto status = take_word(line);
   result.reason = line;
-  const auto [end, failure]
-    = std::from_chars(status.data(), status.data() + status.size(), result.status);
+  result.status = parse_number<std::uint32_t>(status).value_or(0);
   if (
-    !read_version(version, result) || status.size() != 3 || failure != std::errc{}
-    || end != status.data() + 3 || result.status < 100 || !is_text(result.reason))
+    !read_version(version, result) || status.size() != 3 || result.status < 100
+    || !is_text(result.reason))
     return rejected("the status line is not valid");
   auto sum = head_meaning{result};
   const auto done = parse_fields(rest, input, limits, line_ends::any, sum, result);

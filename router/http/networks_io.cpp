@@ -1,10 +1,11 @@
 #include "router/http/networks_io.hpp"
 
+#include "actors/base/text.hpp"
+#include "router/http/characters.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <utility>
 
 namespace troupe::router {
@@ -21,16 +22,6 @@ address_v6 as_v6(const address& x) {
   return x.is_v6() ? x.to_v6() : make_address_v6(boost::asio::ip::v4_mapped, x.to_v4());
 }
 
-/// Returns 0 for an empty text.
-template <class Number>
-std::optional<Number> decimal_in(std::string_view text) {
-  auto result = Number{0};
-  const auto* end = text.data() + text.size();
-  const auto [rest, wrong] = std::from_chars(text.data(), end, result);
-  return text.empty() || (rest == end && wrong == std::errc{}) ? std::optional{result}
-                                                               : std::nullopt;
-}
-
 // These return the usual spelling, so that limits count a client once, or an empty text.
 
 /// Unlike the system, nginx takes "010..0.1" for 10.0.0.1.
@@ -39,9 +30,8 @@ std::string usual_v4(std::string_view text) {
     return {};
   auto bytes = boost::asio::ip::address_v4::bytes_type{};
   for (auto& x : bytes) {
-    const auto digits = text.substr(0, text.find('.'));
-    text.remove_prefix(std::min(digits.size() + 1, text.size()));
-    const auto number = decimal_in<std::uint8_t>(digits);
+    const auto digits = take_item(text, '.');
+    const auto number = parse_number<std::uint8_t>(digits.empty() ? "0" : digits);
     if (!number)
       return {};
     x = *number;
@@ -68,7 +58,7 @@ std::string without_port(std::string_view text) {
   const auto end = text.find(mark);
   if (
     end == std::string_view::npos
-    || decimal_in<std::uint16_t>(text.substr(end + mark.size())).value_or(0) == 0)
+    || parse_number<std::uint16_t>(text.substr(end + mark.size())).value_or(0) == 0)
     return {};
   return usual_address(text.substr(0, end));
 }
@@ -111,18 +101,14 @@ error network_set::add(const std::string& text) {
   auto failure = boost::system::error_code{};
   const auto first = boost::asio::ip::make_address(text.substr(0, slash), failure);
   const auto bits_max = first.is_v4() ? bits_of_v4 : bits_of_v6;
-  auto bits = bits_max;
-  auto is_number = true;
-  if (slash < text.size()) {
-    const auto* end = text.data() + text.size();
-    const auto [rest, wrong] = std::from_chars(text.data() + slash + 1, end, bits);
-    is_number = rest == end && wrong == std::errc{};
-  }
-  if (failure || !is_number || bits > bits_max)
+  const auto bits = slash < text.size()
+                      ? parse_number<std::uint32_t>(text.substr(slash + 1))
+                      : bits_max;
+  if (failure || !bits || *bits > bits_max)
     return fail(
       ec::invalid_config,
       "'" + text + "' is no IP address or network, such as 10.0.0.0/8");
-  all_.push_back({as_v6(first), bits + bits_of_v6 - bits_max});
+  all_.push_back({as_v6(first), *bits + bits_of_v6 - bits_max});
   return {};
 }
 

@@ -1,5 +1,7 @@
 #include "router/http/proxy_header_io.hpp"
 
+#include "actors/base/bytes.hpp"
+
 #include <algorithm>
 
 #include <boost/asio/ip/address.hpp>
@@ -57,7 +59,7 @@ proxy_header parse_binary(std::string_view input) {
     return {};
   const auto byte_at
     = [&](std::size_t i) { return static_cast<unsigned char>(input[i]); };
-  const auto content = std::size_t{byte_at(14)} << 8 | byte_at(15);
+  const auto content = load_big_endian(input.substr(14, 2));
   const auto whole = fixed_bytes + content;
   if (byte_at(12) >> 4 != 2 || whole > bytes_max)
     return {state::rejected};

@@ -1,5 +1,7 @@
 #include "router/http/trace_parent.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <cstddef>
 
@@ -15,8 +17,9 @@ bool is_zero(std::string_view digits) {
 }
 
 // Capital letters are not allowed.
-bool is_digit(char x) { return (x >= '0' && x <= '9') || (x >= 'a' && x <= 'f'); }
+bool is_trace_digit(char x) { return is_digit(x) || (x >= 'a' && x <= 'f'); }
 
+// `to_hex` would allocate for each request.
 char* write_byte(std::uint8_t x, char* to) {
   constexpr auto digits = std::string_view{"0123456789abcdef"};
   *to++ = digits[x >> 4];
@@ -47,7 +50,7 @@ std::optional<trace_parent> trace_parent::parse(std::string_view field) {
   auto result = trace_parent{};
   std::copy_n(field.begin(), form.size(), result.text_.begin());
   for (std::size_t i = 0; i < form.size(); ++i)
-    if (form[i] == '-' ? field[i] != '-' : !is_digit(field[i]))
+    if (form[i] == '-' ? field[i] != '-' : !is_trace_digit(field[i]))
       return std::nullopt;
   if (is_zero(result.trace()) || is_zero(field.substr(36, 16)))
     return std::nullopt;

@@ -1,9 +1,9 @@
 #include "router/http/webhook_url.hpp"
 
-#include "router/http/characters.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <cstdint>
 #include <optional>
 
 namespace troupe::router {
@@ -12,38 +12,10 @@ namespace {
 
 constexpr auto url_form = "a URL like http://host:port/path or https://host/path";
 
-/// A % without two hex digits stands for itself.
-std::string without_percent_codes(std::string_view text) {
-  auto result = std::string{};
-  for (auto i = std::size_t{0}; i < text.size(); ++i)
-    if (
-      text[i] == '%' && i + 2 < text.size() && router::hex_digit(text[i + 1]) >= 0
-      && router::hex_digit(text[i + 2]) >= 0) {
-      result += static_cast<char>(
-        16 * router::hex_digit(text[i + 1]) + router::hex_digit(text[i + 2]));
-      i += 2;
-    } else {
-      result += text[i];
-    }
-  return result;
-}
-
-/// Source: RFC 7617, section 2; RFC 4648, section 4.
+/// Source: RFC 7617, section 2.
 std::string basic_authorization(std::string_view login) {
-  constexpr auto digits = std::string_view{
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"};
-  const auto text = without_percent_codes(login)
-                    + (login.find(':') == std::string_view::npos ? ":" : "");
-  auto result = std::string{"Basic "};
-  for (auto i = std::size_t{0}; i < text.size(); i += 3) {
-    const auto count = std::min(text.size() - i, std::size_t{3});
-    auto bits = std::uint32_t{0};
-    for (auto j = std::size_t{0}; j < 3; ++j)
-      bits = (bits << 8U) | (j < count ? static_cast<std::uint8_t>(text[i + j]) : 0U);
-    for (auto j = std::size_t{0}; j < 4; ++j)
-      result += j <= count ? digits[(bits >> (18 - 6 * j)) & 63U] : '=';
-  }
-  return result;
+  const auto* colon = has_substring(login, ":") ? "" : ":";
+  return "Basic " + to_base64(percent_decode_leniently(login) + colon);
 }
 
 std::optional<webhook_url> read_webhook_url(std::string_view text) {
@@ -86,9 +58,7 @@ expected<webhook_url> webhook_url::parse(std::string_view text) {
 }
 
 expected<webhook_url> webhook_url::parse_secret(std::string_view text) {
-  constexpr auto blanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  auto result = read_webhook_url(text.substr(0, text.find_last_not_of(blanks) + 1));
+  auto result = read_webhook_url(trimmed(text, " \t\r\n"));
   if (!result)
     return fail(
       ec::invalid_argument,

@@ -7,7 +7,6 @@
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/gate_io.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -42,7 +41,7 @@ void prepare_cache(parts::environment& in) {
         caf::anon_send(keeper, caf::flush_atom_v);
     });
   in.locator->put(cache);
-  in.locator->get<gates*>()->cache = cache;
+  in.get<gates*>()->cache = cache;
 }
 
 parts::admin_request confirmation_of(std::uint64_t number) {
@@ -57,18 +56,16 @@ parts::admin_request confirmation_of(std::uint64_t number) {
 std::vector<actors::child_spec> cache_children(parts::environment& in) {
   if (in.loops == nullptr)
     return {};
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
-      make_purge_manager,
-      purge_manager_environment{
-        &in.context, in.locator->get<shared_cache*>(),
-        in.locator->get<data_client_actor>(), in.locator->get<cluster::links_actor>(),
-        in.locator->get<cluster::stored_identity>().id, confirmation_of});
-    in.locator->put(actor);
+  return {in.child("front-cache", [&in] {
+    auto actor = in.engine->spawn(
+      make_purge_manager, purge_manager_environment{
+                            &in.context, in.get<shared_cache*>(),
+                            in.get<data_client_actor>(), in.get<cluster::links_actor>(),
+                            in.get<cluster::stored_identity>().id, confirmation_of});
+    in.locator->put(actor); // Before the first flush, so that no wake-up is lost.
     caf::anon_send(actor, caf::flush_atom_v);
-    return actors::child_handle{actor};
-  };
-  return {{"front-cache", start}};
+    return actor;
+  })};
 }
 
 // -- questions
@@ -77,7 +74,7 @@ void tell_own_cache(
   const parts::rpc_context& in, const OwnCacheQuery&,
   const parts::answer<OwnCacheQuery>& to) {
   auto reply = OwnCacheQuery::Reply{};
-  if (auto* cache = in.node->locator->get<shared_cache*>()) {
+  if (auto* cache = in.get<shared_cache*>()) {
     auto& row = *reply.mutable_cache();
     row.set_state(cache->state());
     cache->with_store([&](const page_store& x) {
@@ -142,22 +139,17 @@ error append_typed_url(std::string_view url, std::vector<std::string>& labels) {
   return {};
 }
 
-void ask_keeper(
-  const parts::rpc_context& in, const purge_request& x,
-  const parts::receiver<purge_tracker::ending>& done) {
-  const auto keeper = in.node->locator->get<purge_manager>();
-  if (!keeper)
-    return done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
-  in.self->request(keeper, in.deadline, x)
-    .then(
-      [done](const purge_tracker::ending& y) {
-        if (!y.has_failed)
-          return done(y);
-        done(fail(
-          ec::deadline_exceeded,
-          "the catalog does not answer, so the purge is not confirmed; try again"));
-      },
-      [done](const error& why) { done(why); });
+template <class Query, class Done>
+void ask_purge_manager(
+  const parts::rpc_context& in, const parts::answer<Query>& to, const purge_request& x,
+  Done done) {
+  in.request<purge_manager>(to, x, [to, done](const purge_tracker::ending& y) {
+    if (!y.has_failed)
+      return done(y);
+    to.fail(fail(
+      ec::deadline_exceeded,
+      "the catalog does not answer, so the purge is not confirmed; try again"));
+  });
 }
 
 void purge_cache(
@@ -175,13 +167,11 @@ void purge_cache(
     return to.fail(fail(
       ec::invalid_argument,
       "write 'front purge URL', 'front purge --tag TAG' or 'front purge --all'"));
-  ask_keeper(in, order, [to](const expected<purge_tracker::ending>& y) {
-    if (!y)
-      return to.fail(y.error());
+  ask_purge_manager(in, to, order, [to](const purge_tracker::ending& y) {
     auto reply = PurgeCache::Reply{};
-    reply.set_number(y->number);
-    reply.set_confirmed(static_cast<std::uint32_t>(y->confirmed_count));
-    reply.set_silent(static_cast<std::uint32_t>(y->silent_count));
+    reply.set_number(y.number);
+    reply.set_confirmed(static_cast<std::uint32_t>(y.confirmed_count));
+    reply.set_silent(static_cast<std::uint32_t>(y.silent_count));
     to(std::move(reply));
   });
 }
@@ -189,12 +179,7 @@ void purge_cache(
 void confirm_purge(
   const parts::rpc_context& in, const ConfirmPurge& x,
   const parts::answer<ConfirmPurge>& to) {
-  ask_keeper(in, {{}, x.number()}, [to](const expected<purge_tracker::ending>& y) {
-    if (y)
-      to({});
-    else
-      to.fail(y.error());
-  });
+  ask_purge_manager(in, to, {{}, x.number()}, [to](const auto&) { to({}); });
 }
 
 // -- the commands
@@ -206,26 +191,22 @@ expected<CachesQuery> ask_caches(const parts::invocation& x) {
 }
 
 parts::shown view_caches(const CachesQuery::Reply& all, const parts::invocation&) {
-  auto table
-    = parts::text_table{{{"NODE"}, {"STATE"}}, {}, "no node has a load balancer"};
-  for (const auto* name :
-       {"OBJECTS", "MEMORY", "HITS", "STALE", "MISSES", "WAITED", "PASSED", "EVICTED",
-        "PURGES"})
-    table.columns.push_back({name, true});
+  auto table = parts::empty_table("no node has a load balancer");
   const auto bytes
     = [](std::uint64_t x) { return parts::readable_bytes(static_cast<double>(x)); };
-  for (const auto& x : all.caches()) {
-    auto row = std::vector<parts::table_cell>{
-      {x.node()},
-      {x.state(), x.state() == "on" ? parts::tone::good : parts::tone::warning},
-      {std::to_string(x.objects())},
-      {bytes(x.bytes()) + " of " + bytes(x.bytes_max())}};
-    for (const auto count :
-         {x.hits(), x.stale(), x.misses(), x.waited(), x.passed(), x.evicted(),
-          x.purges()})
-      row.push_back({std::to_string(count)});
-    table.rows.push_back(std::move(row));
-  }
+  for (const auto& x : all.caches())
+    table.add(
+      {{"NODE", x.node()},
+       {"STATE", x.state(), x.state() == "on" ? parts::tone::good : parts::tone::warning},
+       {"OBJECTS", x.objects()},
+       {">MEMORY", bytes(x.bytes()) + " of " + bytes(x.bytes_max())},
+       {"HITS", x.hits()},
+       {"STALE", x.stale()},
+       {"MISSES", x.misses()},
+       {"WAITED", x.waited()},
+       {"PASSED", x.passed()},
+       {"EVICTED", x.evicted()},
+       {"PURGES", x.purges()}});
   for (const auto& node : all.silent_nodes())
     table.notes.push_back({node + " does not answer", parts::tone::warning});
   return {parts::to_json_array(all.caches()), std::move(table)};
@@ -250,7 +231,7 @@ parts::shown view_purge(const PurgeCache::Reply& x, const parts::invocation&) {
     text += fmt::format(
       "; {} did not answer, and can send the old pages only with strict_purges = false",
       x.silent());
-  return {parts::to_json(x), {{{}}, {{{std::move(text)}}}, {}}};
+  return {parts::to_json(x), parts::one_line(std::move(text))};
 }
 
 } // namespace

@@ -39,12 +39,8 @@ void append_url_labels(
 }
 
 void append_tag_labels(std::string_view words, std::vector<std::string>& result) {
-  while (!words.empty()) {
-    const auto word = words.substr(0, words.find_first_of(" \t,"));
-    words.remove_prefix(std::min(word.size() + 1, words.size()));
-    if (!word.empty())
-      result.push_back(label_of_tag(word));
-  }
+  for (const auto word : split_words(words, " \t,"))
+    result.push_back(label_of_tag(word));
 }
 
 } // namespace troupe::router::front

@@ -1,18 +1,19 @@
 #include "router/front/cache/policy.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/response_fields.hpp"
 #include "router/front/routes/room_fields.hpp"
 #include "router/front/routes/static_file.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/date.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 
@@ -29,12 +30,9 @@ constexpr auto delta_max = seconds{std::int64_t{1} << 31};
 /// reads as `private`. That errs on the safe side.
 template <class Visit>
 void for_each_item(std::string_view list, char separator, const Visit& visit) {
-  while (!list.empty()) {
-    const auto item = list.substr(0, list.find(separator));
-    list.remove_prefix(std::min(item.size() + 1, list.size()));
-    if (const auto text = trimmed(item); !text.empty())
+  while (!list.empty())
+    if (const auto text = trimmed(take_item(list, separator)); !text.empty())
       visit(text);
-  }
 }
 
 /// What is no number counts as 0.
@@ -43,8 +41,7 @@ seconds delta_in(std::string_view text) {
     text = text.substr(1, text.size() - 2);
   if (text.empty() || text.find_first_not_of("0123456789") != std::string_view::npos)
     return seconds{0};
-  auto count = delta_max.count();
-  std::from_chars(text.data(), text.data() + text.size(), count);
+  const auto count = parse_number<std::int64_t>(text).value_or(delta_max.count());
   return std::min(seconds{count}, delta_max);
 }
 
@@ -68,14 +65,13 @@ bool may_be_credential(std::string_view name) {
       return false;
   const auto lower = lower_case(name);
   return std::ranges::any_of(
-    words, [&](std::string_view x) { return lower.find(x) != std::string::npos; });
+    words, [&](std::string_view x) { return has_substring(lower, x); });
 }
 
 /// These schemes log in a connection, so their responses are for one client (RFC 4559).
 bool names_connection_login(std::string_view challenges) {
   const auto lower = lower_case(challenges);
-  return lower.find("negotiate") != std::string::npos
-         || lower.find("ntlm") != std::string::npos;
+  return has_substring(lower, "negotiate") || has_substring(lower, "ntlm");
 }
 
 /// What the fields of a response say about caching.
@@ -178,7 +174,7 @@ bool set_times(
   const cache_rule& rule, const response_terms& terms, const fetch_times& at,
   cached_page& page) {
   const auto named = terms.lifetime(at.wall);
-  if (!named && (terms.has_pragma || std::ranges::count(rule.statuses, page.status) == 0))
+  if (!named && (terms.has_pragma || !has_element(rule.statuses, page.status)))
     return false;
   const auto lifetime = std::min(
     named ? duration{*named} : duration{rule.fresh_for}, duration{terms.lifetime_max});

@@ -1,5 +1,6 @@
 #include "router/front/cache/store.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/cache/policy.hpp"
 
 #include <algorithm>
@@ -36,20 +37,12 @@ std::size_t bytes_of(const cached_page& x) {
 
 } // namespace
 
-page_store::entry* page_store::touch(std::string_view key) {
-  const auto found = by_key_.find(key);
-  if (found == by_key_.end())
-    return nullptr;
-  entries_.splice(entries_.begin(), entries_, found->second);
-  return &*found->second;
-}
-
 page_store::entry* page_store::entry_for(const query& x, std::string& variant) {
-  auto* first = touch(x.key);
+  auto* first = entries_.find(x.key);
   if (first == nullptr || first->vary.empty())
     return first;
   variant = variant_of(x.head, first->vary);
-  return touch(std::string{x.key} + variant);
+  return entries_.find(std::string{x.key} + variant);
 }
 
 page_store::finding page_store::find(const query& x) {
@@ -99,7 +92,7 @@ page_store::last_clean_count(const page_flight& flight, const cached_page& page)
     return flight.purge_count;
   for (auto count = flight.purge_count; count < purge_count_; ++count) {
     const auto& label = purges_[count - forgotten];
-    if (label == label_of_all || std::ranges::count(page.labels, label) > 0)
+    if (label == label_of_all || has_element(page.labels, label))
       return count;
   }
   return never_purged;
@@ -111,7 +104,7 @@ page_store::end(const flight_ptr& flight, const fetch_result& x, time_point now)
   const auto clean_count = page ? last_clean_count(*flight, *page) : never_purged;
   // Also if the page is not kept, because its variants would be fetched one by one.
   if (page && !page->vary.empty())
-    put({.key = flight->key, .vary = page->vary});
+    put(flight->key, {.vary = page->vary});
   if (page && clean_count == never_purged)
     keep(*flight, page);
   else if (x.how == fetch_end::unshared || x.how == fetch_end::too_large)
@@ -121,19 +114,21 @@ page_store::end(const flight_ptr& flight, const fetch_result& x, time_point now)
 
 void page_store::keep(const page_flight& flight, const page_ptr& page) {
   auto key = flight.key + page->variant;
-  if (const auto* other = touch(key); other != nullptr && other->asked > flight.began)
+  if (const auto* other = entries_.find(key);
+      other != nullptr && other->asked > flight.began)
     return;
   if (page->may_be_cut)
     return erase(key);
-  put({.key = std::move(key), .page = page, .asked = flight.began});
+  put(std::move(key), {.page = page, .asked = flight.began});
 }
 
 void page_store::remember_unshared(const page_flight& flight, time_point now) {
   auto key = flight.key + flight.variant;
   // Otherwise most requests for a slow personal page would wait for two responses.
   const auto time = std::max(unshared_for, 2 * (now - flight.began));
-  if (const auto* other = touch(key); other == nullptr || other->asked <= flight.began)
-    put({.key = std::move(key), .passes_until = now + time});
+  if (const auto* other = entries_.find(key);
+      other == nullptr || other->asked <= flight.began)
+    put(std::move(key), {.passes_until = now + time});
 }
 
 bool page_store::reserve(page_body& body, std::size_t bytes) {
@@ -149,56 +144,55 @@ bool page_store::reserve(page_body& body, std::size_t bytes) {
 /// Frees `wanted` bytes, but only if it could free `spared` more.
 bool page_store::make_room(std::size_t wanted, std::size_t spared) {
   auto room = bytes_max_ - std::min(bytes(), bytes_max_);
-  auto leaving = std::vector<const entry*>{};
-  for (auto x = entries_.rbegin(); x != entries_.rend() && room < wanted + spared; ++x) {
-    if (x->is_in_use())
+  auto leaving = std::vector<std::string_view>{};
+  for (auto at = entries_.end(); at != entries_.begin() && room < wanted + spared;) {
+    const auto& [key, x] = *--at;
+    if (x.is_in_use())
       continue;
     if (room < wanted)
-      leaving.push_back(&*x);
-    room += x->bytes + (x->page ? x->page->body->counted_bytes() : 0);
+      leaving.emplace_back(key);
+    room += x.bytes + (x.page ? x.page->body->counted_bytes() : 0);
   }
   if (room < wanted + spared)
     return false;
-  for (const auto* x : leaving) {
-    evicted_count_ += x->page ? 1U : 0U;
-    erase(x->key);
+  for (const auto key : leaving) {
+    evicted_count_ += entries_.peek(key)->page ? 1U : 0U;
+    erase(key);
   }
   return true;
 }
 
-void page_store::put(entry x) {
-  erase(x.key);
-  x.bytes = entry_overhead_bytes + x.key.size() + bytes_of(x.vary)
+void page_store::put(std::string key, entry x) {
+  erase(key);
+  x.bytes = entry_overhead_bytes + key.size() + bytes_of(x.vary)
             + (x.page ? bytes_of(*x.page) : 0);
   if (!make_room(x.bytes, 0))
     return;
   bytes_ += x.bytes;
-  const auto& kept = entries_.emplace_front(std::move(x));
-  by_key_.emplace(kept.key, entries_.begin());
+  entries_.put(std::move(key), std::move(x));
+  const auto& [kept_key, kept] = *entries_.begin();
   if (!kept.page)
     return;
   ++page_count_;
   for (const auto& label : kept.page->labels)
-    keys_by_label_[label].insert(kept.key);
+    keys_by_label_[label].insert(kept_key);
 }
 
 void page_store::erase(std::string_view key) {
-  const auto found = by_key_.find(key);
-  if (found == by_key_.end())
+  const auto* at = entries_.peek(key);
+  if (at == nullptr)
     return;
-  const auto at = found->second;
-  by_key_.erase(found);
   if (at->page) {
     --page_count_;
     for (const auto& label : at->page->labels)
       if (const auto keys = keys_by_label_.find(label); keys != keys_by_label_.end()) {
-        keys->second.erase(at->key);
+        keys->second.erase(key);
         if (keys->second.empty())
           keys_by_label_.erase(keys);
       }
   }
   bytes_ -= at->bytes;
-  entries_.erase(at);
+  entries_.erase(key);
 }
 
 void page_store::invalidate(const std::string& url_label) {
@@ -213,7 +207,7 @@ void page_store::purge(const std::string& label) {
     purges_.pop_front();
   if (label == label_of_all)
     while (!entries_.empty())
-      erase(entries_.back().key);
+      erase(entries_.oldest().first);
   else if (const auto keys = keys_by_label_.extract(label))
     for (const auto key : keys.mapped())
       erase(key);

@@ -6,6 +6,7 @@
 /// Cost: O(1) for each entry that a call touches.
 #pragma once
 
+#include "actors/base/lru_map.hpp"
 #include "router/front/cache/flights.hpp"
 #include "router/front/cache/page.hpp"
 #include "router/http/head.hpp"
@@ -15,7 +16,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -92,7 +92,6 @@ public:
 private:
   /// Has a page, or the names by which its pages vary, or a time until which requests pass.
   struct entry {
-    std::string key;
     page_ptr page{};
     std::vector<std::string> vary{};
     time_point passes_until{};
@@ -109,9 +108,8 @@ private:
     return !x.is_strict || is_trusted(x.now);
   }
   [[nodiscard]] bool make_room(std::size_t wanted, std::size_t spared);
-  [[nodiscard]] entry* touch(std::string_view key);
   [[nodiscard]] entry* entry_for(const query& x, std::string& variant);
-  void put(entry x);
+  void put(std::string key, entry x);
   void erase(std::string_view key);
   void keep(const page_flight& flight, const page_ptr& page);
   void remember_unshared(const page_flight& flight, time_point now);
@@ -119,8 +117,7 @@ private:
   last_clean_count(const page_flight& flight, const cached_page& page) const;
 
   std::size_t bytes_max_;
-  std::list<entry> entries_; // The most recently used one first.
-  std::unordered_map<std::string_view, std::list<entry>::iterator> by_key_;
+  lru_map<std::string, entry> entries_;
   std::unordered_map<std::string, std::unordered_set<std::string_view>> keys_by_label_;
   page_flights flights_;
   std::deque<std::string> purges_; // The latest.

@@ -1,11 +1,12 @@
 #include "router/front/certificates/acme_order.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "actors/base/text_gate.hpp"
 #include "cluster/keys/published_keys.hpp"
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
 #include <ctime>
 #include <iomanip>
 #include <sstream>
@@ -70,9 +71,8 @@ std::string problem_text(const json& x) {
 
 /// A number of seconds, or a date (RFC 9110, 10.2.3). 0 if it is neither.
 std::chrono::seconds read_retry_after(const std::string& text, wall_point now) {
-  auto count = std::int64_t{0};
-  const auto* end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, count).ptr != end) {
+  auto count = parse_number<std::int64_t>(text);
+  if (!count) {
     auto date = std::tm{};
     auto in = std::istringstream{text};
     in >> std::get_time(&date, "%a, %d %b %Y %H:%M:%S GMT");
@@ -82,13 +82,13 @@ std::chrono::seconds read_retry_after(const std::string& text, wall_point now) {
           : timegm(&date)
               - std::chrono::floor<std::chrono::seconds>(now.time_since_epoch()).count();
   }
-  return std::clamp(std::chrono::seconds{count}, 0s, retry_after_max);
+  return std::clamp(std::chrono::seconds{*count}, 0s, retry_after_max);
 }
 
 /// A token becomes a part of a path, and of the answer.
 bool is_acme_token(std::string_view x) {
-  return !x.empty() && x.size() <= 256 && std::ranges::all_of(x, [](unsigned char y) {
-    return std::isalnum(y) != 0 || y == '-' || y == '_';
+  return !x.empty() && x.size() <= 256 && std::ranges::all_of(x, [](char y) {
+    return is_alnum(y) || y == '-' || y == '_';
   });
 }
 
@@ -107,8 +107,7 @@ struct acme_order::reply {
   std::chrono::seconds retry_after{};
 
   [[nodiscard]] std::string field(const std::string& name) const {
-    const auto found = response.fields.find(name);
-    return found != response.fields.end() ? found->second : std::string{};
+    return find_or(response.fields, name);
   }
 };
 

@@ -1,5 +1,6 @@
 #include "router/front/certificates/certificate_commands.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/journal_note.hpp"
@@ -9,7 +10,6 @@
 #include "router/front/certificates/manager_io.hpp"
 #include "router/front/certificates/upkeep.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -30,7 +30,7 @@ constexpr auto host_flag = std::string_view{"--host"};
 
 sealer sealer_of_node(const parts::rpc_context& in) {
   auto result = sealer{};
-  if (const auto* keys = in.node->locator->get<cluster::tls_keys*>())
+  if (const auto* keys = in.get<cluster::tls_keys*>())
     result.use(keys->keys()->authority());
   return result;
 }
@@ -41,11 +41,9 @@ using failure_use = std::function<void(const error&)>;
 void with_entries(
   const parts::rpc_context& in, const failure_use& failed, const entries_use& then,
   const tls_entries& so_far = {}) {
-  const auto client = in.node->locator->get<data_client_actor>();
+  const auto client = in.get<data_client_actor>();
   if (!client)
-    return failed(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
+    return failed(parts::not_joined());
   const auto list = storage::catalog_list{
     std::string{tls_entries_prefix}, so_far.empty() ? "" : so_far.rbegin()->first + "!"};
   ask_data(
@@ -71,7 +69,7 @@ void change_certificate(
   const std::string& text, const std::string& author, const typename Query::Reply& reply,
   const parts::answer<Query>& to) {
   ask_data(
-    in.self, in.node->locator->get<data_client_actor>(),
+    in.self, in.get<data_client_actor>(),
     write_catalog(tls_entries_prefix, change, certificate_deadline),
     [=](const expected<data_reply>& x) {
       if (const auto done = catalog_reply_of(x); !done)
@@ -111,7 +109,7 @@ void list_certificates(
     for (const auto& each : entries)
       if (const auto known = describe_entry(each.second, seals))
         *reply.add_certificates() = certificate_row(*known);
-    if (const auto* keeper = in.node->locator->get<certificate_manager*>())
+    if (const auto* keeper = in.get<certificate_manager*>())
       for (const auto& x : keeper->of_files())
         *reply.add_certificates() = certificate_row(x);
     to(std::move(reply));
@@ -162,7 +160,7 @@ void add_certificate(
     = certificate_row({certificate_source::added, name, summary});
   if (summary.begins > now)
     reply.add_warnings("the certificate is not valid before " + utc_text(summary.begins));
-  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
+  if (in.get<cluster::tls_keys*>() == nullptr)
     reply.add_warnings(
       "the cluster has no key, so everybody who reaches it can read the private key");
   const auto text = fmt::format(
@@ -179,13 +177,12 @@ void add_certificate(
 const storage::catalog_entry*
 entry_for_host(const tls_entries& entries, const std::string& host) {
   for (const auto prefix : {added_prefix, automatic_prefix})
-    if (const auto found = entries.find(certificate_key(prefix, host));
-        found != entries.end())
-      return &found->second;
+    if (const auto* found = find_or_null(entries, certificate_key(prefix, host)))
+      return found;
   const auto seals = sealer{};
   for (const auto& each : entries)
     if (const auto known = describe_entry(each.second, seals);
-        known && known->summary && std::ranges::count(known->summary->hosts, host) > 0)
+        known && known->summary && has_element(known->summary->hosts, host))
       return &each.second;
   return nullptr;
 }
@@ -235,15 +232,15 @@ void renew_certificate(
 
 // -- the command
 
-parts::shown view_certificates(const api::CertificatesQuery::Reply& all) {
-  auto table = parts::text_table{
-    {{"NAME"}, {"SOURCE"}, {"EXPIRES"}, {"HOSTS"}}, {}, "no certificates"};
+parts::shown
+view_certificates(const api::CertificatesQuery::Reply& all, const parts::invocation&) {
+  auto table = parts::empty_table("no certificates");
   for (const auto& x : all.certificates()) {
-    table.rows.push_back(
-      {{x.name(), x.problem().empty() ? parts::tone::plain : parts::tone::bad},
-       {x.source()},
-       {x.has_expires() ? utc_text(x.expires()) : "-"},
-       {fmt::format("{}", fmt::join(x.hosts(), " "))}});
+    table.add(
+      {{"NAME", x.name(), x.problem().empty() ? parts::tone::plain : parts::tone::bad},
+       {"SOURCE", x.source()},
+       {"EXPIRES", x.has_expires() ? utc_text(x.expires()) : "-"},
+       {"HOSTS", join(x.hosts(), " ")}});
     if (!x.problem().empty())
       table.notes.push_back({x.name() + ": " + x.problem(), parts::tone::bad});
   }
@@ -261,8 +258,7 @@ void run_certificate_change(
   in.ask(query, [to, sentence](const expected<typename Query::Reply>& reply) {
     if (!reply)
       return to(reply.error());
-    auto table
-      = parts::text_table{{{}}, {{{sentence + reply->certificate().name()}}}, {}};
+    auto table = parts::one_line(sentence + reply->certificate().name());
     if constexpr (std::same_as<Query, api::AddCertificate>)
       for (const auto& each : reply->warnings())
         table.notes.push_back({"warning: " + each, parts::tone::warning});
@@ -276,15 +272,9 @@ error run_certificate(
   const auto& action = x.arguments.front();
   const auto has_files = x.arguments.size() > 1;
   const auto has_host = x.has_flag(host_flag);
-  if (action == "list" && !has_files && !has_host) {
-    in.ask(
-      api::CertificatesQuery{}, [to](const expected<api::CertificatesQuery::Reply>& y) {
-        if (y)
-          to(view_certificates(*y));
-        else
-          to(y.error());
-      });
-  } else if (action == "add" && has_files && !has_host) {
+  if (action == "list" && !has_files && !has_host)
+    return parts::showing<api::CertificatesQuery>(view_certificates)(in, x, to);
+  if (action == "add" && has_files && !has_host) {
     auto query = api::AddCertificate{};
     for (auto i = std::size_t{1}; i < x.arguments.size(); ++i)
       query.add_files(x.arguments[i]);

@@ -31,7 +31,7 @@ void prepare_certificates(parts::environment& in) {
         if (const auto follower = locator->get<certificate_follower>())
           caf::anon_send(follower, std::move(x));
         else
-          x.done(fail(ec::wrong_state, "this node has not joined its cluster yet"));
+          x.done(parts::not_joined());
       },
     .journal = [locator](parts::journal_note x) { parts::note(*locator, std::move(x)); },
     .node = locator->get<parts::own_name>().text,
@@ -45,20 +45,16 @@ void prepare_certificates(parts::environment& in) {
 }
 
 std::vector<actors::child_spec> certificate_children(parts::environment& in) {
-  auto* keeper = in.locator->get<certificate_manager*>();
+  auto* keeper = in.get<certificate_manager*>();
   if (keeper == nullptr)
     return {};
-  const auto start
-    = [&in, keeper](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
+  return {in.child("certificates", [&in, keeper] {
+    return in.engine->spawn(
       make_certificate_follower,
       follower_environment{
-        &in.context, keeper, in.locator->get<registry::registry_actor>(),
-        in.locator->get<data_client_actor>()});
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {{"certificates", start}};
+        &in.context, keeper, in.get<registry::registry_actor>(),
+        in.get<data_client_actor>()});
+  })};
 }
 
 /// Has no socket. A port learns that the node leaves while the catalog can still be reached.
@@ -74,7 +70,7 @@ private:
 };
 
 expected<std::unique_ptr<parts::port>> open_certificates(parts::environment& in) {
-  auto* keeper = in.locator->get<certificate_manager*>();
+  auto* keeper = in.get<certificate_manager*>();
   if (keeper == nullptr)
     return std::unique_ptr<parts::port>{};
   if (keeper->first_mistake())

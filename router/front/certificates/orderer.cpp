@@ -1,5 +1,6 @@
 #include "router/front/certificates/orderer.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/certificates/upkeep.hpp"
 
 #include <algorithm>
@@ -26,7 +27,7 @@ identity_for(const std::string& host, const std::string& chain, const signing_ke
     {{"the answer of the authority", chain}, {"the order", key.pem().reveal()}});
   if (!all)
     return all.error();
-  if (std::ranges::count(all->front().summary.hosts, host) == 0)
+  if (!has_element(all->front().summary.hosts, host))
     return fail(ec::malformed, "the authority has sent a certificate for another host");
   return std::move(all->front());
 }

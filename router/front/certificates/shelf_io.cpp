@@ -140,12 +140,9 @@ bool certificate_shelf::read_files(
     if (tls.certificate.empty() || of_sites_.contains(place))
       continue;
     of_sites_.insert(former.extract(place));
-    auto files = std::vector{tls.certificate};
-    if (!tls.key.empty() && tls.key != tls.certificate)
-      files.push_back(tls.key);
     const auto form = known_certificate{
       .source = certificate_source::site, .name = tls.certificate, .named_by = tls};
-    has_changed = read_set(of_sites_[place], files, form) || has_changed;
+    has_changed = read_set(of_sites_[place], tls.paths(), form) || has_changed;
   }
   return has_changed || !former.empty();
 }

@@ -1,6 +1,7 @@
 #include "router/front/certificates/tls_signing_key.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/encoding.hpp"
 
 #include <algorithm>
 #include <array>
@@ -42,16 +43,6 @@ std::string padded_number(const BIGNUM* x) {
 }
 
 } // namespace
-
-std::string to_base64url(std::string_view bytes) {
-  auto result = std::string((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  result.resize(static_cast<std::size_t>(EVP_EncodeBlock(
-    octets_out(result), octets_in(bytes), static_cast<int>(bytes.size()))));
-  std::erase(result, '=');
-  std::ranges::replace(result, '+', '-');
-  std::ranges::replace(result, '/', '_');
-  return result;
-}
 
 signing_key::signing_key(EVP_PKEY* owned) : key_{owning(owned, EVP_PKEY_free)} {}
 

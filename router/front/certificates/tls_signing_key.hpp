@@ -12,9 +12,6 @@ using EVP_PKEY = struct evp_pkey_st; // NOLINT(readability-identifier-naming)
 
 namespace troupe::router::front {
 
-/// Without padding (RFC 7515, 2).
-[[nodiscard]] std::string to_base64url(std::string_view bytes);
-
 /// A private key on the curve P-256. Immutable. Stops the process if OpenSSL has no memory.
 class signing_key {
 public:

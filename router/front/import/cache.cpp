@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/answers.hpp"
 
@@ -19,8 +20,8 @@ bool is_key_of_url(std::string key) {
   for (const auto* name :
        {"$scheme", "$proxy_host", "$http_host", "$host", "$request_uri",
         "$request_method", "$uri", "$is_args", "$args"})
-    key = replaced(key, name, " ");
-  return key.find('$') == std::string::npos && key.find(" _") == std::string::npos;
+    key = replace_all(key, name, " ");
+  return key.find('$') == std::string::npos && !has_substring(key, " _");
 }
 
 /// The directive without which a cache could send what nginx would not, or null.
@@ -61,7 +62,7 @@ void add_lifetime(verdict_table& book, const directive& block, toml_entries& key
         book.differ(
           *x, "the time does not apply to "
                 + (words[i] == "any" ? "5xx and bad requests" : words[i]));
-    has_any = has_any || std::ranges::count(words, "any") > 0;
+    has_any = has_any || has_element(words, "any");
   }
   for (auto x = all.begin(); x != all.end(); ++x)
     if (x < end && time_of(*x) == time)
@@ -81,7 +82,7 @@ void add_lifetime(verdict_table& book, const directive& block, toml_entries& key
 void add_stale_times(verdict_table& book, const directive& block, toml_entries& keys) {
   for (const auto* x : block.inherited("proxy_cache_use_stale")) {
     const auto has
-      = [x](std::string_view word) { return std::ranges::count(x->arguments, word) > 0; };
+      = [x](std::string_view word) { return has_element(x->arguments, word); };
     if (has("off"))
       return book.keep(*x);
     if (has("updating"))

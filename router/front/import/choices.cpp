@@ -1,5 +1,7 @@
 #include "router/front/import/choices.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -14,7 +16,7 @@ constexpr auto ways_max = std::size_t{1'000};
 constexpr auto listed_ways_max = std::size_t{20'000};
 
 bool has_value(const std::vector<std::string>& values, std::string_view x) {
-  return std::ranges::find(values, x) != values.end();
+  return has_element(values, x);
 }
 
 /// What `earlier` says about another test of the same subject.

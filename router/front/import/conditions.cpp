@@ -1,5 +1,6 @@
 #include "router/front/import/conditions.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/front/import/steps.hpp"
 
 #include <algorithm>
@@ -18,7 +19,7 @@ std::string referer_expression(const std::string& word) {
   if (word.starts_with('~'))
     return "^https?://.*(?:" + word.substr(1) + ")";
   const auto slash = std::min(word.find('/'), word.size());
-  auto host = replaced(literally(word.substr(0, slash)), "\\*", "[^/:]+");
+  auto host = replace_all(literally(word.substr(0, slash)), "\\*", "[^/:]+");
   if (word.starts_with('.'))
     host.replace(0, 2, "(?:[^/:]+\\.)?");
   const auto path = word.substr(slash);
@@ -36,7 +37,7 @@ std::string hosts_taken_from(
   for (const auto& x : all) {
     if (x == entry || x.starts_with('~') || x == host_of(x))
       continue;
-    const auto url = "http://" + replaced(host_of(x), "*", "x");
+    const auto url = "http://" + replace_all(host_of(x), "*", "x");
     const auto* own = entry.starts_with('~')
                         ? nullptr
                         : context.compile(by, referer_expression(host_of(entry)), true);
@@ -45,7 +46,7 @@ std::string hosts_taken_from(
       = host_of(entry).ends_with('*') && (x.starts_with('*') || x.starts_with('.'));
     if (
       own == nullptr || is_outranked || own->compiled.matches(url)
-      || own->compiled.matches(replaced(url, "/.", "/x.")))
+      || own->compiled.matches(replace_all(url, "/.", "/x.")))
       result += "(?!" + referer_expression(host_of(x)) + ")";
   }
   return result;

@@ -22,8 +22,8 @@ std::string import_context::expand(
   const std::function<std::string(const std::string&)>& value_of) const {
   constexpr auto bytes_of_step = std::size_t{8};
   // Together, these two need no condition.
-  const auto joined = replaced(
-    replaced(std::string{text}, "$is_args$query_string", "$is_args$args"),
+  const auto joined = replace_all(
+    replace_all(std::string{text}, "$is_args$query_string", "$is_args$args"),
     "$is_args$args", "$is_args_and_args");
   text = joined;
   auto result = std::string{};

@@ -1,6 +1,7 @@
 #include "router/front/import/draft.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -53,7 +54,7 @@ std::string shared_lines(const std::string& key, const std::vector<route_draft>&
   auto saved_most = counts.contains("") ? counts[""] * default_lines(key).size() : 0;
   for (const auto& [lines, count] : counts) {
     // The table of a site would be merged into those of its routes.
-    const auto saved = lines.find("= {") == lines.npos ? (count - 1) * lines.size() : 0;
+    const auto saved = !has_substring(lines, "= {") ? (count - 1) * lines.size() : 0;
     if (saved > saved_most) {
       saved_most = saved;
       result = lines;

@@ -1,5 +1,7 @@
 #include "router/front/import/groups.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -41,7 +43,7 @@ std::string servers_line(const directive& upstream, verdict_table& book) {
     for (std::size_t i = 1; i < x->arguments.size(); ++i)
       if (const auto text = server_parameter(*x, x->arguments[i], book); !text.empty())
         more += ", " + text;
-    if (more.find("requests_max") != std::string::npos)
+    if (has_substring(more, "requests_max"))
       book.differ(*x, "if all servers have max_conns, requests wait for up to 10 s");
     const auto address = toml_text(with_port(x->arguments[0], "80"));
     all += all.empty() ? "" : ", ";
@@ -63,7 +65,7 @@ std::string hash_key_of(const std::string& key) {
   if (!key.starts_with('$') || !consists_of(key.substr(1), "_"))
     return {};
   if (key.starts_with("$http_"))
-    return "header " + replaced(key.substr(6), "_", "-");
+    return "header " + replace_all(key.substr(6), "_", "-");
   if (key.starts_with("$cookie_"))
     return "cookie " + key.substr(8);
   return key.starts_with("$arg_") ? "argument " + key.substr(5) : "";
@@ -129,7 +131,7 @@ group_list::group group_list::make(const group_wish& wish, verdict_table& book) 
     book.differ(
       upstream, "its locations differ in deadlines or TLS, so it becomes several "
                 "groups, and each counts load and failures for itself");
-    if (lines.find("requests_max") != lines.npos)
+    if (has_substring(lines, "requests_max"))
       book.refuse(
         *wish.by,
         "max_conns would count twice; give all locations of this upstream the same timeouts and TLS");

@@ -1,5 +1,7 @@
 #include "router/front/import/limits.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/request.hpp"
 #include "router/front/import/steps.hpp"
 
@@ -36,7 +38,7 @@ const directive* zone_of(import_context& context, const directive& x) {
 /// False if the texts at either end of two different patterns exclude it.
 bool may_be_same_key(const std::string& x, const std::string& y) {
   const auto is_fixed = [](const std::string& z) {
-    return is_constant(replaced(z, placeholder("client"), ""));
+    return is_constant(replace_all(z, placeholder("client"), ""));
   };
   const auto ends_fit = constant_end(x).ends_with(constant_end(y))
                         || constant_end(y).ends_with(constant_end(x));
@@ -77,8 +79,7 @@ limit_list::add(symbolic_request& request, const directive& block) {
       };
       const auto at_once = kind == "limit_req" ? number(parameter_of(*x, "burst=")) + 1
                                                : number(x->arguments[1]);
-      const auto delays
-        = kind == "limit_req" && std::ranges::count(x->arguments, "nodelay") == 0;
+      const auto delays = kind == "limit_req" && !has_element(x->arguments, "nodelay");
       const auto wanted = bounds{
         at_once, delays ? number(parameter_of(*x, "delay=")) + 1 : at_once,
         context.amount(block, kind + "_status", 503)};
@@ -146,8 +147,8 @@ void limit_list::write(routes_text& into, verdict_table& book) const {
         "nodes without a moving address divide the number, but each admits at least 1");
       lines += fmt::format("active_max = {}\nscope = \"cluster\"\n", most.at_once);
     } else {
-      const auto rate
-        = replaced(replaced(parameter_of(*zone, "rate="), "r/m", "/min"), "r/s", "/s");
+      const auto rate = replace_all(
+        replace_all(parameter_of(*zone, "rate="), "r/m", "/min"), "r/s", "/s");
       lines += fmt::format(
         "rate = {}\nburst = {}\n", toml_text(number_of(rate) ? rate + "/s" : rate),
         most.at_once);

@@ -6,7 +6,6 @@
 #include "router/front/import/steps.hpp"
 #include "router/front/import/values.hpp"
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <set>
@@ -27,7 +26,7 @@ constexpr auto late_readers = std::to_array<std::string_view>(
 /// The names that follow `mark` in `text`, in lower case.
 std::set<std::string> names_after(std::string_view mark, const std::string& text) {
   auto result = std::set<std::string>{};
-  const auto plain = replaced(replaced(lower_case(text), "${", "$"), "?p<", "?<");
+  const auto plain = replace_all(replace_all(lower_case(text), "${", "$"), "?p<", "?<");
   for (auto at = plain.find(mark); at != plain.npos; at = plain.find(mark, at)) {
     at += mark.size();
     const auto end = plain.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_", at);

@@ -1,5 +1,6 @@
 #include "router/front/import/maps.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/context.hpp"
 #include "router/front/import/steps.hpp"
@@ -91,13 +92,13 @@ map_draft read_entries(
 /// Whether it is a URL that reads nothing of its map, and that no new path can change.
 bool is_lasting_url(const std::string& value) {
   return value.empty()
-         || (is_url(value) && is_constant(replaced(value, placeholder("target"), "")));
+         || (is_url(value) && is_constant(replace_all(value, placeholder("target"), "")));
 }
 
 /// nginx does not decode keys.
 std::string encoded_key(const std::string& subject, const std::string& key) {
   const auto size = path_bytes_in_key(template_of(subject), key);
-  return replaced(replaced(key.substr(0, size), "%", "%25"), "?", "%3F")
+  return replace_all(replace_all(key.substr(0, size), "%", "%25"), "?", "%3F")
          + key.substr(size);
 }
 
@@ -192,7 +193,7 @@ std::string map_list::number_urls(
     return {};
   auto draft = of_urls_.at(pattern);
   const auto number = [&](std::string& value) {
-    if (std::ranges::count(urls, value) == 0)
+    if (!has_element(urls, value))
       urls.push_back(value);
     value = std::to_string(std::ranges::find(urls, value) - urls.begin());
   };

@@ -1,5 +1,6 @@
 #include "router/front/import/node_settings.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/posix_networks.hpp"
 #include "router/front/import/steps.hpp"
@@ -15,7 +16,7 @@ namespace {
 
 bool some_listen_has(const directive& http, std::string_view word) {
   return std::ranges::any_of(everywhere(http, "listen"), [&](const directive* x) {
-    return std::ranges::find(x->arguments, word) != x->arguments.end();
+    return has_element(x->arguments, word);
   });
 }
 
@@ -26,7 +27,7 @@ std::string listen_lines(const std::vector<listen_address>& addresses, bool has_
     const auto is_covered = std::ranges::any_of(
       addresses, [&](const auto& y) { return y.port == x.port && y.host == wildcard; });
     const auto text = fmt::format("{}:{}", is_covered ? wildcard : x.host, x.port);
-    if (x.has_tls == has_tls && std::ranges::count(all, text) == 0)
+    if (x.has_tls == has_tls && !has_element(all, text))
       all.push_back(text);
   }
   if (all.empty())
@@ -104,11 +105,11 @@ std::string proxy_lines(import_context& context) {
       context.book.differ(
         *server,
         "the address of a client is found as in the first server with set_real_ip_from");
-  const auto reads_header = own.find("\"proxy_protocol\"") != own.npos;
+  const auto reads_header = has_substring(own, "\"proxy_protocol\"");
   for (const auto* x : everywhere(context.http, "listen"))
-    if (std::ranges::count(x->arguments, "proxy_protocol") > 0 && !reads_header)
+    if (has_element(x->arguments, "proxy_protocol") && !reads_header)
       context.book.refuse(*x, "add set_real_ip_from and `real_ip_header proxy_protocol`");
-    else if (std::ranges::count(x->arguments, "proxy_protocol") > 0)
+    else if (has_element(x->arguments, "proxy_protocol"))
       context.book.differ(*x, "trusted proxies, and only they, use PROXY at all ports");
   return own
          + (reads_header && some_listen_has(context.http, "proxy_protocol") ? toml_line("proxy_protocol", "true") : "");
@@ -149,7 +150,7 @@ void narrow_list(
   verdict_table& book, const directive& x, const std::vector<std::string>& allowed,
   std::vector<std::string>& common) {
   auto rest = common;
-  std::erase_if(rest, [&](const auto& y) { return std::ranges::count(allowed, y) == 0; });
+  std::erase_if(rest, [&](const auto& y) { return !has_element(allowed, y); });
   if (rest.empty())
     return book.refuse(
       x, fmt::format("a node has one list; add one of {}", fmt::join(common, ":")));

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/answers.hpp"
 #include "router/front/import/posix_networks.hpp"
@@ -78,7 +79,7 @@ void add_compression(
   for (const auto* x : block.inherited("gzip_types")) {
     context.book.keep(*x);
     for (const auto& type : x->arguments)
-      if (std::ranges::count(types, type) == 0)
+      if (!has_element(types, type))
         types.push_back(type);
   }
   route.set("gzip_types", toml_texts(types));
@@ -120,7 +121,7 @@ void add_error_pages(
     auto codes = std::vector(x->arguments.begin(), x->arguments.end() - 1);
     const auto change = codes.back().starts_with('=') ? codes.back() : "";
     codes.resize(codes.size() - (change.empty() ? 0 : 1));
-    if (is_among(x->parent->name, "http server") && std::ranges::count(codes, "405") > 0)
+    if (is_among(x->parent->name, "http server") && has_element(codes, "405"))
       book.differ(*x, "TRACE may get the plain 405");
     const auto page = error_page_of(request, *x, change);
     for (const auto& code : codes)
@@ -245,7 +246,7 @@ std::string whole_target(verdict_table& book, const directive& by, std::string p
     note_new_target(book, by);
   if (pattern.find(placeholder("target")) != std::string::npos)
     book.differ(by, "the path of $request_uri is in its normal form");
-  pattern = replaced(
+  pattern = replace_all(
     pattern, placeholder("target"), placeholder("path") + std::string{marked_query});
   if (const auto tail = "?" + placeholder("query"); pattern.ends_with(tail))
     pattern.replace(pattern.size() - tail.size(), tail.size(), marked_query);

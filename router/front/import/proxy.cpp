@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/answers.hpp"
 #include "router/front/import/steps.hpp"
@@ -53,7 +54,7 @@ std::optional<proxy_url> url_of(symbolic_request& request, const directive& pass
 
 /// In `new_path`, a backslash would name a group.
 std::string new_path_of(const std::string& pattern) {
-  return toml_text(replaced(template_of(pattern), "\\", "\\\\"));
+  return toml_text(replace_all(template_of(pattern), "\\", "\\\\"));
 }
 
 void add_new_path(
@@ -180,7 +181,7 @@ bool names_upgrade(symbolic_request& request, const directive* x) {
   // The usual map needs no condition, and a part of a configuration often lacks it.
   const auto* map = context.maps.find(context, text.substr(1));
   const auto agrees = [](const auto& y) {
-    return y->name.empty() || std::ranges::count(y->arguments, "upgrade") > 0;
+    return y->name.empty() || has_element(y->arguments, "upgrade");
   };
   const auto is_usual = map == nullptr
                           ? is_among(text, "$http_connection $connection_upgrade")
@@ -318,9 +319,8 @@ void add_retries(
   route.set("retry_unsafe", "");
   for (const auto* x : block.inherited("proxy_next_upstream")) {
     context.book.keep(*x);
-    const auto has = [&](std::string_view word) {
-      return std::ranges::find(x->arguments, word) != x->arguments.end();
-    };
+    const auto has
+      = [&](std::string_view word) { return has_element(x->arguments, word); };
     for (const auto& word : x->arguments)
       if (word.starts_with("http_") && number_of(word.substr(5)))
         statuses += (statuses.empty() ? "" : ", ") + word.substr(5);

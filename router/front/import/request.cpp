@@ -82,7 +82,7 @@ std::string symbolic_request::subject(const directive& by, std::string_view text
     !server.takes_no_host || server.first_name.empty()
     || result.find(host) == result.npos)
     return result;
-  return replaced(
+  return replace_all(
     result, host,
     context.maps.add(
       by, "host", {.of = host, .otherwise = host, .exact = {{"", server.first_name}}}));
@@ -112,7 +112,7 @@ std::string symbolic_request::without_groups(const directive& by, std::string pa
   for (std::size_t i = 1; i <= 9; ++i)
     if (const auto own = placeholder(std::to_string(i));
         pattern.find(own) != pattern.npos)
-      pattern = replaced(
+      pattern = replace_all(
         pattern, own,
         context.maps.add(
           by, "part", {.of = placeholder("path"), .patterns = {{groups_from_, own}}}));
@@ -142,8 +142,7 @@ symbolic_request::field_value(const directive& by, std::string_view text) {
     context.book.differ(by, "line breaks in the value become blanks");
   std::ranges::replace_if(
     result, [](char x) { return x == '\r' || x == '\n' || x == '\t'; }, ' ');
-  result.erase(result.find_last_not_of(' ') + 1);
-  return result.erase(0, result.find_first_not_of(' '));
+  return std::string{trimmed(result)};
 }
 
 std::string symbolic_request::variable(const directive& by, const std::string& name) {
@@ -326,7 +325,7 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
     server.need_address(context.book, by);
   if (
     name == "proxy_protocol_addr"
-    && context.address_settings.find("\"proxy_protocol\"") == std::string::npos)
+    && !has_substring(context.address_settings, "\"proxy_protocol\""))
     context.book.refuse(by, "add set_real_ip_from and `real_ip_header proxy_protocol`");
   if (name == "ssl_early_data") // The load balancer accepts none.
     return "";
@@ -356,7 +355,7 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
   if (name == "proxy_host")
     return proxy_host_;
   if (name.starts_with("http_"))
-    return placeholder("field." + replaced(name.substr(5), "_", "-"));
+    return placeholder("field." + replace_all(name.substr(5), "_", "-"));
   if (name.starts_with("cookie_"))
     return placeholder("cookie." + name.substr(7));
   if (name.starts_with("arg_") && now_.own_query.empty())

@@ -173,7 +173,7 @@ private:
       x, "it becomes `try`, so checks and fields apply with and without a file");
     choose_block();
     if (add_folder(request_, *block_, route_)) {
-      if (route_.answer.find("\ntry = ") == std::string::npos)
+      if (!has_substring(route_.answer, "\ntry = "))
         route_.add(
           "try",
           condition_words(x)[0] == "!-e" ? R"(["{path}", "{path}/"])" : R"(["{path}"])");

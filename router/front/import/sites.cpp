@@ -1,5 +1,6 @@
 #include "router/front/import/sites.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/locations.hpp"
 #include "router/front/import/node_settings.hpp"
@@ -214,9 +215,9 @@ private:
     auto result = std::vector<std::string>{};
     for (const auto& host : server.info.hosts)
       if (
-        std::ranges::count(result, host) == 0
+        !has_element(result, host)
         && std::none_of(rivals.begin(), own_place, [&](const auto* x) {
-             return std::ranges::count(x->info.hosts, host) > 0;
+             return has_element(x->info.hosts, host);
            }))
         result.push_back(host);
     const auto marked = std::ranges::find_if(rivals, [&](const auto* x) {
@@ -284,8 +285,7 @@ private:
   void note_invalid_paths(const directive& server) {
     for (const auto* name : {"add_header", "error_page"})
       for (const auto* x : server.inherited(name))
-        if (
-          x->arguments.back() == "always" || std::ranges::count(x->arguments, "400") > 0)
+        if (x->arguments.back() == "always" || has_element(x->arguments, "400"))
           book_.differ(*x, "the 400 for an invalid path may lack it");
   }
 

@@ -48,7 +48,7 @@ bool sets_variable(const directive& x, const std::string& name) {
 bool reads_variable(const directive& x, const std::string& name) {
   const auto first = x.arguments.begin() + (x.is_valid && x.name == "set" ? 1 : 0);
   return std::any_of(first, x.arguments.end(), [&](const std::string& y) {
-    return replaced(lower_case(y), "${", "$").find("$" + name) != y.npos;
+    return replace_all(lower_case(y), "${", "$").find("$" + name) != y.npos;
   });
 }
 

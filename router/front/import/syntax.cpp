@@ -1,5 +1,7 @@
 #include "router/front/import/syntax.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/import/expression.hpp"
 #include "router/front/import/values.hpp"
 
@@ -223,7 +225,7 @@ private:
       words.reject("too many files are included");
     x.finds_nothing = paths.empty();
     for (const auto& path : paths) {
-      if (std::ranges::find(open_, path) != open_.end())
+      if (has_element(open_, path))
         x.problem = path + " includes itself; remove the cycle";
       else if (const auto text = files_.read(path))
         read_file(*text, path, into);
@@ -275,7 +277,7 @@ std::optional<dumped_files> files_in_dump(std::string_view text) {
       continue; // From its standard error.
     else if (current != nullptr)
       *current += whole;
-    else if (!line.empty() && line.find("] ") == std::string_view::npos)
+    else if (!line.empty() && !has_substring(line, "] "))
       return std::nullopt; // Only warnings can come before the first file.
   }
   return current != nullptr ? std::optional{result} : std::nullopt;

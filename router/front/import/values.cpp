@@ -1,10 +1,11 @@
 #include "router/front/import/values.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
+#include "router/http/characters.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <filesystem>
 #include <span>
 
@@ -37,19 +38,15 @@ std::string in_largest_unit(std::uint64_t x, std::span<const value_unit> units) 
 } // namespace
 
 bool is_among(std::string_view word, std::string_view words) {
-  for (std::size_t at = 0; at < words.size();) {
-    const auto end = std::min(words.find(' ', at), words.size());
-    if (words.substr(at, end - at) == word)
+  while (!words.empty())
+    if (take_item(words, ' ') == word)
       return true;
-    at = end + 1;
-  }
   return false;
 }
 
 bool consists_of(std::string_view text, std::string_view signs) {
   return !text.empty() && std::ranges::all_of(text, [&](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
-           || signs.find(x) != std::string_view::npos;
+    return is_alnum(x) || has_element(signs, x);
   });
 }
 
@@ -63,24 +60,12 @@ std::string printable(std::string_view text) {
   return result;
 }
 
-std::string replaced(std::string text, std::string_view from, std::string_view to) {
-  for (auto at = text.find(from); at != std::string::npos;
-       at = text.find(from, at + to.size()))
-    text.replace(at, from.size(), to);
-  return text;
-}
-
 std::string path_in(const std::string& folder, const std::string& path) {
   return (std::filesystem::path{folder} / path).lexically_normal().string();
 }
 
 std::optional<std::uint64_t> number_of(std::string_view text) {
-  auto result = std::uint32_t{0}; // So that no unit lets it overflow.
-  const auto* end = text.data() + text.size();
-  const auto [rest, wrong] = std::from_chars(text.data(), end, result);
-  if (rest != end || wrong != std::errc{})
-    return std::nullopt;
-  return result;
+  return parse_number<std::uint32_t>(text); // So that no unit lets it overflow.
 }
 
 std::optional<std::uint64_t> bytes_of(std::string_view text) {
@@ -188,7 +173,8 @@ bool is_constant(std::string_view pattern) {
 }
 
 std::string template_of(std::string_view pattern) {
-  const auto text = replaced(std::string{pattern}, marked_query, placeholder("?query"));
+  const auto text
+    = replace_all(std::string{pattern}, marked_query, placeholder("?query"));
   auto result = std::string{};
   for (std::size_t i = 0; i < text.size(); ++i) {
     const auto end = text[i] == '{' ? text.find('}', i) : std::string::npos;

@@ -18,9 +18,6 @@ namespace troupe::router::front::nginx {
 /// Replaces control characters and bytes that are not UTF-8 with `?`.
 [[nodiscard]] std::string printable(std::string_view text);
 
-[[nodiscard]] std::string
-replaced(std::string text, std::string_view from, std::string_view to);
-
 /// `path` if it is absolute, otherwise below `folder`.
 [[nodiscard]] std::string path_in(const std::string& folder, const std::string& path);
 

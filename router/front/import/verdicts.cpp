@@ -1,5 +1,6 @@
 #include "router/front/import/verdicts.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/import/values.hpp"
 
 #include <algorithm>
@@ -49,8 +50,7 @@ void verdict_table::refuse(const directive& x, const std::string& why) {
   while (block != nullptr && is_among(block->name, "if limit_except types"))
     block = block->parent;
   // What is outside of `http` affects no request.
-  if (
-    block != nullptr && block->name != "main" && std::ranges::count(closed_, block) == 0)
+  if (block != nullptr && block->name != "main" && !has_element(closed_, block))
     closed_.push_back(block);
 }
 

@@ -1,5 +1,6 @@
 #include "router/front/limits/gate_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/limits/key_io.hpp"
 
 #include <algorithm>
@@ -230,23 +231,19 @@ void limits_gate::handle(limit& x, Event event) {
 // -- other nodes
 
 std::optional<token_answer> limits_gate::asked(const token_question& x) {
-  const auto used = current();
-  const auto found = used->limits.find(x.limit);
-  if (found == used->limits.end())
+  const auto found = find_or(current()->limits, x.limit);
+  if (!found)
     return std::nullopt;
-  auto& each = *found->second;
-  const auto lock = std::lock_guard{each.mutex};
-  auto result = each.core.asked(x, clock_());
-  each.show_counts();
+  const auto lock = std::lock_guard{found->mutex};
+  auto result = found->core.asked(x, clock_());
+  found->show_counts();
   return result;
 }
 
 void limits_gate::answered(const node_id& from, const token_answer& x) {
-  const auto used = current();
-  if (const auto found = used->limits.find(x.limit); found != used->limits.end())
-    handle(*found->second, [&](limiter& core, time_point now) {
-      return core.answered(from, x, now);
-    });
+  if (const auto found = find_or(current()->limits, x.limit))
+    handle(
+      *found, [&](limiter& core, time_point now) { return core.answered(from, x, now); });
 }
 
 time_point limits_gate::tick() {

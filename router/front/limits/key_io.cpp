@@ -3,6 +3,7 @@
 #include "actors/base/text.hpp"
 #include "router/front/routes/cookie_values.hpp"
 #include "router/front/routes/path.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/networks_io.hpp"
 
 #include <algorithm>
@@ -62,11 +63,9 @@ std::optional<std::string>
 sole_argument(std::string_view query, const std::string& wanted) {
   auto result = sole_value{};
   while (!query.empty()) {
-    const auto item = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(item.size() + 1, query.size()));
-    const auto name = item.substr(0, item.find('='));
-    if (form_decoded(name) == wanted)
-      result.add(form_decoded(item.substr(std::min(name.size() + 1, item.size()))));
+    auto item = take_item(query, '&');
+    if (form_decoded(take_item(item, '=')) == wanted)
+      result.add(form_decoded(item));
   }
   return result.get();
 }

@@ -12,32 +12,18 @@ bool key_record::is_idle(time_point now) const {
          <= now;
 }
 
-key_record* key_table::find(limit_key key) {
-  const auto found = places_.find(key);
-  if (found == places_.end())
-    return nullptr;
-  records_.splice(records_.begin(), records_, found->second);
-  return &records_.front();
-}
-
 key_record& key_table::at(limit_key key, time_point now) {
   if (auto* known = find(key))
     return *known;
   // Two go for each that comes, so the table shrinks after a flood without a timer.
-  for (auto i = 0; i < 2 && !records_.empty() && records_.back().is_idle(now); ++i)
-    drop_oldest();
+  for (auto i = 0; i < 2 && !records_.empty() && records_.oldest().second.is_idle(now);
+       ++i)
+    records_.erase_oldest();
   if (size() >= size_max_) {
     ++forgotten_count_;
-    drop_oldest();
+    records_.erase_oldest();
   }
-  records_.push_front({.key = key});
-  places_.emplace(key, records_.begin());
-  return records_.front();
-}
-
-void key_table::drop_oldest() {
-  places_.erase(records_.back().key);
-  records_.pop_back();
+  return records_.put(key, {.key = key});
 }
 
 } // namespace troupe::router::front

@@ -6,13 +6,12 @@
 /// Not thread-safe. Cost: O(1), and about 150 bytes for each key.
 #pragma once
 
+#include "actors/base/lru_map.hpp"
 #include "actors/base/time.hpp"
 #include "router/front/limits/protocol.hpp"
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
-#include <unordered_map>
 
 namespace troupe::router::front {
 
@@ -42,26 +41,21 @@ class key_table {
 public:
   /// @pre `size_max` > 0.
   explicit key_table(std::size_t size_max) : size_max_{size_max} {}
-  key_table(const key_table&) = delete;
-  key_table& operator=(const key_table&) = delete;
 
   /// Null if the key is unknown. Counts as a use.
-  [[nodiscard]] key_record* find(limit_key key);
+  [[nodiscard]] key_record* find(limit_key key) { return records_.find(key); }
 
   /// Adds the key if it is unknown, which may end the records of other keys.
   [[nodiscard]] key_record& at(limit_key key, time_point now);
 
-  [[nodiscard]] std::size_t size() const { return places_.size(); }
+  [[nodiscard]] std::size_t size() const { return records_.size(); }
 
   /// How many records had to go before they were idle.
   [[nodiscard]] std::uint64_t forgotten_count() const { return forgotten_count_; }
 
 private:
-  void drop_oldest();
-
   std::size_t size_max_;
-  std::list<key_record> records_; // The most recently used one is first.
-  std::unordered_map<limit_key, std::list<key_record>::iterator> places_;
+  lru_map<limit_key, key_record> records_;
   std::uint64_t forgotten_count_ = 0;
 };
 

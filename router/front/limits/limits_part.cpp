@@ -30,24 +30,21 @@ void prepare_limits(parts::environment& in) {
   if (!in.config_of<address_config>().public_address.empty())
     gate->has_moving_address();
   in.locator->put(gate);
-  in.locator->get<gates*>()->limits = gate;
+  in.get<gates*>()->limits = gate;
 }
 
 std::vector<actors::child_spec> limits_children(parts::environment& in) {
   if (in.loops == nullptr || !in.config_of<config>().is_on())
     return {};
-  const auto start = [&in](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
-      make_limits_sync, limits_sync_environment{
-                          &in.context, in.locator->get<limits_gate*>(),
-                          in.locator->get<cluster::links_actor>(),
-                          in.locator->get<registry::registry_actor>(),
-                          in.locator->get<cluster::stored_identity>().id,
-                          in.locator->get<cluster::charter>().cluster});
-    in.names->put(limits_sync_name, caf::actor_cast<caf::strong_actor_ptr>(actor));
-    return actors::child_handle{actor};
+  const auto spawn = [&in] {
+    return in.engine->spawn(
+      make_limits_sync,
+      limits_sync_environment{
+        &in.context, in.get<limits_gate*>(), in.get<cluster::links_actor>(),
+        in.get<registry::registry_actor>(), in.get<cluster::stored_identity>().id,
+        in.get<cluster::charter>().cluster});
   };
-  return {{limits_sync_name, start}};
+  return {in.child(limits_sync_name, spawn, limits_sync_name)};
 }
 
 // -- questions
@@ -56,7 +53,7 @@ void tell_own_limits(
   const parts::rpc_context& in, const v1::OwnFrontLimitsQuery&,
   const parts::answer<v1::OwnFrontLimitsQuery>& to) {
   auto reply = v1::OwnFrontLimitsQuery::Reply{};
-  for (const auto& x : in.node->locator->get<limits_gate*>()->rows()) {
+  for (const auto& x : in.get<limits_gate*>()->rows()) {
     auto& row = *reply.add_limits();
     row.set_name(x.name);
     row.set_key(x.rule.key_text());
@@ -153,31 +150,19 @@ std::string bounds_of_limit(const v1::FrontLimitRow& x) {
 parts::shown
 view_limits(const v1::FrontLimitsQuery::Reply& all, const parts::invocation&) {
   using parts::tone;
-  auto table = parts::text_table{
-    {{"LIMIT"},
-     {"KEY"},
-     {"RATE", true},
-     {"BURST", true},
-     {"SCOPE"},
-     {"NODES", true},
-     {"ADMITTED", true},
-     {"REFUSED", true},
-     {"BY SHARE", true},
-     {"KEYS", true}},
-    {},
-    "the rules of the load balancer have no [limits.NAME]"};
+  auto table = parts::empty_table("the rules of the load balancer have no [limits.NAME]");
   for (const auto& x : all.limits()) {
-    table.rows.push_back(
-      {{x.name()},
-       {x.key()},
-       {bounds_of_limit(x)},
-       {std::to_string(x.burst())},
-       {x.scope()},
-       {std::to_string(x.nodes())},
-       {std::to_string(x.admitted())},
-       {std::to_string(x.refused())},
-       {std::to_string(x.by_share())},
-       {std::to_string(x.keys())}});
+    table.add(
+      {{"LIMIT", x.name()},
+       {"KEY", x.key()},
+       {">RATE", bounds_of_limit(x)},
+       {"BURST", x.burst()},
+       {"SCOPE", x.scope()},
+       {"NODES", x.nodes()},
+       {"ADMITTED", x.admitted()},
+       {"REFUSED", x.refused()},
+       {"BY SHARE", x.by_share()},
+       {"KEYS", x.keys()}});
     if (x.forgotten() > 0)
       table.notes.push_back(
         {x.name() + " has forgotten " + std::to_string(x.forgotten())

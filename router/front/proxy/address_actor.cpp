@@ -6,7 +6,6 @@
 #include "router/front/proxy/front_actor.hpp"
 #include "storage/catalog/catalog_wire.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -176,12 +175,14 @@ address_actor::behavior_type make_address_holder(
 void drain_front(
   const open_front& front, const address_actor& holder, duration within,
   std::function<void()> done) {
+  auto close = [&front, within, done = std::move(done)] {
+    front.if_open(&front_port::drain, within, done);
+  };
   if (!holder)
-    return front.drain(within, done);
-  auto close = [&front, within, done = std::move(done)] { front.drain(within, done); };
+    return close();
   // The rest of the time is for the release.
   const auto vacate = [&front, within](const std::function<void()>& release) {
-    front.vacate(within - within / 10, release);
+    front.if_open(&front_port::vacate, within - within / 10, release);
   };
   caf::anon_send(
     holder,

@@ -1,10 +1,11 @@
 #include "router/front/proxy/exchange_io.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/proxy/login_connections_io.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <utility>
 
@@ -32,13 +33,10 @@ std::optional<duration> announced_idle_time(const response_head& x) {
     = field != x.fields.end() ? field->value.find(name) : std::string_view::npos;
   if (at == std::string_view::npos)
     return std::nullopt;
-  const auto digits = field->value.substr(at + name.size());
-  auto seconds = std::uint16_t{0};
-  if (
-    std::from_chars(digits.data(), digits.data() + digits.size(), seconds).ec
-    != std::errc{})
-    return std::nullopt;
-  return std::chrono::seconds{seconds};
+  auto digits = field->value.substr(at + name.size());
+  if (const auto seconds = take_number<std::uint16_t>(digits))
+    return std::chrono::seconds{*seconds};
+  return std::nullopt;
 }
 
 /// A query may have secrets, which the node's log must not.
@@ -299,14 +297,14 @@ void exchange::take_head(std::string_view input) {
 }
 
 bool exchange::asks_another(unsigned status) {
-  if (std::ranges::find(rule_.retry_statuses, status) == rule_.retry_statuses.end())
+  if (!has_element(rule_.retry_statuses, status))
     return false;
   fresh_ = false;
   const auto& all = servers_.config().servers;
   for (std::size_t i = 0; i < all.size(); ++i)
     if (
       i != asked_.server && all[i].state == server_state::ready
-      && std::ranges::find(tried_, i) == tried_.end())
+      && !has_element(tried_, i))
       return may_repeat();
   return false;
 }

@@ -19,7 +19,6 @@ namespace troupe::router::front {
 namespace {
 
 using namespace std::chrono_literals;
-using front::down_servers_name;
 
 constexpr auto snapshot_deadline = 10s;
 
@@ -76,11 +75,13 @@ void actor_state::check(front::rules rules, rules_origin origin, callback done) 
   const auto number = ++check_count_;
   checks_.emplace(number, std::move(done));
   const auto self = caf::actor_cast<front_actor>(self_);
-  environment_.front->check(std::move(rules), origin, [self, number](auto x) {
-    caf::anon_send(
-      self, rules_checked{
-              number, std::make_shared<const expected<checked_rules_ptr>>(std::move(x))});
-  });
+  environment_.front->if_open(
+    &front_port::check, std::move(rules), origin, [self, number](auto x) {
+      caf::anon_send(
+        self,
+        rules_checked{
+          number, std::make_shared<const expected<checked_rules_ptr>>(std::move(x))});
+    });
 }
 
 void actor_state::on(const rules_checked& x) {
@@ -130,7 +131,7 @@ std::uint64_t actor_state::on(const registry::push& x) {
 void actor_state::suspect(const registry::view_change& x) const {
   if (x.removed || x.entry.owner == registry::owner_id{environment_.self})
     return;
-  environment_.front->suspect(x.entry.key.instance);
+  environment_.front->if_open(&front_port::suspect, x.entry.key.instance);
 }
 
 void actor_state::take_servers(const registry::push& x) {
@@ -203,7 +204,7 @@ void actor_state::applied(const expected<checked_rules_ptr>& checked) {
   const auto rules = *std::exchange(checked_, std::nullopt);
   const auto is_new = rules.version != used_.version;
   if (checked) {
-    environment_.front->change(*checked);
+    environment_.front->if_open(&front_port::change, *checked);
     used_ = {rules.rules, rules.version};
     environment_.front->use(rules.rules);
     environment_.front->used_version = rules.version;

@@ -71,40 +71,12 @@ public:
     port_ = port;
   }
 
-  // These do nothing if the port is closed.
-
-  void check(
-    front::rules rules, rules_origin origin,
-    std::function<void(expected<checked_rules_ptr>)> done) const {
+  /// Calls a member function of the port, unless the port is closed.
+  template <class Function, class... Arguments>
+  void if_open(Function function, Arguments&&... arguments) const {
     const auto lock = std::lock_guard{mutex_};
     if (port_ != nullptr)
-      port_->check(std::move(rules), origin, std::move(done));
-  }
-
-  void change(checked_rules_ptr rules) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->change(std::move(rules));
-  }
-
-  void suspect(const std::string& server) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->suspect(server);
-  }
-
-  /// As `front_port::vacate`.
-  void vacate(duration within, const std::function<void()>& done) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->vacate(within, done);
-  }
-
-  /// As `front_port::drain`.
-  void drain(duration within, const std::function<void()>& done) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->drain(within, done);
+      (port_->*function)(std::forward<Arguments>(arguments)...);
   }
 
   /// Empty if the port is closed.
@@ -128,8 +100,6 @@ struct rules_checked {
   std::uint64_t number = 0;
   std::shared_ptr<const expected<checked_rules_ptr>> result;
 };
-
-using front::server_health_news;
 
 using front_actor = caf::typed_actor<
   // Fails with ec::invalid_config if this node could not use the rules, or has doubts.

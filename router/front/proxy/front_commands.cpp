@@ -27,46 +27,28 @@ namespace {
 using parts::tone;
 using receiver = parts::receiver<parts::shown>;
 
-error run_servers(
-  const parts::rpc_context& in, const parts::invocation&, const receiver& to) {
-  in.ask(
-    apps::v1::FrontServersQuery{},
-    [to](const expected<apps::v1::FrontServersQuery::Reply>& all) {
-      if (!all)
-        return to(all.error());
-      auto table = parts::text_table{
-        {{"GROUP"},
-         {"SERVER"},
-         {"STATE"},
-         {"WEIGHT", true},
-         {"ACTIVE", true},
-         {"ANSWERED", true},
-         {"FAILED", true},
-         {"P50", true},
-         {"P99", true}},
-        {},
-        "this node has no load balancer, or it has no servers"};
-      for (const auto& x : all->servers())
-        table.rows.push_back(
-          {{x.group()},
-           {x.server()},
-           {x.state(), x.state() == "ready"  ? tone::good
-                       : x.state() == "down" ? tone::bad
-                                             : tone::warning},
-           {std::to_string(x.weight())},
-           {std::to_string(x.active())},
-           {std::to_string(x.answered())},
-           {std::to_string(x.failed())},
-           {parts::readable_seconds(x.p50_seconds())},
-           {parts::readable_seconds(x.p99_seconds())}});
-      to(parts::shown{parts::to_json_array(all->servers()), std::move(table)});
-    });
-  return {};
+parts::shown
+view_servers(const apps::v1::FrontServersQuery::Reply& all, const parts::invocation&) {
+  auto table = parts::empty_table("this node has no load balancer, or it has no servers");
+  for (const auto& x : all.servers()) {
+    const auto unready = x.state() == "down" ? tone::bad : tone::warning;
+    table.add(
+      {{"GROUP", x.group()},
+       {"SERVER", x.server()},
+       {"STATE", x.state(), x.state() == "ready" ? tone::good : unready},
+       {"WEIGHT", x.weight()},
+       {"ACTIVE", x.active()},
+       {"ANSWERED", x.answered()},
+       {"FAILED", x.failed()},
+       {">P50", parts::readable_seconds(x.p50_seconds())},
+       {">P99", parts::readable_seconds(x.p99_seconds())}});
+  }
+  return {parts::to_json_array(all.servers()), std::move(table)};
 }
 
 constexpr auto front_document = catalog_document{
   rules_key, "rules of the load balancer", "'front set FILE' writes them", false,
-  [](const parts::rpc_context& in) { return in.node->locator->get<file_text>().text; }};
+  [](const parts::rpc_context& in) { return in.get<file_text>().text; }};
 
 constexpr auto server_flag = std::string_view{"--server"};
 
@@ -118,7 +100,7 @@ error run_change(
         return to(done.error());
       const auto text = (add ? "added " : "removed ") + print_value(server)
                         + "; 'front servers' shows what is used";
-      to(parts::shown{R"("OK")", {{{}}, {{{text}}}, {}}});
+      to(parts::shown{R"("OK")", parts::one_line(text)});
     });
   });
   return {};
@@ -129,15 +111,13 @@ constexpr auto client_flag = std::string_view{"--client"};
 constexpr auto field_flag = std::string_view{"--field"};
 
 parts::shown view_steps(const std::vector<explained_step>& steps) {
-  auto table = parts::text_table{{{}, {}}, {}, {}};
-  auto json = std::string{"["};
+  auto table = parts::empty_table();
+  auto json = std::vector<parts::raw_json>{};
   for (const auto& [step, text] : steps) {
-    table.rows.push_back({{step}, {text}});
-    json += fmt::format(
-      R"({}{{"step":{},"text":{}}})", json.size() > 1 ? "," : "", parts::json_text(step),
-      parts::json_text(text));
+    table.add({{"", step}, {"", text}});
+    json.push_back({parts::json_object({{"step", step}, {"text", text}})});
   }
-  return {json + "]", std::move(table)};
+  return {parts::json_array(json), std::move(table)};
 }
 
 // After this time, `front explain` takes the rules that the node uses.
@@ -170,7 +150,7 @@ error run_explain(
   auto query = apps::v1::DocumentQuery{};
   query.set_name(std::string{rules_key});
   query.set_limit(1);
-  const auto* front = in.node->locator->get<open_front*>();
+  const auto* front = in.get<open_front*>();
   request.is_for_viewer = in.is_viewer;
   const auto deadline = front->has_rules
                           ? std::min(in.deadline / 2, explain_catalog_deadline)
@@ -209,7 +189,7 @@ error run_front(
     return *done;
   const auto& action = x.arguments.front();
   if (action == "servers")
-    return run_servers(in, x, to);
+    return parts::showing<apps::v1::FrontServersQuery>(view_servers)(in, x, to);
   if (action == "explain")
     return run_explain(in, x, to);
   if (action == "add" || action == "remove")

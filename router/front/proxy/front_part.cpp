@@ -96,14 +96,13 @@ void call_for_visitor(
   const parts::environment& in, call x, const http_responder& respond) {
   constexpr auto scheme = std::string_view{"Bearer "};
   const auto sent = x.request.field("authorization");
-  const auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in.get<std::shared_ptr<cluster::client_gate>>();
   auto user = expected<std::string>{std::string{}};
   if (gate && sent.starts_with(scheme))
     user = gate->user_of(sent.substr(scheme.size()), "a client of the load balancer");
   if (user)
     call_for_front(
-      in.locator->get<external_calls_actor>(), std::move(x), {.name = std::move(*user)},
-      respond);
+      in.get<external_calls_actor>(), std::move(x), {.name = std::move(*user)}, respond);
   else
     respond(
       {401,
@@ -126,7 +125,7 @@ void show_name(
      .text = fmt::format(
        "The load balancer of {} cannot look up the server {}: {}. It tries again every few "
        "seconds. Check the name and the name server.",
-       in.locator->get<parts::own_name>().text, host, failure)});
+       in.get<parts::own_name>().text, host, failure)});
 }
 
 bool lacks_rules(const parts::locator& locator) {
@@ -139,7 +138,7 @@ callbacks callbacks_of(const parts::environment& in) {
   return {
     .health_changed =
       [&in](const server_health_news& news) {
-        if (const auto actor = in.locator->get<front_actor>())
+        if (const auto actor = in.get<front_actor>())
           caf::anon_send(actor, news);
       },
     .name_failed
@@ -148,8 +147,8 @@ callbacks callbacks_of(const parts::environment& in) {
       [&in](front::call x, const http_responder& respond) {
         call_for_visitor(in, std::move(x), respond);
       },
-    .certificates = in.locator->get<site_certificates*>(),
-    .gates = *in.locator->get<front::gates*>(),
+    .certificates = in.get<site_certificates*>(),
+    .gates = *in.get<front::gates*>(),
     .is_held = [&in] { return lacks_rules(*in.locator); }};
 }
 
@@ -191,13 +190,13 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!rules)
     return rules.error();
   in.locator->put(std::move(file));
-  auto& shared = *in.locator->get<open_front*>();
+  auto& shared = *in.get<open_front*>();
   shared.file_rules = *rules;
   shared.use(*rules);
   auto checked = check_rules(std::move(*rules), rules_origin::stored);
   if (!checked)
     return checked.error();
-  auto* budget = in.locator->get<actors::port_budget*>();
+  auto* budget = in.get<actors::port_budget*>();
   if (budget != nullptr)
     tell_of_few_descriptors(in, *budget);
   auto port = front_port::open(
@@ -206,50 +205,43 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .clock = in.context.clock,
      .log = in.context.log,
      .account = actors::open_account(budget, actors::port_kind::front),
-     .buffer_folder = in.locator->get<parts::data_path>().folder,
+     .buffer_folder = in.get<parts::data_path>().folder,
      // Bodies of clients must not make the shards refuse writes.
      .disk_has_room =
-       [room = in.locator->get<storage::disk_room*>()] {
+       [room = in.get<storage::disk_room*>()] {
          return room == nullptr || room->level() == storage::disk_level::ample;
        }},
     *in.context.metrics, in.random(), callbacks_of(in));
   if (!port)
     return port.error();
   return {std::make_unique<port_of_node>(
-    *in.locator->get<open_front*>(), *in.locator, std::move(*port))};
+    *in.get<open_front*>(), *in.locator, std::move(*port))};
 }
 
 actors::child_spec address_holder(parts::environment& in) {
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto actor = in.spawn_blocking(
+  return in.child("public-address", [&in] {
+    return in.spawn_blocking(
       make_address_holder,
       address_environment{
-        &in.context, in.locator->get<data_client_actor>(),
-        in.locator->get<registry::registry_actor>(), in.config_of<address_config>(),
-        in.locator->get<cluster::stored_identity>().name.value(), in.random.fork()});
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {"public-address", start};
+        &in.context, in.get<data_client_actor>(), in.get<registry::registry_actor>(),
+        in.config_of<address_config>(), in.get<cluster::stored_identity>().name.value(),
+        in.random.fork()});
+  });
 }
 
 std::vector<actors::child_spec> front_children(parts::environment& in) {
   const auto& config = in.config_of<front::config>();
   if (in.loops == nullptr || (!config.is_on() && config.servers.empty()))
     return {};
-  const auto start
-    = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
+  const auto spawn = [&in, &config] {
+    return in.engine->spawn(
       make_front,
       actor_environment{
-        &in.context, in.locator->get<registry::registry_actor>(),
-        parts::alerts_of(*in.locator), in.locator->get<parts::own_name>().text,
-        in.locator->get<open_front*>(), in.locator->get<cluster::stored_identity>().id,
-        config.is_on(), config.servers});
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+        &in.context, in.get<registry::registry_actor>(), parts::alerts_of(*in.locator),
+        in.get<parts::own_name>().text, in.get<open_front*>(),
+        in.get<cluster::stored_identity>().id, config.is_on(), config.servers});
   };
-  auto result = std::vector<actors::child_spec>{{"front", start}};
+  auto result = std::vector{in.child("front", spawn)};
   if (config.is_on() && !in.config_of<address_config>().public_address.empty())
     result.push_back(address_holder(in));
   return result;
@@ -259,7 +251,7 @@ void servers(
   const parts::rpc_context& in, const apps::v1::FrontServersQuery&,
   const parts::answer<apps::v1::FrontServersQuery>& to) {
   auto reply = apps::v1::FrontServersQuery::Reply{};
-  for (const auto& x : in.node->locator->get<open_front*>()->servers()) {
+  for (const auto& x : in.get<open_front*>()->servers()) {
     auto& row = *reply.add_servers();
     row.set_group(x.group);
     row.set_server(x.server);
@@ -292,9 +284,7 @@ error check_site_certificates(const front::rules& rules) {
     if (route.how != front::route::match::rest)
       continue;
     const auto& tls = rules.sites[route.site].tls;
-    auto paths = std::vector{tls.certificate};
-    if (!tls.key.empty() && tls.key != tls.certificate)
-      paths.push_back(tls.key);
+    const auto paths = tls.paths();
     const auto is_there = [](const std::string& x) {
       auto failure = std::error_code{};
       return std::filesystem::exists(x, failure);
@@ -317,7 +307,7 @@ void check_front_text(
   const parts::rpc_context& in, const std::string& text,
   const std::function<void(const error&)>& done) {
   const auto front = in.node->config_of<config>().is_on() && !in.is_viewer
-                       ? in.node->locator->get<front_actor>()
+                       ? in.get<front_actor>()
                        : front_actor{};
   const auto read = [text, has_port = static_cast<bool>(front)] {
     auto rules = parse_front_rules(text, "front", true);

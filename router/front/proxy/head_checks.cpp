@@ -13,8 +13,7 @@ namespace {
 
 bool is_odd_host(std::string_view host) {
   const auto name = host.substr(0, host.find(':'));
-  return name.empty() || name == "." || !is_host(host)
-         || host.find("..") != std::string_view::npos;
+  return name.empty() || name == "." || !is_host(host) || has_substring(host, "..");
 }
 
 /// For the host of a whole URL in the request line.

@@ -1,5 +1,6 @@
 #include "router/front/proxy/logins_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/os/read_text.hpp"
 #include "router/front/routes/passwords.hpp"
 
@@ -23,8 +24,7 @@ std::string key_of_login(const std::string& file, const basic_login& x) {
 } // namespace
 
 bool logins::knows(const std::string& file, const basic_login& x) const {
-  const auto found = passed_.find(key_of_login(file, x));
-  return found != passed_.end() && clock_.now() < found->second;
+  return clock_.now() < find_or(passed_, key_of_login(file, x), time_point::min());
 }
 
 bool logins::check(

@@ -1,5 +1,8 @@
 #include "router/front/proxy/plan_io.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -55,13 +58,12 @@ private:
   void end() {
     for (const auto& [name, group] : rules_->rules.groups)
       for (const auto& server : group.servers) {
-        const auto found = rules_->names.find(server.address.host);
-        const auto is_unknown
-          = found != rules_->names.end() && found->second.addresses.empty();
+        const auto* found = find_or_null(rules_->names, server.address.host);
+        const auto is_unknown = found != nullptr && found->addresses.empty();
         if (is_unknown && origin_ == rules_origin::proposed && !server.may_be_unknown)
           return done_(fail(
             ec::invalid_config, "cannot find " + server.name() + " of group " + name
-                                  + ": " + found->second.failure));
+                                  + ": " + found->failure));
       }
     done_(checked_rules_ptr{rules_});
   }
@@ -85,14 +87,6 @@ void read_authorities(checked_rules& x) {
   }
 }
 
-/// Returns null if there is none.
-template <class T>
-std::shared_ptr<T>
-entry_of(const std::map<std::string, std::shared_ptr<T>>& all, const std::string& name) {
-  const auto found = all.find(name);
-  return found != all.end() ? found->second : nullptr;
-}
-
 } // namespace
 
 error check_routes(const front::rules& rules) {
@@ -101,9 +95,7 @@ error check_routes(const front::rules& rules) {
 }
 
 error refuse_doubts(const front::rules& rules) {
-  auto text = std::string{};
-  for (const auto& x : rules.doubts)
-    text += (text.empty() ? "" : "\n") + x;
+  const auto text = join(rules.doubts, "\n");
   return text.empty() ? error{} : fail(ec::invalid_config, text);
 }
 
@@ -158,10 +150,10 @@ shared_plan::shared_plan(
     : checked{std::move(rules)} {
   for (const auto& [name, written] : checked->rules.groups) {
     auto config = names.resolved(written);
-    const auto tls = entry_of(checked->tls, name);
+    const auto tls = find_or(checked->tls, name);
     for (auto& x : config.servers)
       x.is_unusable = x.is_unusable || (config.tls && !tls);
-    const auto before = former != nullptr ? entry_of(former->pools, name) : nullptr;
+    const auto before = former != nullptr ? find_or(former->pools, name) : nullptr;
     const auto is_same = before && before->config() == config && before->tls() == tls;
     pools.emplace(
       name, is_same ? before
@@ -180,7 +172,7 @@ plan::plan(front::environment& environment, const shared_plan& shared, const pla
     : checked_{shared.checked} {
   const auto& rules = checked_->rules;
   for (const auto& [name, pool] : shared.pools) {
-    const auto before = former != nullptr ? entry_of(former->groups_, name) : nullptr;
+    const auto before = former != nullptr ? find_or(former->groups_, name) : nullptr;
     const auto is_same = before && &before->pool() == pool.get();
     groups_.emplace(
       name, is_same ? before : std::make_shared<front_servers>(environment, pool));

@@ -1,5 +1,6 @@
 #include "router/front/room/gate_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/room/session.hpp"
 #include "router/http/cookies.hpp"
 
@@ -135,11 +136,10 @@ void room_gate::rules_are(const front::rules& rules) {
 
 std::optional<gate_verdict> room_gate::check(const gate_request& x) {
   auto lock = std::unique_lock{mutex_};
-  const auto found = rooms_.find(x.route.room);
-  if (found == rooms_.end()) // The request has the former rules.
-    return gate_verdict{};
-  const auto room = found->second;
+  const auto room = find_or(rooms_, x.route.room);
   lock.unlock();
+  if (!room) // The request has the former rules.
+    return gate_verdict{};
   auto result = room->check(x, has_actor_);
   if (!result)
     wake();

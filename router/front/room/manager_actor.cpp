@@ -1,5 +1,6 @@
 #include "router/front/room/manager_actor.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/data/ask_data.hpp"
 #include "router/data/catalog_request.hpp"
 #include "storage/catalog/catalog_wire.hpp"
@@ -28,14 +29,6 @@ constexpr auto room_entry_prefix = "front/room/";
 
 std::string catalog_key_of(const shared_room& x) { return room_entry_prefix + x.name(); }
 
-room_machine::output tick_of_desk(room_machine& x, const room_moment& at) {
-  return x.tick(at);
-}
-
-room_machine::output failure_of_desk(room_machine& x, const room_moment& at) {
-  return x.failed(at);
-}
-
 } // namespace
 
 // The answers that the desks wait for would have gone to the former actor.
@@ -48,7 +41,7 @@ void room_manager_state::take_over() {
 
 void room_manager_state::tick_all() {
   for (const auto& room : in_.desks->woken())
-    perform(room, tick_of_desk);
+    perform(room, &room_machine::tick);
 }
 
 void room_manager_state::tick(std::uint64_t number) {
@@ -70,13 +63,10 @@ void room_manager_state::perform(const room_ptr& room, const shared_room::event&
 // -- the record
 
 sip_key room_manager_state::cluster_key() const {
-  auto result = sip_key{};
   if (in_.keys == nullptr)
-    return result;
+    return {};
   const auto bytes = storage::keyed_hash({in_.keys->keys()->authority()}, "front rooms");
-  for (std::size_t i = 0; i < sizeof result; ++i)
-    result.at(i / 8) = result.at(i / 8) << 8 | static_cast<unsigned char>(bytes.at(i));
-  return result;
+  return {load_big_endian(bytes.substr(0, 8)), load_big_endian(bytes.substr(8, 8))};
 }
 
 // Any replica answers this read, also without a majority.
@@ -103,7 +93,7 @@ void room_manager_state::read(const room_ptr& room) {
   const auto answered = [this, room](const expected<data_reply>& x) {
     const auto reply = catalog_reply_of(x);
     if (!reply)
-      return perform(room, failure_of_desk);
+      return perform(room, &room_machine::failed);
     const auto entry
       = reply->entries.empty() ? storage::catalog_entry{} : reply->entries.front();
     auto line = decode_line(entry.value);
@@ -131,7 +121,7 @@ void room_manager_state::write(const room_ptr& room, const room_machine::write& 
     put.expected = storage::has_version{x.expected};
   const auto answered = [this, room](const expected<data_reply>& y) {
     if (!y)
-      return perform(room, failure_of_desk);
+      return perform(room, &room_machine::failed);
     const auto reply = storage::decode_catalog_reply(y->reply);
     perform(room, [&](room_machine& desk, const room_moment& at) {
       if (!reply || reply->status == storage::catalog_status::refused)

@@ -1,5 +1,6 @@
 #include "router/front/room/response.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/front/routes/room_fields.hpp"
 #include "router/http/response.hpp"
 
@@ -121,8 +122,7 @@ std::string filled_room_page(std::string_view page, const room_decision& x) {
      {"{wait_minutes}", fmt::format("{:.0f}", std::ceil(wait_of(x) / 60))}});
   auto result = std::string{page};
   for (const auto& [name, value] : values)
-    for (auto at = result.find(name); at != std::string::npos; at = result.find(name, at))
-      result.replace(at, name.size(), value);
+    result = replace_all(result, name, value);
   return result;
 }
 

@@ -6,7 +6,6 @@
 #include "router/front/room/parts.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cmath>
 #include <string>
 #include <utility>
@@ -29,28 +28,25 @@ void prepare_rooms(parts::environment& in) {
         caf::anon_send(keeper, caf::flush_atom_v);
     });
   in.locator->put(desks);
-  in.locator->get<gates*>()->room = desks;
+  in.get<gates*>()->room = desks;
 }
 
 std::vector<actors::child_spec> room_children(parts::environment& in) {
-  auto* desks = in.locator->get<room_gate*>();
+  auto* desks = in.get<room_gate*>();
   if (desks == nullptr)
     return {};
-  const auto start
-    = [&in, desks](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
-      make_room_manager, room_manager_environment{
-                           &in.context, desks, in.locator->get<cluster::tls_keys*>(),
-                           in.locator->get<data_client_actor>()});
-    in.locator->put(actor);
+  return {in.child("front-rooms", [&in, desks] {
+    auto actor = in.engine->spawn(
+      make_room_manager,
+      room_manager_environment{
+        &in.context, desks, in.get<cluster::tls_keys*>(), in.get<data_client_actor>()});
+    in.locator->put(actor); // Before the first flush, so that no wake-up is lost.
     caf::anon_send(actor, caf::flush_atom_v);
-    return actors::child_handle{actor};
-  };
-  return {{"front-rooms", start}};
+    return actor;
+  })};
 }
 
 void describe_room(const room_status& x, wall_point wall, room::v1::Room& to) {
-  using seconds = std::chrono::duration<double>;
   to.set_state("unknown");
   to.set_admit(print_value(x.rule.admit));
   to.set_active_max(x.rule.active_max);
@@ -64,16 +60,16 @@ void describe_room(const room_status& x, wall_point wall, room::v1::Room& to) {
   to.set_serving(line.serving);
   to.set_waiting(line.waiting());
   to.set_active(line.active());
-  const auto wait = line.is_closed ? seconds{x.rule.opens.value_or(wall) - wall}.count()
+  const auto wait = line.is_closed ? to_seconds(x.rule.opens.value_or(wall) - wall)
                                    : line.seconds_until(line.issued + 1);
   to.set_wait_seconds(std::max(0.0, std::round(wait)));
-  to.set_age_seconds(seconds{x.age.value_or(duration{0})}.count());
+  to.set_age_seconds(to_seconds(x.age.value_or(duration{0})));
 }
 
 void list_rooms(
   const parts::rpc_context& in, const RoomsQuery&, const parts::answer<RoomsQuery>& to) {
   auto reply = RoomsQuery::Reply{};
-  if (const auto* desks = in.node->locator->get<room_gate*>())
+  if (const auto* desks = in.get<room_gate*>())
     for (const auto& each : desks->all()) {
       auto& row = *reply.add_rooms();
       row.set_room(each->name());
@@ -82,49 +78,34 @@ void list_rooms(
   to(std::move(reply));
 }
 
-parts::text_table table_of_rooms(const RoomsQuery::Reply& all) {
-  auto result = parts::text_table{
-    {{"ROOM"},
-     {"STATE"},
-     {"ADMIT", true},
-     {"SERVING", true},
-     {"WAITING", true},
-     {"ACTIVE", true},
-     {"WAIT", true},
-     {"OPENS"}},
-    {},
-    "this node has no load balancer, or its rules have no waiting room"};
+parts::shown view_rooms(const RoomsQuery::Reply& all, const parts::invocation&) {
+  auto table = parts::empty_table(
+    "this node has no load balancer, or its rules have no waiting room");
   const auto number
     = [](std::uint64_t x) { return parts::readable_number(static_cast<double>(x)); };
   for (const auto& x : all.rooms()) {
     const auto is_old = x.age_seconds() > 2;
     const auto age = " (read " + parts::readable_seconds(x.age_seconds()) + " ago)";
-    result.rows.push_back(
-      {{x.room()},
-       {x.state() + (is_old ? age : ""),
+    const auto limit = x.active_max() > 0 ? " of " + number(x.active_max()) : "";
+    table.add(
+      {{"ROOM", x.room()},
+       {"STATE", x.state() + (is_old ? age : ""),
         is_old || x.state() == "unknown" ? parts::tone::warning : parts::tone::good},
-       {x.admit()},
-       {number(x.serving())},
-       {number(x.waiting())},
-       {number(x.active()) + (x.active_max() > 0 ? " of " + number(x.active_max()) : "")},
-       {x.wait_seconds() > 0 ? parts::readable_seconds(x.wait_seconds()) : "none"},
-       {x.opens()}});
+       {">ADMIT", x.admit()},
+       {">SERVING", number(x.serving())},
+       {">WAITING", number(x.waiting())},
+       {">ACTIVE", number(x.active()) + limit},
+       {">WAIT",
+        x.wait_seconds() > 0 ? parts::readable_seconds(x.wait_seconds()) : "none"},
+       {"OPENS", x.opens()}});
   }
-  return result;
+  return {parts::to_json_array(all.rooms()), std::move(table)};
 }
 
-error run_rooms(
-  const parts::rpc_context& in, const parts::invocation& x,
-  const parts::receiver<parts::shown>& to) {
+expected<RoomsQuery> ask_rooms(const parts::invocation& x) {
   if (x.arguments.size() > 1)
     return fail(ec::invalid_argument, "'front rooms' takes no further argument");
-  in.ask(RoomsQuery{}, [to](const expected<RoomsQuery::Reply>& all) {
-    if (all)
-      to(parts::shown{parts::to_json_array(all->rooms()), table_of_rooms(*all)});
-    else
-      to(all.error());
-  });
-  return {};
+  return RoomsQuery{};
 }
 
 } // namespace
@@ -144,7 +125,7 @@ std::vector<action> room_actions() {
     {.name = "rooms",
      .arguments = "",
      .about = "lists the waiting rooms",
-     .run = run_rooms}};
+     .run = parts::showing(ask_rooms, view_rooms)}};
 }
 
 } // namespace troupe::router::front

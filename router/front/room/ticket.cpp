@@ -1,7 +1,8 @@
 #include "router/front/room/ticket.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <array>
-#include <charconv>
 #include <cstddef>
 
 #include <fmt/format.h>
@@ -38,10 +39,10 @@ std::optional<room_ticket> read_ticket(std::string_view text, const sip_key& key
       return std::nullopt;
     rest.remove_prefix(1);
     signed_part = text.substr(0, text.size() - rest.size());
-    const auto read = std::from_chars(rest.data(), rest.data() + rest.size(), word, 16);
-    if (read.ec != std::errc{})
+    const auto number = take_number<std::uint64_t>(rest, 16);
+    if (!number)
       return std::nullopt;
-    rest.remove_prefix(static_cast<std::size_t>(read.ptr - rest.data()));
+    word = *number;
   }
   if (!rest.empty() || words[3] != sip_hash(key, signed_part))
     return std::nullopt;

@@ -1,11 +1,13 @@
 #include "router/front/routes/access_line.hpp"
 
 #include "actors/base/text.hpp"
+#include "router/http/date.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router::front {
 
@@ -15,7 +17,6 @@ constexpr auto refused_line_bytes_max = std::size_t{1} << 10U;
 
 /// Bytes above 127 stay if `keeps_utf8`.
 void append_escaped(std::string_view text, bool keeps_utf8, std::string& result) {
-  constexpr auto digits = std::string_view{"0123456789ABCDEF"};
   const auto is_special = [&](unsigned char x) {
     return x < ' ' || x == '"' || x == '\\' || x == 127 || (x > 127 && !keeps_utf8);
   };
@@ -29,7 +30,7 @@ void append_escaped(std::string_view text, bool keeps_utf8, std::string& result)
     if (x == '"' || x == '\\')
       result.append({'\\', text[count]});
     else
-      result.append({'\\', 'x', digits[x / 16], digits[x % 16]});
+      result += fmt::format("\\x{:02X}", x);
     text.remove_prefix(count + 1);
   }
 }
@@ -41,10 +42,9 @@ void append_quoted(std::string_view text, std::string& result) {
 }
 
 void append_number(std::uint64_t x, std::size_t digits_min, std::string& result) {
-  auto text = std::array<char, 20>{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), x).ptr;
-  const auto count = static_cast<std::size_t>(end - text.data());
-  result.append(digits_min - std::min(digits_min, count), '0').append(text.data(), count);
+  const auto text = fmt::format_int{x};
+  result.append(digits_min - std::min(digits_min, text.size()), '0');
+  result.append(text.data(), text.size());
 }
 
 } // namespace
@@ -74,28 +74,11 @@ access_subject::access_subject(std::string_view first_line) {
 }
 
 std::string_view access_clock::text_of(wall_point x) {
-  using namespace std::chrono;
-  const auto since = x.time_since_epoch();
-  const auto second = duration_cast<seconds>(since).count();
-  if (second == second_)
-    return text_;
-  second_ = second;
-  constexpr auto months = std::string_view{"JanFebMarAprMayJunJulAugSepOctNovDec"};
-  const auto day = floor<days>(since);
-  const auto date = year_month_day{sys_days{day}};
-  const auto time = hh_mm_ss{floor<seconds>(since - day)};
-  text_.clear();
-  append_number(unsigned{date.day()}, 2, text_);
-  text_.append("/")
-    .append(months.substr(std::size_t{3} * (unsigned{date.month()} - 1), 3))
-    .append("/");
-  append_number(static_cast<std::uint64_t>(int{date.year()}), 4, text_);
-  for (const auto part :
-       {time.hours().count(), time.minutes().count(), time.seconds().count()}) {
-    text_ += ':';
-    append_number(static_cast<std::uint64_t>(part), 2, text_);
+  const auto second = x.time_since_epoch() / std::chrono::seconds{1};
+  if (std::exchange(second_, second) != second) {
+    const auto date = split(http_date(x), ' '); // "Tue, 22 Dec 2026 09:30:00 GMT"
+    text_ = fmt::format("{}/{}/{}:{} +0000", date[1], date[2], date[3], date[4]);
   }
-  text_ += " +0000";
   return text_;
 }
 
@@ -108,8 +91,7 @@ void append_access_line(
   log += ' ';
   append_number(result.body_bytes, 1, log);
   log.append(subject.agent()).append(" ");
-  const auto milliseconds = static_cast<std::uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(result.took).count());
+  const auto milliseconds = static_cast<std::uint64_t>(to_milliseconds(result.took));
   append_number(milliseconds / 1'000, 1, log);
   log += '.';
   append_number(milliseconds % 1'000, 3, log);

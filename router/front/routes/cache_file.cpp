@@ -16,8 +16,6 @@ namespace troupe::router::front {
 
 namespace {
 
-using front::cache_rule;
-
 const std::vector<config_key>& keys_of_cache() {
   using namespace std::chrono_literals;
   constexpr auto key = config_section<cache_rule>{"cache"};

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "actors/base/text.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/head.hpp"
 
-#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -13,17 +13,13 @@ namespace troupe::router::front {
 /// The values of all cookies with this name, in any case and without blanks and tabs around them.
 [[nodiscard]] inline std::vector<std::string_view>
 cookie_values(const request_head& x, std::string_view name) {
-  const auto bare = [](std::string_view text) {
-    text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
-    return text.substr(0, text.find_last_not_of(" \t") + 1);
-  };
+  const auto bare = [](std::string_view text) { return trimmed(text, " \t"); };
   auto result = std::vector<std::string_view>{};
   for (const auto& field : x.fields) {
     if (!equals_ignoring_case(field.name, "cookie"))
       continue;
     for (auto rest = field.value; !rest.empty();) {
-      const auto item = rest.substr(0, rest.find(';'));
-      rest.remove_prefix(std::min(item.size() + 1, rest.size()));
+      const auto item = take_item(rest, ';');
       const auto sign = item.find('=');
       if (
         sign != std::string_view::npos

@@ -1,6 +1,7 @@
 #include "router/front/routes/explain.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/route_walk.hpp"
@@ -154,7 +155,7 @@ private:
         say(
           "limit", fmt::format("{}: {} if the request is above it", name, limit.status));
     for (const auto& name : walk_.carried_limits())
-      if (std::ranges::count(route->named_limits, name) == 0)
+      if (!has_element(route->named_limits, name))
         say("limit", name + ": applies too, for another reading of the path");
     if (!route->room.empty())
       say("room", route->room + ": 503 until it is the visitor's turn");

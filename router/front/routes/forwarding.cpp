@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <span>
 
 namespace troupe::router::front {
@@ -159,7 +158,7 @@ bool may_carry_http(std::string_view protocol) {
   const auto is_valid
     = is_token(name) && (name == protocol || is_token(protocol.substr(name.size() + 1)));
   return !is_valid || name == "http" || name == "tls" || name.starts_with("h2")
-         || protocol.find("h2c") != std::string_view::npos;
+         || has_substring(protocol, "h2c");
 }
 
 bool names_bound_scheme(std::string_view list) {
@@ -190,8 +189,7 @@ bool is_set_by_proxies(std::string_view name) {
 
 bool is_allowed_name(std::string_view name, field_name_rule rule) {
   return rule == field_name_rule::any || std::ranges::all_of(name, [rule](char x) {
-           return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z')
-                  || (x >= '0' && x <= '9') || x == '-'
+           return is_alnum(x) || x == '-'
                   || (x == '_' && rule == field_name_rule::underscores);
          });
 }
@@ -237,11 +235,7 @@ bool switches_to_offered(const response_head& x, std::string_view offered) {
 std::optional<std::uint32_t> forwards_left(const request_head& x) {
   if (x.method != "OPTIONS" && x.method != "TRACE")
     return std::nullopt;
-  const auto text = x.find("max-forwards");
-  const auto* end = text.data() + text.size();
-  auto result = std::uint32_t{0};
-  const auto [rest, wrong] = std::from_chars(text.data(), end, result);
-  return rest == end && wrong == std::errc{} ? std::optional{result} : std::nullopt;
+  return parse_number<std::uint32_t>(x.find("max-forwards"));
 }
 
 void append_request(

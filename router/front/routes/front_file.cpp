@@ -1,5 +1,6 @@
 #include "router/front/routes/front_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/toml/reader.hpp"
@@ -28,10 +29,6 @@
 namespace troupe::router::front {
 
 namespace {
-
-using front::route;
-using front::rules;
-using front::site;
 
 site_ports read_ports(const toml_entry& x) {
   auto result = site_ports{.http = false, .https = false};
@@ -91,8 +88,7 @@ real_ip_table read_real_ip(const toml_entry& x) {
     .field = lower_case(x.need("real_ip_field").text()),
     .is_recursive = x.has("real_ip_recursive") && x.need("real_ip_recursive").truth()};
   x.check(
-    "real_ip_field", router::is_token(result.field),
-    "must name a field, such as X-Real-IP");
+    "real_ip_field", is_token(result.field), "must name a field, such as X-Real-IP");
   for (const auto& item : items_of(x.need("trusted_proxies"))) {
     if (address_rules{}.add(item.text(), true) || lower_case(item.text()) == "all")
       item.reject("write an IP address or a network, such as 10.0.0.0/8");
@@ -344,7 +340,7 @@ parse_front_rules(std::string_view text, const std::string& path, bool is_propos
              sentence_of(failure)
                + "; 'troupe front import FILE' translates the directives of nginx")
                                     : failure;
-  if (std::ranges::count(values, hidden_value) > 0)
+  if (has_element(values, hidden_value))
     return fail(
       ec::invalid_config,
       R"(the file has "***", as a viewer's copy does; use 'front show' with an operator's key)");
@@ -389,7 +385,7 @@ std::vector<std::string> warnings_of(
     look_for(site.tls.certificate);
     look_for(site.tls.key);
     for (const auto port : site.ports.numbers)
-      if (std::ranges::find(ports, port) == ports.end())
+      if (!has_element(ports, port))
         warn(fmt::format("this node does not listen at port {}", port));
     if (std::ranges::count(rules.routes, route.site, &front::route::site) == 1)
       warn("this site has no [[sites.routes]], so it answers only 404");

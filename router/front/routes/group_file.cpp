@@ -1,5 +1,6 @@
 #include "router/front/routes/group_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
@@ -16,9 +17,6 @@ namespace troupe::router::front {
 
 namespace {
 
-using front::front_group;
-using front::front_server;
-
 // The size of `sockaddr_un::sun_path` without the final zero.
 constexpr auto socket_path_bytes_max = std::size_t{107};
 
@@ -26,13 +24,10 @@ constexpr auto socket_path_bytes_max = std::size_t{107};
 bool is_server_host(std::string_view text) {
   const auto is_ipv6 = std::ranges::count(text, ':') >= 2;
   const auto marks = std::string_view{is_ipv6 ? ":.%-_" : ".-_"};
-  const auto fits = [&](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= '0' && x <= '9')
-           || marks.find(x) != std::string_view::npos;
-  };
+  const auto fits = [&](char x) { return is_alnum(x) || has_element(marks, x); };
   // The resolver would read 8080 as the address 0.0.31.144.
   return text.find_first_not_of("0123456789") != std::string_view::npos
-         && std::ranges::all_of(lower_case(text), fits);
+         && std::ranges::all_of(text, fits);
 }
 
 actors::address read_socket_address(const toml_entry& x, std::string_view path) {
@@ -62,7 +57,7 @@ actors::address read_server_address(
     return *result;
   if (lower_case(text).starts_with(unix_socket_prefix))
     return read_socket_address(x, text.substr(unix_socket_prefix.size()));
-  if (text.find("://") != std::string::npos)
+  if (has_substring(text, "://"))
     x.reject(fmt::format(
       "write the server '{}' without scheme and path; for https, set tls = true", text));
   result = actors::parse_address(text + (group.tls ? ":443" : ":80"));
@@ -112,7 +107,7 @@ void doubt_group(
   };
   const auto& cookie = group.sticky_cookie;
   expect(
-    "sticky_cookie", cookie.empty() || router::is_token(cookie),
+    "sticky_cookie", cookie.empty() || is_token(cookie),
     "is not the name of a cookie; use letters, digits, - and _");
   expect(
     "sticky_for", group.sticky_for == 0s || !cookie.empty(),
@@ -126,12 +121,11 @@ void doubt_group(
     R"(has no effect without strategy = "consistent_hash")");
   expect(
     "hash_key",
-    key.name.empty() || router::is_token(key.name)
-      || (key.which == request_key::part::argument && router::is_target(key.name)),
+    key.name.empty() || is_token(key.name)
+      || (key.which == request_key::part::argument && is_target(key.name)),
     "has a name that no request can have");
   expect(
-    "probe_path",
-    group.probe_path.starts_with('/') && router::is_target(group.probe_path),
+    "probe_path", group.probe_path.starts_with('/') && is_target(group.probe_path),
     "must begin with a slash, and have no blanks; write a blank as %20");
   expect("probe_host", is_host(group.probe_host), "is not the name of a host");
   for (const auto* name : {"probe_path", "probe_host", "probe_interval"})

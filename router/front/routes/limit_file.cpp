@@ -1,5 +1,7 @@
 #include "router/front/routes/limit_file.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/front/routes/route_file.hpp"
 #include "router/http/characters.hpp"
 
@@ -15,14 +17,9 @@ namespace troupe::router::front {
 
 namespace {
 
-using front::limit_rule;
-using front::request_key;
-
 bool is_limit_name(const std::string& text) {
-  const auto fits = [](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
-           || x == '-' || x == '_' || x == '.';
-  };
+  const auto fits
+    = [](char x) { return is_alnum(x) || x == '-' || x == '_' || x == '.'; };
   return !text.empty() && text.size() <= 64 && std::ranges::all_of(text, fits);
 }
 
@@ -38,10 +35,10 @@ std::optional<request_key> read_limit_key(const toml_entry& x) {
       "'{}' is no key of a limit; use all, address, host, url, cookie NAME, field NAME, "
       "argument NAME or a template",
       x.text()));
-  const auto is_possible = result.which == request_key::part::argument
-                             ? router::is_target(result.name)
-                                 && result.name.find_first_of("&=") == std::string::npos
-                             : router::is_token(result.name);
+  const auto is_possible
+    = result.which == request_key::part::argument
+        ? is_target(result.name) && result.name.find_first_of("&=") == std::string::npos
+        : is_token(result.name);
   if (!result.name.empty() && !is_possible)
     x.reject(fmt::format("no request can have the name '{}'", result.name));
   return result;
@@ -149,7 +146,7 @@ void read_named_limits(const toml_entry& x, route& to) {
   for (const auto& item : items_of(x)) {
     if (!item.is_text())
       item.reject("limits is the name of a table [limits.NAME], or a list of such names");
-    if (std::ranges::count(to.named_limits, item.text()) > 0)
+    if (has_element(to.named_limits, item.text()))
       item.reject(fmt::format("the limit '{}' is in the list twice", item.text()));
     to.named_limits.push_back(item.text());
   }

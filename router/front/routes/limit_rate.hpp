@@ -3,10 +3,10 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/error.hpp"
+#include "actors/base/text.hpp"
 #include "actors/base/time.hpp"
+#include "router/http/characters.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -23,9 +23,7 @@ struct limit_rate {
   /// The time between two events, rounded down. At least 100 ns.
   [[nodiscard]] duration interval() const { return period / count; }
 
-  [[nodiscard]] double per_second() const {
-    return count / std::chrono::duration<double>{period}.count();
-  }
+  [[nodiscard]] double per_second() const { return count / to_seconds(period); }
 
   friend bool operator==(const limit_rate&, const limit_rate&) = default;
 };
@@ -35,13 +33,9 @@ struct limit_rate {
   const auto wrong = [&](const std::string& remedy) {
     return fail(ec::invalid_config, "'" + std::string{text} + "' is no rate; " + remedy);
   };
-  const auto bare = [](std::string_view x) {
-    x.remove_prefix(std::min(x.find_first_not_of(' '), x.size()));
-    return x.substr(0, x.find_last_not_of(' ') + 1);
-  };
-  const auto slash = std::min(text.find('/'), text.size());
-  const auto number = bare(text.substr(0, slash));
-  const auto unit = std::string{bare(text.substr(std::min(slash + 1, text.size())))};
+  auto rest = text;
+  const auto number = trimmed(take_item(rest, '/'));
+  const auto unit = std::string{trimmed(rest)};
   const auto period
     = parse_duration(unit.find_first_of("0123456789") == 0 ? unit : "1 " + unit);
   if (
@@ -49,8 +43,7 @@ struct limit_rate {
     || number.find_first_not_of("0123456789") != std::string_view::npos)
     return wrong(
       "write a whole number and a time, such as 100/s, 5/min, 10/h or 3/10 min");
-  auto count = std::uint32_t{0}; // Stays 0 if the number is too large.
-  std::from_chars(number.data(), number.data() + number.size(), count);
+  const auto count = parse_number<std::uint32_t>(number).value_or(0);
   if (count == 0 || count > limit_rate::count_max)
     return wrong("the number must be from 1 to " + std::to_string(limit_rate::count_max));
   if (*period < std::chrono::seconds{1} || *period > std::chrono::hours{24})

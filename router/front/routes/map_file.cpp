@@ -19,9 +19,6 @@ namespace troupe::router::front {
 
 namespace {
 
-using front::route_template;
-using front::value_map;
-
 // Maps that each read the next one twice would double the work with each map.
 constexpr std::size_t map_lookups_max = 100;
 
@@ -31,7 +28,7 @@ route_template read_map_value(const toml_entry& x, std::size_t group_count = 0) 
     x.reject("a value of a map is one line without control characters");
   if (!result.unknown_name().empty())
     x.reject(fmt::format("{{{}}} is no name of a template", result.unknown_name()));
-  if (group_count > 0 && result.source().find("$1") != std::string::npos)
+  if (group_count > 0 && has_substring(result.source(), "$1"))
     x.reject("write {1} for what the first parentheses match");
   if (result.highest_group() > group_count)
     x.reject(fmt::format(
@@ -155,7 +152,7 @@ std::size_t path_bytes_in_key(std::string_view subject, std::string_view key) {
 void read_maps(const toml_entry& all, rules& to) {
   auto maps = value_maps{};
   for (const auto& x : all.entries()) {
-    if (!router::is_token(x.key()))
+    if (!is_token(x.key()))
       x.reject_key("the name of a map is one word, such as new_path");
     if (!maps.by_name.emplace(lower_case(x.key()), read_map(x)).second)
       x.reject_key("another map has this name in another letter case");

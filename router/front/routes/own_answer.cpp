@@ -30,8 +30,7 @@ own_answer html_answer(unsigned status, std::string html) {
 
 own_answer fixed_answer(const front::route& route, const request_info& x) {
   const auto type = lower_case(route.content_type);
-  const auto has
-    = [&](std::string_view word) { return type.find(word) != std::string::npos; };
+  const auto has = [&](std::string_view word) { return has_substring(type, word); };
   auto place
     = has("json") || has("javascript") ? template_place::json : template_place::plain;
   if (has("html") || has("xml"))

@@ -1,6 +1,7 @@
 #include "router/front/routes/passwords.hpp"
 
 #include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -98,9 +99,7 @@ std::vector<password_line> lines_of_passwords(std::string_view file) {
   auto result = std::vector<password_line>{};
   if (file.starts_with("\xEF\xBB\xBF"))
     file.remove_prefix(3);
-  while (!file.empty()) {
-    const auto line = file.substr(0, file.find_first_of("\r\n"));
-    file.remove_prefix(std::min(line.size() + 1, file.size()));
+  for (const auto line : split_words(file, "\r\n")) {
     const auto colon = line.find(':');
     if (colon == std::string_view::npos || line.starts_with('#'))
       continue;

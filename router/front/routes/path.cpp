@@ -1,5 +1,8 @@
 #include "router/front/routes/path.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>
@@ -33,19 +36,6 @@ bool decode(std::string_view path, std::string& result, bool& is_ambiguous) {
   return true;
 }
 
-bool is_alphanumeric(char x) {
-  return (x >= '0' && x <= '9') || ((x | 0x20) >= 'a' && (x | 0x20) <= 'z');
-}
-
-/// Keeps letters, digits and `marks`.
-void append_keeping(std::string_view text, std::string_view marks, std::string& result) {
-  for (const auto x : text)
-    if (is_alphanumeric(x) || marks.find(x) != std::string_view::npos)
-      result += x;
-    else
-      append_percent(x, result);
-}
-
 /// Removes what `..` leaves. Returns false at the root.
 bool go_up(std::string& path) {
   if (path == "/")
@@ -58,8 +48,7 @@ bool go_up(std::string& path) {
 
 path_form normal_path(std::string_view path, std::string& space) {
   const auto is_normal = path.find('%') == std::string_view::npos
-                         && path.find("//") == std::string_view::npos
-                         && path.find("/.") == std::string_view::npos;
+                         && !has_substring(path, "//") && !has_substring(path, "/.");
   if (is_normal)
     return {path};
   auto went_up = false;
@@ -109,7 +98,7 @@ readings_of(std::string_view sent, const std::string& normal, bool is_decoded) {
   auto other_space = std::string{};
   auto result = std::vector{normal};
   const auto add = [&result](std::string_view x) {
-    if (std::ranges::find(result, x) == result.end())
+    if (!has_element(result, x))
       result.emplace_back(x);
   };
   const auto has_parameters = sent.find(';') != std::string_view::npos;
@@ -135,33 +124,18 @@ readings_of(std::string_view sent, const std::string& normal, bool is_decoded) {
 }
 
 bool goes_up(std::string_view path) {
-  while (!path.empty()) {
-    const auto end = std::min(path.find('/'), path.size());
-    if (const auto part = path.substr(0, end); part == ".." || part.starts_with("..;"))
+  while (!path.empty())
+    if (const auto part = take_item(path, '/'); part == ".." || part.starts_with("..;"))
       return true;
-    path.remove_prefix(std::min(end + 1, path.size()));
-  }
   return false;
 }
 
-void append_percent(char x, std::string& result) {
-  constexpr auto digits = std::string_view{"0123456789ABCDEF"};
-  const auto byte = static_cast<unsigned char>(x);
-  (result += '%').append({digits[byte >> 4], digits[byte & 15]});
-}
-
 void append_encoded(std::string_view path, std::string& result) {
-  append_keeping(path, "-._~!$&'()*+,;=:@/", result);
-}
-
-void append_argument(std::string_view value, std::string& result) {
-  append_keeping(value, "-._~!$'()*,=:@/", result);
+  result += percent_encode(path, "-._~!$&'()*+,;=:@/");
 }
 
 std::string as_target(std::string_view text) {
-  auto result = std::string{};
-  append_keeping(text, "-._~!$&'()*+,;=:@/%?[]#", result);
-  return result;
+  return percent_encode(text, "-._~!$&'()*+,;=:@/%?[]#");
 }
 
 std::string percent_decoded(std::string_view text) {

@@ -37,14 +37,8 @@ readings_of(std::string_view sent, const std::string& normal, bool is_decoded);
 /// paths can do so: what follows the prefix /a in /a../b is ../b.
 [[nodiscard]] bool goes_up(std::string_view path);
 
-/// Appends "%2F" for a slash.
-void append_percent(char x, std::string& result);
-
 /// Appends `path`, which is decoded, as a request line needs it (RFC 3986, section 3.3).
 void append_encoded(std::string_view path, std::string& result);
-
-/// The same for a value in a query.
-void append_argument(std::string_view value, std::string& result);
 
 /// Encodes only what no URL may have, such as blanks. For texts that may be encoded already.
 [[nodiscard]] std::string as_target(std::string_view text);

@@ -1,5 +1,6 @@
 #include "router/front/routes/re2_pattern.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>
@@ -26,8 +27,7 @@ public:
 
   std::shared_ptr<const RE2> find(const key& x) {
     const auto lock = std::lock_guard{mutex_};
-    const auto found = all_.find(x);
-    return found == all_.end() ? nullptr : found->second.lock();
+    return find_or(all_, x).lock();
   }
 
   void add(key x, const std::shared_ptr<const RE2>& compiled) {

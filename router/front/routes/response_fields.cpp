@@ -1,10 +1,12 @@
 #include "router/front/routes/response_fields.hpp"
 
 #include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/room_fields.hpp"
 #include "router/front/routes/static_file.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
@@ -28,18 +30,11 @@ bool begins_with_letters(std::string_view text, std::string_view start) {
   return same_ignoring_case(text.substr(0, start.size()), start);
 }
 
-/// Takes the text up to the next `separator` from `rest`.
-std::string_view take_item(std::string_view& rest, char separator) {
-  const auto item = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(item.size() + 1, rest.size()));
-  return item;
-}
-
 // The statuses of nginx's add_header.
 bool is_success(unsigned status) {
   constexpr auto all
     = std::to_array<unsigned>({200, 201, 204, 206, 301, 302, 303, 304, 307, 308});
-  return std::ranges::find(all, status) != all.end();
+  return has_element(all, status);
 }
 
 const field_template*
@@ -282,7 +277,7 @@ body_info::body_info(std::string_view fields) {
       type = trimmed(value.substr(0, value.find(';')));
       is_stream = is_stream || same_ignoring_case(type, "text/event-stream");
     } else if (same_ignoring_case(name, "content-length")) {
-      std::from_chars(value.data(), value.data() + value.size(), bytes.emplace());
+      bytes = take_number<std::uint64_t>(value).value_or(0);
     } else if (
       same_ignoring_case(name, "content-encoding")
       || (same_ignoring_case(name, "cache-control") && list_contains(value, "no-transform"))) {

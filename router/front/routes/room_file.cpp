@@ -102,7 +102,7 @@ room_rule read_room_rule(const toml_entry& x, toml_entry::names known) {
     result.opens = read_opening(*opens);
   if (const auto cookie = x.find("session_cookie")) {
     result.session_cookie = cookie->text();
-    if (!router::is_token(result.session_cookie))
+    if (!is_token(result.session_cookie))
       cookie->reject("session_cookie is the name of a cookie, such as \"JSESSIONID\"");
   }
   if (const auto most = x.find("sessions_max")) {

@@ -178,7 +178,7 @@ struct route {
   std::vector<std::string> gzip_types = usual_gzip_types();
   byte_size gzip_min = kib(1);
   std::uint32_t gzip_level = 4;
-  error_pages error_pages{};
+  front::error_pages error_pages{};
   bool replace_errors = false;
   std::optional<cache_rule> cache{};
 

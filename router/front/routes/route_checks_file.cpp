@@ -15,8 +15,6 @@ namespace troupe::router::front {
 
 namespace {
 
-using front::route;
-using front::route_template;
 using match = route::match;
 
 bool has_part(std::string_view text, std::string_view part) {
@@ -76,7 +74,7 @@ public:
     check_replacements("cookie_path", route_.cookie_path.pairs);
     check_replacements("cookie_domain", route_.cookie_domain);
     table_.check(
-      "charset", route_.charset.empty() || router::is_token(route_.charset),
+      "charset", route_.charset.empty() || is_token(route_.charset),
       "must be a name such as utf-8");
     table_.check("realm", is_text(route_.realm), "must be one line");
     for (const auto& x : route_.gzip_types)
@@ -106,8 +104,7 @@ private:
       !route_.first || route_.how != match::name, "a route with a name cannot be first");
     need(!route_.again || route_.first, "again needs first = true");
     for (const auto& x : route_.methods)
-      table_.check(
-        "methods", router::is_token(x), R"(must be a list such as ["GET", "POST"])");
+      table_.check("methods", is_token(x), R"(must be a list such as ["GET", "POST"])");
     if (route_.is_short_form && !route_.host.empty()) {
       const auto problem = host_problem(route_.host, false);
       doubt(problem.empty(), "host", problem);
@@ -278,7 +275,7 @@ private:
   void check_fields(std::string_view key, const std::vector<field_template>& all) const {
     for (const auto& [name, value] : all) {
       doubt(
-        router::is_token(name), key,
+        is_token(name), key,
         "'" + name + "' is not the name of a field; it has no blanks and no colon");
       doubt(
         is_text(value.source()), key,

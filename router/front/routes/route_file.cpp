@@ -1,5 +1,6 @@
 #include "router/front/routes/route_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/cache_file.hpp"
 #include "router/front/routes/limit_file.hpp"
@@ -19,20 +20,11 @@ namespace troupe::router::front {
 
 namespace {
 
-using front::field_template;
-using front::route;
-using front::route_template;
-
 /// A value that is written over several lines, such as a Content-Security-Policy.
 std::string on_one_line(std::string_view text) {
-  auto result = std::string{};
-  while (!text.empty()) {
-    const auto end = std::min(text.find_first_of("\r\n"), text.size());
-    if (const auto line = trimmed(text.substr(0, end)); !line.empty())
-      result.append(result.empty() ? "" : " ").append(line);
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return result;
+  auto lines = split_words(text, "\r\n");
+  std::erase_if(lines, [](std::string_view x) { return trimmed(x).empty(); });
+  return join(lines, " ", [](std::string_view x) { return trimmed(x); });
 }
 
 /// Replaces the entries of `result` that have the same names.
@@ -64,7 +56,7 @@ void read_conditions(const toml_entry& x, route& to) {
   const auto is_field = x.key() == "when_field";
   for (const auto& entry : x.entries()) {
     const auto subject = is_field ? "{field." + entry.key() + "}" : entry.key();
-    if (is_field && !router::is_token(entry.key()))
+    if (is_field && !is_token(entry.key()))
       entry.reject_key("'" + entry.key() + "' is not the name of a field");
     if (subject.find('{') == std::string::npos)
       entry.reject_key("the key of a condition is a template, such as \"{query}\"");
@@ -130,7 +122,7 @@ void read_upgrades(const toml_entry& x, route& to) {
     const auto& protocol = to.upgrades.emplace_back(lower_case(item.text()));
     const auto slash = protocol.find('/');
     const auto name = protocol.substr(0, slash);
-    if (!router::is_token(name) || !router::is_token(protocol.substr(slash + 1)))
+    if (!is_token(name) || !is_token(protocol.substr(slash + 1)))
       item.reject(
         R"(upgrades is a list of protocols, such as ["websocket", "SPDY/3.1"])");
     if (name == "h2c")
@@ -214,10 +206,7 @@ route read_route_keys(
       others.emplace_back(key.name);
   result = read_table(
     x, is_site ? route::inherited_keys() : route::keys(), others,
-    [&](const toml_entry& y) {
-      return std::ranges::find(others, y.key()) != others.end();
-    },
-    std::move(result));
+    [&](const toml_entry& y) { return has_element(others, y.key()); }, std::move(result));
   for (const auto& key : composite_keys)
     if (const auto value = x.find(key.name))
       key.read(*value, result);

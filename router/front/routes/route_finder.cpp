@@ -1,5 +1,7 @@
 #include "router/front/routes/route_finder.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 
 namespace troupe::router::front {
@@ -197,7 +199,7 @@ std::size_t route_finder::at_port(const numbers& sites, entrance x) const {
   auto result = none;
   for (const auto site : sites) {
     const auto& ports = tables_[site].ports;
-    if (std::ranges::find(ports.numbers, x.port) != ports.numbers.end())
+    if (has_element(ports.numbers, x.port))
       return site;
     if (x.is_encrypted ? ports.https : ports.http)
       result = site;

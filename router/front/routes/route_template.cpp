@@ -1,5 +1,6 @@
 #include "router/front/routes/route_template.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/value_map.hpp"
@@ -71,8 +72,7 @@ std::optional<template_piece> piece_named(std::string_view name) {
 /// Ignores letter case, as nginx does: ?DEBUG=1 must not avoid a condition on "debug".
 std::string_view argument_in(std::string_view query, std::string_view name) {
   while (!query.empty()) {
-    const auto item = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(item.size() + 1, query.size()));
+    const auto item = take_item(query, '&');
     const auto mark = item.find('=');
     if (
       mark != std::string_view::npos && equals_ignoring_case(item.substr(0, mark), name))
@@ -151,7 +151,7 @@ std::string request_id_of(const request_info& x) {
   for (const auto* kept = x.map_values.get(); kept != nullptr; kept = kept->next.get())
     if (kept->map == nullptr)
       return kept->pieces.front().text;
-  auto result = storage::hex_digits_of(storage::unpredictable_bytes(16));
+  auto result = to_hex(storage::unpredictable_bytes(16));
   x.map_values = std::make_shared<kept_map_value>(
     kept_map_value{nullptr, {{.text = result}}, x.map_values});
   return result;
@@ -227,7 +227,7 @@ void append_to_url(
   if (is_encoded(x))
     result += value;
   else if (in_query)
-    append_argument(value, result);
+    result += percent_encode(value, "-._~!$'()*,=:@/");
   else
     append_encoded(value, result);
 }
@@ -240,7 +240,7 @@ void append_to_field(
     if (is_text({&y, 1}))
       result += y;
     else
-      append_percent(y, result);
+      result += percent_encode({&y, 1});
 }
 
 void append_to_html(std::string_view value, std::string& result) {

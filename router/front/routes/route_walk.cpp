@@ -1,5 +1,6 @@
 #include "router/front/routes/route_walk.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/route_guards.hpp"
 #include "router/http/characters.hpp"
@@ -261,7 +262,7 @@ bool route_walk::choose_reading(std::string_view name) {
   for (const auto& limit : limits.names) {
     for (auto& x : guards)
       x.waive_limit(limit);
-    if (std::ranges::count(carried, limit) == 0)
+    if (!has_element(carried, limit))
       carried.push_back(limit);
   }
   if (

@@ -35,7 +35,7 @@ struct rules {
   std::optional<real_ip_table> real_ip{};
 
   /// For requests that no route takes. Each route has its own copy.
-  error_pages error_pages;
+  front::error_pages error_pages;
 
   /// What a release accepted, but cannot be what was meant: "FILE:LINE: sentence". New rules
   /// must have none. Stored ones are used, and raise an alert.

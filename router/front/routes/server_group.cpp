@@ -1,5 +1,6 @@
 #include "router/front/routes/server_group.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/balance/consistent_hash.hpp"
 #include "router/balance/least_active.hpp"
 #include "router/balance/p2c.hpp"
@@ -54,7 +55,7 @@ health_config no_ejections() {
 }
 
 bool contains(std::span<const std::size_t> all, std::size_t x) {
-  return std::ranges::find(all, x) != all.end();
+  return has_element(all, x);
 }
 
 } // namespace

@@ -1,5 +1,7 @@
 #include "router/front/routes/server_names.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -68,8 +70,8 @@ bool server_names::answered(const std::string& host, name_answer x, time_point n
 }
 
 void server_names::failed(const std::string& host) {
-  if (const auto found = all_.find(host); found != all_.end())
-    found->second.has_failed = true;
+  if (auto* found = find_or_null(all_, host))
+    found->has_failed = true;
 }
 
 front_group server_names::resolved(front_group group) const {

@@ -29,6 +29,11 @@ struct site_tls {
   std::string certificate{};
   std::string key{}; ///< Empty: the file of the certificate has it.
 
+  [[nodiscard]] std::vector<std::string> paths() const {
+    return key.empty() || key == certificate ? std::vector{certificate}
+                                             : std::vector{certificate, key};
+  }
+
   friend bool operator==(const site_tls&, const site_tls&) = default;
 };
 

@@ -5,11 +5,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <optional>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router::front {
 
@@ -126,23 +127,8 @@ constexpr auto known_file_types = std::to_array<file_type>({
 });
 static_assert(std::ranges::is_sorted(known_file_types));
 
-std::optional<std::uint64_t> number_in(std::string_view text) {
-  auto result = std::uint64_t{0};
-  const auto* end = text.data() + text.size();
-  const auto [rest, wrong] = std::from_chars(text.data(), end, result);
-  if (rest != end || wrong != std::errc{})
-    return std::nullopt;
-  return result;
-}
-
 std::string tag_of(const file_info& x) {
-  auto text = std::array<char, 40>{};
-  auto* at = text.data();
-  auto* end = at + text.size();
-  at = std::to_chars(at, end, x.changed.time_since_epoch().count(), 16).ptr;
-  *at++ = '-';
-  at = std::to_chars(at, end, x.bytes, 16).ptr;
-  return "\"" + std::string{text.data(), at} + "\"";
+  return fmt::format(R"("{:x}-{:x}")", x.changed.time_since_epoch().count(), x.bytes);
 }
 
 /// Whether the client wants only another version of the file. A date that is not valid is
@@ -181,8 +167,9 @@ std::optional<byte_range> range_in(std::string_view text, std::uint64_t size) {
     !equals_ignoring_case(text.substr(0, unit.size()), unit)
     || dash == std::string_view::npos)
     return std::nullopt;
-  const auto first = number_in(text.substr(unit.size(), dash - unit.size()));
-  const auto last = number_in(text.substr(dash + 1));
+  const auto first
+    = parse_number<std::uint64_t>(text.substr(unit.size(), dash - unit.size()));
+  const auto last = parse_number<std::uint64_t>(text.substr(dash + 1));
   const auto has_first = dash > unit.size();
   const auto has_last = dash + 1 < text.size();
   if ((has_first && !first) || (has_last && !last) || (!has_first && !has_last))
@@ -215,10 +202,8 @@ bool lists_tag(std::string_view list, std::string_view tag, tag_comparison how) 
 }
 
 std::string content_range(const byte_range& x, std::uint64_t size) {
-  const auto which
-    = x.bytes > 0 ? std::to_string(x.first) + "-" + std::to_string(x.first + x.bytes - 1)
-                  : std::string{"*"};
-  return "bytes " + which + "/" + std::to_string(size);
+  return x.bytes > 0 ? fmt::format("bytes {}-{}/{}", x.first, x.first + x.bytes - 1, size)
+                     : fmt::format("bytes */{}", size);
 }
 
 file_wish::file_wish(const request_head& x)

@@ -5,22 +5,11 @@
 #include "router/http/response.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <chrono>
 
+#include <fmt/format.h>
+
 namespace troupe::router::front {
-
-namespace {
-
-std::string value_for(const front_server& x) {
-  auto text = std::array<char, 16>{};
-  const auto end
-    = std::to_chars(text.data(), text.data() + text.size(), hash_of(x.name()), 16);
-  return {text.data(), end.ptr};
-}
-
-} // namespace
 
 sticky_clients::sticky_clients(const front_group& config)
     : cookie_{config.sticky_cookie}, attributes_{"; Path=/; HttpOnly; SameSite=Lax"} {
@@ -30,7 +19,7 @@ sticky_clients::sticky_clients(const front_group& config)
   if (life.count() > 0)
     attributes_ += "; Max-Age=" + std::to_string(life.count());
   for (const auto& x : config.servers)
-    values_.push_back(value_for(x));
+    values_.push_back(fmt::format("{:x}", hash_of(x.name())));
 }
 
 std::optional<std::size_t> sticky_clients::server_of(const request_head& x) const {

@@ -1,5 +1,6 @@
 #include "router/front/routes/tls_choices.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/net/tls_io.hpp"
 
 #include <algorithm>
@@ -37,7 +38,7 @@ bool has_ciphers(const std::string& list, const std::string& part) {
   const auto all = ciphers_in(list);
   const auto wanted = ciphers_in(part);
   return !wanted.empty() && std::ranges::all_of(wanted, [&](const std::string& x) {
-    return std::ranges::count(all, x) > 0;
+    return has_element(all, x);
   });
 }
 

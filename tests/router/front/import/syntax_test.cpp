@@ -1,3 +1,4 @@
+#include "actors/base/text.hpp"
 #include "router/front/import/expression.hpp"
 #include "router/front/import/syntax.hpp"
 #include "router/front/import/values.hpp"
@@ -73,7 +74,7 @@ TEST_CASE("nginx syntax: includes are followed, but not in a cycle and not witho
   }
   CHECK(parsed("include 0;", doubling).ends_with("too many files are included"));
   CHECK(
-    parsed(replaced(std::string(999, 'a'), "a", "a{")).ends_with("nested too deeply"));
+    parsed(replace_all(std::string(999, 'a'), "a", "a{")).ends_with("nested too deeply"));
 }
 
 TEST_CASE("nginx syntax: the output of nginx -T has all files") {

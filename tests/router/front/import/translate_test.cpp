@@ -1,4 +1,5 @@
 // tests/integration/front_import_test.py compares what routes do with nginx itself.
+#include "actors/base/text.hpp"
 #include "router/front/import/translate.hpp"
 #include "router/front/import/values.hpp"
 #include "router/front/routes/front_file.hpp"
@@ -50,7 +51,7 @@ std::size_t route_count(const std::string& text) {
   REQUIRE(result);
   REQUIRE(
     std::ranges::count(result->verdicts, verdict_kind::refused, &verdict::kind) == 0);
-  const auto marked = replaced(result->routes, "[[sites.routes]]", "\1");
+  const auto marked = replace_all(result->routes, "[[sites.routes]]", "\1");
   return std::ranges::count(marked, '\1');
 }
 
@@ -421,14 +422,14 @@ TEST_CASE("nginx import: the entries of a map cause no routes") {
 TEST_CASE("nginx import: an if that only has settings causes one route") {
   auto text = std::string{};
   for (auto i = 0; i < 40; ++i)
-    text += replaced("if ($arg_N) { expires N; }", "N", std::to_string(i));
+    text += replace_all("if ($arg_N) { expires N; }", "N", std::to_string(i));
   CHECK(route_count("server { location / {" + text + "} }") == 43);
 }
 
 TEST_CASE("nginx import: many if that add to a variable cause no routes") {
   auto text = std::string{"set $a '';"};
   for (auto i = 0; i < 40; ++i)
-    text += replaced("if ($arg_N) { set $a $a-N; }", "N", std::to_string(i));
+    text += replace_all("if ($arg_N) { set $a $a-N; }", "N", std::to_string(i));
   CHECK(route_count("server { location / {" + text + "return 200 $a; } }") == 3);
 }
 
