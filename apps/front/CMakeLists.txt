@@ -3,6 +3,5 @@ troupe_library(NAME apps_front
     commands.cpp
     compare.cpp
     comparison.cpp
-    curl_proxy.cpp
     import.cpp
   DEPS troupe::apps_base troupe::actors_fetch troupe::router_front_import CURL::libcurl)

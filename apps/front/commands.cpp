@@ -1,7 +1,6 @@
 #include "apps/front/commands.hpp"
 
 #include "actors/base/text.hpp"
-#include "apps/front/orders.hpp"
 #include "router/front/import/values.hpp"
 
 #include <memory>

@@ -1,5 +1,5 @@
 #include "actors/base/text.hpp"
-#include "apps/front/orders.hpp"
+#include "apps/front/commands.hpp"
 #include "router/front/import/translate.hpp"
 
 #include <algorithm>

@@ -1,7 +1,6 @@
 troupe_library(NAME router_http
   SOURCES
     body.cpp
-    certificates_io.cpp
     characters.cpp
     client_certificates_io.cpp
     client_tls_config.cpp

@@ -4,13 +4,77 @@
 #include "cluster/authority/own_certificate_io.hpp"
 #include "cluster/authority/posix_own_hosts.hpp"
 #include "cluster/model/member.hpp"
-#include "router/http/certificates_io.hpp"
 #include "router/http/client_tls_config.hpp"
 
-#include <chrono>
 #include <utility>
 
 namespace troupe::router {
+
+expected<std::unique_ptr<front_certificates>> front_certificates::open(
+  const std::vector<std::string>& paths, std::chrono::milliseconds interval,
+  const logger& log) {
+  auto first = actors::tls_certificates::load(paths);
+  if (!first)
+    return first.error();
+  return std::make_unique<front_certificates>(paths, interval, log, std::move(*first));
+}
+
+front_certificates::front_certificates(
+  std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
+  std::shared_ptr<const actors::tls_certificates> first)
+    : paths_{std::move(paths)}, interval_{interval}, log_{std::move(log)},
+      read_at_{times_of_files()}, current_{std::move(first)}, thread_{[this] { run(); }} {
+}
+
+front_certificates::~front_certificates() {
+  {
+    const auto lock = std::lock_guard{mutex_};
+    ended_ = true;
+  }
+  changed_.notify_one();
+  thread_.join();
+}
+
+std::shared_ptr<const actors::tls_certificates> front_certificates::current() const {
+  const auto lock = std::lock_guard{mutex_};
+  return current_;
+}
+
+front_certificates::times front_certificates::times_of_files() const {
+  auto result = times{};
+  auto missing = std::error_code{}; // Its time is then the earliest one.
+  for (const auto& path : paths_)
+    for (const auto& file : {path, path + "/fullchain.pem", path + "/privkey.pem"})
+      result.push_back(std::filesystem::last_write_time(file, missing));
+  return result;
+}
+
+void front_certificates::run() {
+  pthread_setname_np(pthread_self(), "troupe-certs");
+  auto lock = std::unique_lock{mutex_};
+  while (!changed_.wait_for(lock, interval_, [this] { return ended_; })) {
+    lock.unlock();
+    look();
+    lock.lock();
+  }
+}
+
+void front_certificates::look() {
+  auto now = times_of_files();
+  if (now == read_at_)
+    return;
+  auto loaded = actors::tls_certificates::load(paths_);
+  if (!loaded) { // Perhaps somebody is writing them. So the next look tries again.
+    log_.warn(
+      "cannot read the new certificates; the old ones stay", "reason",
+      sentence_of(loaded.error()));
+    return;
+  }
+  read_at_ = std::move(now);
+  log_.info("read new certificates", "hosts", (*loaded)->hosts().size());
+  const auto lock = std::lock_guard{mutex_};
+  current_ = std::move(*loaded);
+}
 
 namespace {
 

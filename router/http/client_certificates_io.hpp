@@ -2,13 +2,58 @@
 #pragma once
 
 #include "actors/base/error.hpp"
+#include "actors/base/log.hpp"
 #include "actors/net/tls_io.hpp"
 #include "actors/parts/part.hpp"
 
+#include <chrono>
+#include <condition_variable>
+#include <filesystem>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
 
 namespace troupe::router {
+
+/// The certificates of a front. Reads their files again when they change, with a thread of
+/// its own, because a slow disk must not delay requests.
+class front_certificates {
+public:
+  /// Fails as `tls_certificates::load`.
+  [[nodiscard]] static expected<std::unique_ptr<front_certificates>> open(
+    const std::vector<std::string>& paths, std::chrono::milliseconds interval,
+    const logger& log);
+
+  front_certificates(
+    std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
+    std::shared_ptr<const actors::tls_certificates> first);
+  front_certificates(const front_certificates&) = delete;
+  front_certificates& operator=(const front_certificates&) = delete;
+  ~front_certificates();
+
+  /// For new connections. Any thread may call this.
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current() const;
+
+private:
+  using times = std::vector<std::filesystem::file_time_type>;
+
+  void run();
+  void look();
+  [[nodiscard]] times times_of_files() const;
+
+  const std::vector<std::string> paths_;
+  const std::chrono::milliseconds interval_;
+  logger log_;
+  times read_at_; // Of the files, when they were read.
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  std::shared_ptr<const actors::tls_certificates> current_;
+  bool ended_ = false;
+  std::thread thread_;
+};
 
 /// Returns what gives a port the certificates for a new connection, from the settings
 /// `tls.certificates` and `tls.automatic`. Empty: no TLS. Fails with ec::invalid_config if a file

@@ -18,7 +18,6 @@
 #include "router/http/date.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/limits.hpp"
-#include "router/http/preface.hpp"
 
 #include <cstddef>
 #include <cstdint>

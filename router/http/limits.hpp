@@ -1,4 +1,4 @@
-/// Limits for the clients of an HTTP port.
+/// What an HTTP port demands of its clients: limits of size and time, TLS and the PROXY protocol.
 #pragma once
 
 #include "router/http/head.hpp"
@@ -6,6 +6,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 
 namespace troupe::router {
@@ -37,6 +39,26 @@ struct http_client_limits {
   /// While the port drains, it closes a connection of HTTP/1 unannounced only if that has been
   /// idle for this long. The next request of a busy client may be on its way.
   std::chrono::milliseconds drain_idle_min{0};
+};
+
+} // namespace troupe::router
+
+namespace troupe::actors {
+class tls_certificates;
+} // namespace troupe::actors
+
+namespace troupe::router {
+
+// What precedes HTTP on the connections of a port.
+
+class network_set;
+
+struct http_preface {
+  /// Clients that begin with a header of the PROXY protocol. Null: none.
+  const network_set* proxies = nullptr;
+
+  /// Returns the certificates for a new connection. Null: no TLS.
+  std::function<std::shared_ptr<const actors::tls_certificates>()> certificates{};
 };
 
 } // namespace troupe::router

@@ -13,7 +13,6 @@
 #include "actors/engine/node_clock.hpp"
 #include "router/http/exchange.hpp"
 #include "router/http/limits.hpp"
-#include "router/http/preface.hpp"
 
 #include <functional>
 #include <memory>

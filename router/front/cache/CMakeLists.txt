@@ -1,6 +1,5 @@
 troupe_library(NAME router_front_cache
   SOURCES
-    body.cpp
     exchange_io.cpp
     fetch_io.cpp
     flights.cpp
@@ -12,7 +11,6 @@ troupe_library(NAME router_front_cache
   COLD
     admin.proto
     cache_part.cpp
-    purge_manager_actor.cpp
     purge_tracker.cpp
     purges.proto
     purges_wire.cpp

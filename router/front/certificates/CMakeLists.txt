@@ -6,7 +6,6 @@ troupe_library(NAME router_front_certificates
     certificate_config.cpp
     certificates_part.cpp
     choice.cpp
-    follower_actor.cpp
     manager_io.cpp
     orderer.cpp
     records.proto

@@ -1,6 +1,5 @@
-#include "router/front/import/conditions.hpp"
-
 #include "actors/base/text.hpp"
+#include "router/front/import/request.hpp"
 #include "router/front/import/steps.hpp"
 
 #include <algorithm>

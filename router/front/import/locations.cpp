@@ -1,12 +1,10 @@
 // Source: ngx_http_core_find_location in nginx. It takes the longest prefix of a level, and goes
 // on within it. On the way back, it tries the expressions of each level, unless the prefix that it
 // took there has ^~.
-#include "router/front/import/locations.hpp"
-
 #include "router/front/import/answers.hpp"
 #include "router/front/import/choices.hpp"
+#include "router/front/import/passes.hpp"
 #include "router/front/import/request.hpp"
-#include "router/front/import/script.hpp"
 
 #include <algorithm>
 #include <deque>

@@ -4,7 +4,7 @@
 #include "actors/base/text.hpp"
 #include "router/front/import/context.hpp"
 #include "router/front/import/steps.hpp"
-#include "router/front/routes/map_file.hpp"
+#include "router/front/routes/table_file.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,7 +1,6 @@
-#include "router/front/import/node_settings.hpp"
-
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
+#include "router/front/import/passes.hpp"
 #include "router/front/import/posix_networks.hpp"
 #include "router/front/import/steps.hpp"
 #include "router/front/routes/tls_choices.hpp"

@@ -1,7 +1,6 @@
 #include "router/front/import/request.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/front/import/conditions.hpp"
 #include "router/front/import/steps.hpp"
 
 #include <algorithm>

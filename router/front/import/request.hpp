@@ -149,4 +149,16 @@ private:
   std::string missing_; // A variable that the field lacks.
 };
 
+// Decides the conditions of `if` and `valid_referers` for a request.
+
+/// The words of an `if`, without the parentheses.
+[[nodiscard]] std::vector<std::string> condition_words(const directive& x);
+
+/// The condition of an `if`. Its `holds` is the result of the match that makes the `if` true.
+[[nodiscard]] condition condition_of(symbolic_request& request, const directive& x);
+
+[[nodiscard]] bool holds(symbolic_request& request, const directive& x);
+
+[[nodiscard]] bool has_valid_referer(symbolic_request& request, const directive& by);
+
 } // namespace troupe::router::front::nginx

@@ -1,8 +1,7 @@
-#include "router/front/import/script.hpp"
-
 #include "actors/base/text.hpp"
 #include "router/front/import/answers.hpp"
-#include "router/front/import/conditions.hpp"
+#include "router/front/import/passes.hpp"
+#include "router/front/import/request.hpp"
 #include "router/front/import/steps.hpp"
 #include "router/front/routes/path.hpp"
 

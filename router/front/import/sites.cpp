@@ -1,9 +1,6 @@
-#include "router/front/import/sites.hpp"
-
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/front/import/locations.hpp"
-#include "router/front/import/node_settings.hpp"
+#include "router/front/import/passes.hpp"
 #include "router/front/import/steps.hpp"
 
 #include <algorithm>

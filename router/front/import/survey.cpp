@@ -1,7 +1,6 @@
-#include "router/front/import/survey.hpp"
-
 #include "actors/base/glob.hpp"
 #include "actors/base/text.hpp"
+#include "router/front/import/passes.hpp"
 #include "router/front/import/values.hpp"
 
 #include <algorithm>

@@ -2,12 +2,9 @@
 
 #include "actors/base/text.hpp"
 #include "router/front/import/context.hpp"
-#include "router/front/import/lost_groups.hpp"
-#include "router/front/import/sites.hpp"
-#include "router/front/import/survey.hpp"
+#include "router/front/import/passes.hpp"
 #include "router/front/routes/front_file.hpp"
 
-#include <algorithm>
 #include <array>
 
 namespace troupe::router::front::nginx {

@@ -3,7 +3,6 @@ troupe_library(NAME router_front_limits
     sync_actor.cpp
     gate_io.cpp
     key_io.cpp
-    key_table.cpp
     limiter.cpp
     tokens.proto
     tokens_wire.cpp

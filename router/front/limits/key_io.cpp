@@ -1,8 +1,8 @@
 #include "router/front/limits/key_io.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/front/routes/cookie_values.hpp"
 #include "router/front/routes/path.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/networks_io.hpp"
 

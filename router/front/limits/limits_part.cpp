@@ -1,9 +1,9 @@
 #include "cluster/founding/founding.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
 #include "router/front/limits/admin.pb.h"
-#include "router/front/limits/parts.hpp"
 #include "router/front/limits/sync_actor.hpp"
 #include "router/front/proxy/front_config.hpp"
+#include "router/front/proxy/parts.hpp"
 #include "router/front/routes/address_lease.hpp"
 
 #include <chrono>

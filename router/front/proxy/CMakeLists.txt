@@ -2,30 +2,22 @@ troupe_library(NAME router_front_proxy
   SOURCES
     request_log_io.cpp
     call_io.cpp
-    departure_io.cpp
     exchange_io.cpp
     files_io.cpp
     front_config.cpp
     front_metrics.cpp
-    head_checks.cpp
-    log_io.cpp
-    login_connections_io.cpp
     logins_io.cpp
     output_io.cpp
     plan_io.cpp
     pool_io.cpp
     port_io.cpp
-    probe_io.cpp
     route_call_io.cpp
     server_io.cpp
     service_io.cpp
     thread_io.cpp
     tls_client_io.cpp
     spool_io.cpp
-    request_context_cache_io.cpp
-    request_context_gates_io.cpp
     request_context_io.cpp
-    request_context_routing_io.cpp
     whole_request.proto
     whole_request_wire.cpp
     worker_io.cpp

@@ -1,5 +1,3 @@
-#include "router/front/proxy/front_commands.hpp"
-
 #include "actors/engine/in_worker.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/part.hpp"
@@ -8,6 +6,7 @@
 #include "router/documents/document_commands.hpp"
 #include "router/front/proxy/admin.pb.h"
 #include "router/front/proxy/front_actor.hpp"
+#include "router/front/proxy/parts.hpp"
 #include "router/front/routes/explain.hpp"
 #include "router/front/routes/front_file.hpp"
 

@@ -18,7 +18,6 @@
 #include "router/front/proxy/admin.pb.h"
 #include "router/front/proxy/files_io.hpp"
 #include "router/front/proxy/front_actor.hpp"
-#include "router/front/proxy/front_commands.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/parts.hpp"
 #include "router/front/proxy/plan_io.hpp"

@@ -1,14 +1,47 @@
-/// The part of a node that this folder describes.
+/// The parts of a node that make up the HTTP load balancer, and the shell command `front`.
 #pragma once
 
+#include "actors/parts/command.hpp"
 #include "actors/parts/part.hpp"
-#include "router/front/proxy/action.hpp"
 
+#include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 namespace troupe::router::front {
 
+/// An action of the shell command `front` that another folder adds.
+struct action {
+  std::string_view name;      ///< The first argument of the command.
+  std::string_view arguments; ///< Shown in the help: "[URL] [--tag TAG]".
+  std::string_view about;     ///< Continues "front NAME ...", without a full stop.
+  std::vector<parts::flag> flags{};
+  parts::command_run run{};
+};
+
 /// The HTTP load balancer. Off unless front.listen is set. `actions` are added to its command.
 [[nodiscard]] parts::part front_part(std::vector<action> actions = {});
+
+// The shell command `front`.
+
+/// In the locator: the file `front.routes`, as the node has read it at its start.
+struct file_text {
+  std::optional<std::string> text;
+};
+
+[[nodiscard]] parts::command front_command(std::vector<action> actions);
+
+[[nodiscard]] parts::part front_cache_part();
+[[nodiscard]] std::vector<action> cache_actions();
+
+[[nodiscard]] parts::part front_limits_part();
+[[nodiscard]] std::vector<action> limits_actions();
+
+[[nodiscard]] parts::part front_room_part();
+[[nodiscard]] std::vector<action> room_actions();
+
+/// Gives the load balancer its certificates: from files, from the catalog, and by ACME.
+[[nodiscard]] parts::part certificates_part();
 
 } // namespace troupe::router::front

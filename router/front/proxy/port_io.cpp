@@ -1,13 +1,14 @@
 #include "router/front/proxy/port_io.hpp"
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/engine/node_clock.hpp"
 #include "actors/net/port_server_io.hpp"
-#include "router/front/proxy/departure_io.hpp"
 #include "router/front/proxy/thread_io.hpp"
-#include "router/http/certificates_io.hpp"
+#include "router/http/client_certificates_io.hpp"
 #include "router/http/connection_io.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <list>
 #include <map>
@@ -15,9 +16,125 @@
 #include <optional>
 #include <set>
 #include <utility>
-#include <vector>
 
 namespace troupe::router::front {
+
+/// Takes all addresses of a front out of service, so that no request fails.
+///
+/// A listener that closes resets the clients in its queue, and an IP address that moves resets all
+/// of its connections. So the system first ignores new clients, which repeat their attempt after
+/// a second. Thread-safe.
+class front_departure {
+public:
+  using callback = std::function<void()>;
+
+  explicit front_departure(const actors::node_clock& clock) : clock_{clock} {}
+
+  // Call these before the others.
+  void add(actors::port_server& x) { servers_.push_back(&x); }
+  void add(actors::event_loop& loop, http_connections& x) {
+    shares_.push_back({&loop, &x});
+  }
+
+  // As those of `front_port`.
+  void vacate(duration within, const callback& done);
+  void drain(duration within, const callback& done);
+
+  /// Begins no further step. Call it before anything that was added is destroyed.
+  void cancel();
+
+private:
+  using condition = bool (*)(http_connections&);
+
+  struct share {
+    actors::event_loop* loop = nullptr;
+    http_connections* clients = nullptr;
+  };
+
+  void ignore_new_clients(time_point until, const callback& next);
+
+  /// Asks all clients to leave. Calls `next` when each share has met `holds`, or at `until`.
+  void await(condition holds, time_point until, const callback& next);
+
+  const actors::node_clock& clock_;
+  std::mutex mutex_; // Guards both lists.
+  std::vector<actors::port_server*> servers_;
+  std::vector<share> shares_;
+};
+
+namespace {
+
+// A round trip to another continent, for the handshakes of TCP that have begun.
+constexpr auto last_handshakes_time = std::chrono::milliseconds{300};
+
+// No node takes new clients while the last requests end, so a long deadline does not extend that.
+constexpr auto last_requests_time = duration{std::chrono::seconds{3}};
+constexpr auto last_requests_time_max = duration{std::chrono::seconds{10}};
+
+std::function<void()> at_last_of(std::size_t count, const std::function<void()>& done) {
+  return [left = std::make_shared<std::atomic<std::size_t>>(count), done] {
+    if (--*left == 0)
+      done();
+  };
+}
+
+} // namespace
+
+// New clients are served while long requests end, because no other node can serve them yet.
+void front_departure::vacate(duration within, const callback& done) {
+  const auto until = clock_.now() + within;
+  const auto has_only_new
+    = [](http_connections& x) { return !x.has_early_connections(); };
+  const auto has_only_endless = [](http_connections& x) { return x.are_all_endless(); };
+  const auto close_rest = [](http_connections& x) {
+    x.close_connections(); // Without the address, their clients would not hear of it.
+    return true;
+  };
+  await(has_only_new, until - std::min(within / 3, last_requests_time), [=, this] {
+    ignore_new_clients(until, [=, this] {
+      await(
+        has_only_endless, std::min(until, clock_.now() + last_requests_time_max),
+        [=, this] { await(close_rest, until, done); });
+    });
+  });
+}
+
+void front_departure::drain(duration within, const callback& done) {
+  const auto until = clock_.now() + within;
+  ignore_new_clients(until, [this, until, done] {
+    const auto lock = std::lock_guard{mutex_};
+    const auto one_less = at_last_of(servers_.size(), done);
+    for (auto* x : servers_)
+      x->drain(until - clock_.now(), one_less);
+  });
+}
+
+void front_departure::cancel() {
+  const auto lock = std::lock_guard{mutex_};
+  servers_.clear();
+  shares_.clear();
+}
+
+void front_departure::ignore_new_clients(time_point until, const callback& next) {
+  auto lock = std::unique_lock{mutex_};
+  for (auto* x : servers_)
+    x->ignore_new_clients();
+  lock.unlock();
+  await(
+    [](http_connections&) { return false; },
+    std::min(until, clock_.now() + last_handshakes_time), next);
+}
+
+void front_departure::await(condition holds, time_point until, const callback& next) {
+  const auto lock = std::lock_guard{mutex_};
+  const auto one_less = at_last_of(shares_.size(), next);
+  for (const auto& x : shares_)
+    x.loop->post([=, &clients = *x.clients] {
+      clients.leave();
+      clients.await(
+        [=, &clients] { return holds(clients) || clients.now() >= until; }, one_less);
+    });
+}
 
 namespace {
 

@@ -1,17 +1,53 @@
 /// The access log and the metrics of a front. Each of its threads has a book.
 #pragma once
 
+#include "actors/base/error.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_metrics.hpp"
-#include "router/front/proxy/log_io.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/routes/access_line.hpp"
 
+#include <condition_variable>
+#include <cstddef>
 #include <functional>
+#include <memory>
+#include <mutex>
 #include <string>
+#include <thread>
 #include <utility>
 
 namespace troupe::router::front {
+
+/// Writes the access log of a front, with a thread of its own, because a slow disk must not
+/// delay requests.
+///
+/// The file is opened again for each batch of lines, so log rotation can simply rename it.
+class front_log {
+public:
+  /// Fails with ec::system if the file cannot be written.
+  [[nodiscard]] static expected<std::unique_ptr<front_log>> open(const std::string& path);
+
+  explicit front_log(std::string path);
+  front_log(const front_log&) = delete;
+  front_log& operator=(const front_log&) = delete;
+
+  /// Writes what is left.
+  ~front_log();
+
+  /// Passes whole lines to the thread, and empties `lines`. Drops them if the disk is too
+  /// slow. Returns false in that case. Any thread may call this.
+  [[nodiscard]] bool write(std::string& lines);
+
+private:
+  void run();
+
+  std::string path_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::string waiting_;
+  bool ended_ = false;
+  std::thread thread_;
+};
 
 class request_log final : public reporter {
 public:

@@ -4,11 +4,9 @@ troupe_library(NAME router_front_room
     gate_io.cpp
     line.cpp
     response.cpp
-    session.cpp
     ticket.cpp
   COLD
     admin.proto
-    manager_actor.cpp
     line.proto
     line_wire.cpp
     room_part.cpp

@@ -1,7 +1,7 @@
 #include "router/front/room/gate_io.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/front/room/session.hpp"
+#include "router/front/room/ticket.hpp"
 #include "router/http/cookies.hpp"
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "router/front/room/response.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/front/routes/room_fields.hpp"
+#include "router/front/routes/room_rule.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

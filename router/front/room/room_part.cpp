@@ -1,18 +1,287 @@
+#include "actors/base/bytes.hpp"
 #include "actors/base/iso_time.hpp"
+#include "actors/engine/behavior.hpp"
+#include "actors/engine/wake_timer.hpp"
 #include "actors/parts/readable.hpp"
+#include "cluster/keys/tls_channel.hpp"
+#include "router/data/ask_data.hpp"
+#include "router/data/catalog_request.hpp"
+#include "router/data/data_client_actor.hpp"
 #include "router/front/proxy/front_config.hpp"
+#include "router/front/proxy/parts.hpp"
 #include "router/front/room/admin.pb.h"
-#include "router/front/room/manager_actor.hpp"
-#include "router/front/room/parts.hpp"
+#include "router/front/room/gate_io.hpp"
+#include "storage/catalog/catalog_wire.hpp"
+#include "storage/model/key_slot.hpp"
+#include "storage/model/row_fetch.hpp"
+#include "storage/repository/cipher.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include <caf/send.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::router::front {
+
+/// Reads and writes for the waiting rooms of a node: their records in the catalog, and the rows
+/// with the sessions of passes. Has no timer while there is no room.
+using room_manager = caf::typed_actor<
+  // The rooms have changed, or hold new requests.
+  caf::reacts_to<caf::flush_atom>,
+  // Private: the actor's timer.
+  caf::reacts_to<caf::tick_atom, std::uint64_t>>;
+
+/// All that it points to outlives the actor.
+struct room_manager_environment {
+  const actors::actor_context* context = nullptr;
+  room_gate* desks = nullptr;
+  const cluster::tls_keys* keys = nullptr; ///< Null: the cluster has no key.
+  data_client_actor data;
+};
+
+class room_manager_state {
+public:
+  static inline constexpr const char* name = "front-rooms";
+  using pointer = room_manager::stateful_pointer<room_manager_state>;
+
+  explicit room_manager_state(pointer self) : self_{self} {}
+
+  void start(room_manager_environment in) { in_ = std::move(in); }
+  void take_over();
+  void tick_all();
+  void tick(std::uint64_t number);
+
+private:
+  using room_ptr = std::shared_ptr<shared_room>;
+
+  void perform(const room_ptr& room, const shared_room::event& x);
+  void read(const room_ptr& room);
+  void recall(const room_ptr& room);
+  void write(const room_ptr& room, const room_machine::write& x);
+  void read_claims(const room_ptr& room, const room_claim& x, time_point deadline);
+  void write_claims(
+    const room_ptr& room, const room_claim& x, storage::conditional_write change,
+    time_point deadline);
+  void end_claim(const room_ptr& room, const room_claim& x, claim_result result);
+  [[nodiscard]] sip_key cluster_key() const;
+  [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
+
+  pointer self_;
+  room_manager_environment in_;
+  actors::wake_timer alarm_;
+};
+
+/// Spawn function. The actor begins with its first message.
+room_manager::behavior_type
+make_room_manager(room_manager_state::pointer self, const room_manager_environment& in);
+
+namespace {
+
+// The visitor has a valid pass, and should not wait for an election.
+constexpr auto claim_deadline = std::chrono::seconds{1};
+
+// The row of a pass outlives it by this much, because the clocks of nodes differ.
+constexpr auto claim_margin = std::chrono::minutes{1};
+
+constexpr auto room_secret_bytes = std::size_t{16};
+constexpr auto claim_written = "1";
+
+constexpr auto room_entry_prefix = "front/room/";
+
+std::string catalog_key_of(const shared_room& x) { return room_entry_prefix + x.name(); }
+
+} // namespace
+
+// The answers that the desks wait for would have gone to the former actor.
+void room_manager_state::take_over() {
+  for (const auto& room : in_.desks->all())
+    perform(room, [](room_machine& x, const room_moment& at) {
+      return x.is_busy() ? x.failed(at) : room_machine::output{};
+    });
+}
+
+void room_manager_state::tick_all() {
+  for (const auto& room : in_.desks->woken())
+    perform(room, &room_machine::tick);
+}
+
+void room_manager_state::tick(std::uint64_t number) {
+  if (alarm_.rings(number))
+    tick_all();
+}
+
+void room_manager_state::perform(const room_ptr& room, const shared_room::event& x) {
+  const auto out = room->take(x);
+  for (const auto& claim : out.claims)
+    read_claims(room, claim, now() + claim_deadline);
+  if (out.put)
+    write(room, *out.put);
+  if (out.read)
+    read(room);
+  alarm_.plan(self_, *in_.context->clock, out.wake_at);
+}
+
+// -- the record
+
+sip_key room_manager_state::cluster_key() const {
+  if (in_.keys == nullptr)
+    return {};
+  const auto bytes = storage::keyed_hash({in_.keys->keys()->authority()}, "front rooms");
+  return {load_big_endian(bytes.substr(0, 8)), load_big_endian(bytes.substr(8, 8))};
+}
+
+// Any replica answers this read, also without a majority.
+void room_manager_state::recall(const room_ptr& room) {
+  auto request
+    = read_catalog(storage::catalog_get{catalog_key_of(*room)}, room_machine::hold_max);
+  request.level = storage::read_level::any;
+  ask_data(
+    self_, in_.data, std::move(request), [this, room](const expected<data_reply>& x) {
+      const auto reply = catalog_reply_of(x);
+      if (!reply || reply->entries.empty())
+        return;
+      if (const auto line = decode_line(reply->entries.front().value))
+        perform(
+          room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
+            return desk.recalled(*line, key, at);
+          });
+    });
+}
+
+void room_manager_state::read(const room_ptr& room) {
+  if (!room->status().age)
+    recall(room);
+  const auto answered = [this, room](const expected<data_reply>& x) {
+    const auto reply = catalog_reply_of(x);
+    if (!reply)
+      return perform(room, &room_machine::failed);
+    const auto entry
+      = reply->entries.empty() ? storage::catalog_entry{} : reply->entries.front();
+    auto line = decode_line(entry.value);
+    if (!line && entry.version != 0)
+      in_.context->log.error(
+        "the record of a waiting room is malformed; the room begins anew", "room",
+        room->name());
+    if (!line)
+      line = room_line{.secret = storage::unpredictable_bytes(room_secret_bytes)};
+    perform(room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
+      desk.cluster_key_is(key);
+      return desk.seen(entry.version, *line, at);
+    });
+  };
+  ask_data(
+    self_, in_.data,
+    read_catalog(storage::catalog_get{catalog_key_of(*room)}, room_machine::hold_max),
+    answered);
+}
+
+void room_manager_state::write(const room_ptr& room, const room_machine::write& x) {
+  auto put = storage::catalog_put{
+    catalog_key_of(*room), encode_line(x.line), storage::is_absent{}};
+  if (x.expected != 0)
+    put.expected = storage::has_version{x.expected};
+  const auto answered = [this, room](const expected<data_reply>& y) {
+    if (!y)
+      return perform(room, &room_machine::failed);
+    const auto reply = storage::decode_catalog_reply(y->reply);
+    perform(room, [&](room_machine& desk, const room_moment& at) {
+      if (!reply || reply->status == storage::catalog_status::refused)
+        return desk.failed(at);
+      // The answer to a repeated write has no position. The next read brings the version.
+      return reply->status == storage::catalog_status::ok
+               ? desk.written(y->at.seq.value(), at)
+               : desk.lost(at);
+    });
+  };
+  ask_data(
+    self_, in_.data, write_catalog(room_entry_prefix, put, room_machine::hold_max),
+    answered);
+}
+
+// -- the sessions of a pass
+
+void room_manager_state::read_claims(
+  const room_ptr& room, const room_claim& x, time_point deadline) {
+  const auto time_left = deadline - now();
+  if (time_left <= duration{0})
+    return end_claim(room, x, claim_result::failed);
+  const auto answered = [this, room, x, deadline](const expected<data_reply>& y) {
+    if (!y)
+      return end_claim(room, x, claim_result::failed);
+    const auto rows = storage::decode_rows(y->reply);
+    if (!rows || rows->size() != 1)
+      return end_claim(room, x, claim_result::failed);
+    const auto& found = rows->front();
+    const auto content = with_claim(found ? found->bytes : std::string{}, x);
+    if (!content)
+      return end_claim(room, x, claim_result::refused);
+    if (found && *content == found->bytes)
+      return end_claim(room, x, claim_result::granted);
+    auto when = storage::precondition{x.row, storage::is_absent{}, storage::space::app};
+    if (found)
+      when.what = storage::has_version{found->version};
+    const auto ends = in_.context->clock->wall_time() + x.time_left + claim_margin;
+    const auto row = storage::row{0, 0, storage::to_wall_ms(ends), *content};
+    write_claims(
+      room, x, {{when}, {{x.row, row, storage::space::app}}, claim_written, "0"},
+      deadline);
+  };
+  ask_data(
+    self_, in_.data,
+    data_read_request{
+      std::nullopt,
+      storage::key_slot(x.row),
+      {x.row},
+      storage::row_fetch{},
+      storage::read_level::lease,
+      time_left},
+    answered);
+}
+
+void room_manager_state::write_claims(
+  const room_ptr& room, const room_claim& x, storage::conditional_write change,
+  time_point deadline) {
+  const auto answered = [this, room, x, deadline](const expected<data_reply>& y) {
+    if (!y)
+      end_claim(room, x, claim_result::failed);
+    else if (y->reply == claim_written)
+      end_claim(room, x, claim_result::granted);
+    else
+      read_claims(room, x, deadline);
+  };
+  ask_data(
+    self_, in_.data,
+    data_write_request{
+      std::nullopt, storage::key_slot(x.row), std::move(change), std::nullopt,
+      claim_deadline},
+    answered);
+}
+
+void room_manager_state::end_claim(
+  const room_ptr& room, const room_claim& x, claim_result result) {
+  perform(room, [&](room_machine& desk, const room_moment& at) {
+    return desk.claimed(x.request, result, at);
+  });
+}
+
+room_manager::behavior_type
+make_room_manager(room_manager_state::pointer self, const room_manager_environment& in) {
+  actors::install_defaults(self, in.context);
+  auto* state = &self->state;
+  state->start(in);
+  state->take_over();
+  return {
+    [state](caf::flush_atom) { state->tick_all(); },
+    [state](caf::tick_atom, std::uint64_t number) { state->tick(number); }};
+}
 
 namespace {
 

@@ -1,6 +1,7 @@
 #include "router/front/room/ticket.hpp"
 
 #include "actors/base/text.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <array>
 #include <cstddef>
@@ -62,6 +63,14 @@ std::optional<std::string> with_claim(std::string row, const room_claim& x) {
   if (row.size() / (word_digits + 1) >= x.sessions_max)
     return std::nullopt;
   return row + entry;
+}
+
+std::string session_of(const request_head& x, std::string_view name) {
+  auto result = std::string{};
+  if (!name.empty())
+    for (const auto value : cookie_values(x, name))
+      result.append(result.empty() ? "" : ";").append(value);
+  return result;
 }
 
 } // namespace troupe::router::front

@@ -3,6 +3,7 @@
 
 #include "actors/base/sip_hash.hpp"
 #include "actors/base/time.hpp"
+#include "router/http/head.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -44,5 +45,12 @@ struct room_claim {
 
 /// Returns the content of the claim's row with its session, or nothing if the row is full.
 [[nodiscard]] std::optional<std::string> with_claim(std::string row, const room_claim& x);
+
+// Which session a request names, for the binding of a pass.
+
+/// Joins the values of all cookies with this name. Servers differ in which of them they use, so
+/// with only the first, a copy of a pass could show the bound session and then use its own.
+/// Empty if there is none, or if `name` is empty.
+[[nodiscard]] std::string session_of(const request_head& x, std::string_view name);
 
 } // namespace troupe::router::front

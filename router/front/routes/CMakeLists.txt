@@ -17,11 +17,9 @@ troupe_library(NAME router_front_routes
     response_fields.cpp
     route.cpp
     route_finder.cpp
-    route_guards.cpp
     route_template.cpp
     route_walk.cpp
     server_group.cpp
-    server_health.cpp
     server_names.cpp
     static_file.cpp
     sticky_clients.cpp

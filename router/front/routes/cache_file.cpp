@@ -1,6 +1,4 @@
-#include "router/front/routes/cache_file.hpp"
 
-#include "router/front/routes/route_file.hpp"
 #include "router/front/routes/table_file.hpp"
 
 #include <chrono>

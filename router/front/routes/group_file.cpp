@@ -1,4 +1,3 @@
-#include "router/front/routes/group_file.hpp"
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"

@@ -1,8 +1,7 @@
-#include "router/front/routes/limit_file.hpp"
 
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/front/routes/route_file.hpp"
+#include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>

@@ -1,8 +1,7 @@
-#include "router/front/routes/map_file.hpp"
-
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
+#include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>

@@ -1,7 +1,9 @@
 /// What conditions and templates can read of a request, on its way from route to route.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "router/front/routes/site.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/head.hpp"
 
 #include <memory>
@@ -50,5 +52,27 @@ struct basic_login {
 };
 
 [[nodiscard]] std::optional<basic_login> login_of(const request_head& x);
+
+// Reads a cookie as the most lenient server would, for checks that a client wants to evade.
+
+/// The values of all cookies with this name, in any case and without blanks and tabs around them.
+[[nodiscard]] inline std::vector<std::string_view>
+cookie_values(const request_head& x, std::string_view name) {
+  const auto bare = [](std::string_view text) { return trimmed(text, " \t"); };
+  auto result = std::vector<std::string_view>{};
+  for (const auto& field : x.fields) {
+    if (!equals_ignoring_case(field.name, "cookie"))
+      continue;
+    for (auto rest = field.value; !rest.empty();) {
+      const auto item = take_item(rest, ';');
+      const auto sign = item.find('=');
+      if (
+        sign != std::string_view::npos
+        && equals_ignoring_case(bare(item.substr(0, sign)), name))
+        result.push_back(bare(item.substr(sign + 1)));
+    }
+  }
+  return result;
+}
 
 } // namespace troupe::router::front

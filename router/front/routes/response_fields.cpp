@@ -4,7 +4,7 @@
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
-#include "router/front/routes/room_fields.hpp"
+#include "router/front/routes/room_rule.hpp"
 #include "router/front/routes/static_file.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/field_lines.hpp"

@@ -1,8 +1,7 @@
-#include "router/front/routes/room_file.hpp"
-
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "router/front/routes/re2_pattern.hpp"
+#include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
 
 #include <chrono>

@@ -2,12 +2,13 @@
 #pragma once
 
 #include "actors/base/time.hpp"
-#include "router/front/routes/limit_rate.hpp"
+#include "router/front/routes/limit_rule.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace troupe::router::front {
 
@@ -31,5 +32,10 @@ struct room_rule {
 
   friend bool operator==(const room_rule&, const room_rule&) = default;
 };
+
+/// The names by which the front knows what a waiting room has added to a response.
+inline constexpr auto room_cookie_prefix = std::string_view{"troupe-room-"};
+inline constexpr auto room_refusal_field = std::string_view{"Troupe-Room"};
+inline constexpr auto room_admission_field = std::string_view{"Troupe-Room-Number"};
 
 } // namespace troupe::router::front

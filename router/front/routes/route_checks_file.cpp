@@ -1,9 +1,8 @@
-#include "router/front/routes/route_checks_file.hpp"
-
 #include "actors/base/text.hpp"
 #include "registry/entries.hpp"
 #include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/path.hpp"
+#include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>

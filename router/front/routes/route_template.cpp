@@ -3,7 +3,6 @@
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
-#include "router/front/routes/value_map.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/cookies.hpp"
 #include "storage/objects/sha256.hpp"

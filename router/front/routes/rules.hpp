@@ -5,8 +5,8 @@
 #include "router/front/routes/limit_rule.hpp"
 #include "router/front/routes/room_rule.hpp"
 #include "router/front/routes/route.hpp"
+#include "router/front/routes/route_template.hpp"
 #include "router/front/routes/site.hpp"
-#include "router/front/routes/value_map.hpp"
 
 #include <map>
 #include <memory>

@@ -1,12 +1,18 @@
-/// Reads a table of the routes file into a struct that describes its keys.
+/// Readers for the TOML tables of the load balancer's routes file. `parse_front_rules` calls them.
+/// Each rejects a mistake through `toml_entry::reject`, which throws.
 #pragma once
 
 #include "actors/base/any_case.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/toml/reader.hpp"
+#include "router/front/routes/group.hpp"
+#include "router/front/routes/route.hpp"
+#include "router/front/routes/rules.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -43,5 +49,105 @@ Config read_table(
   }
   return result.of<Config>();
 }
+
+/// Takes what cannot be what was meant.
+/// Reads a table [[routes]] of the routes file, and the keys that a site passes on to its routes.
+class doubt_list {
+public:
+  /// No release has accepted a site, so each doubt in one is a mistake.
+  doubt_list() = default;
+
+  /// Appends to `rules::doubts`.
+  explicit doubt_list(std::vector<std::string>& all) : all_{&all} {}
+
+  [[nodiscard]] bool is_for_site() const { return all_ == nullptr; }
+
+  /// Unless `good`, reports `sentence` at the entry `name` of `table`.
+  void expect(
+    bool good, const toml_entry& table, std::string_view name,
+    const std::string& sentence) const;
+
+private:
+  std::vector<std::string>* all_ = nullptr;
+};
+
+/// `inherited` has the values of the keys that `x` lacks. Rejects a mistake, as `toml_entry` does.
+[[nodiscard]] route
+read_route(const toml_entry& x, route inherited, const doubt_list& doubts);
+
+/// Returns what the routes of the site `x` inherit. Leaves out `own_keys`.
+[[nodiscard]] route
+read_inherited(const toml_entry& x, route defaults, const toml_entry::names& own_keys);
+
+/// Adds the pages of a table to `result`, or replaces them there.
+void read_error_pages(const toml_entry& x, error_pages& result);
+
+/// The elements of a list, or a single value itself.
+[[nodiscard]] std::vector<toml_entry> items_of(const toml_entry& x);
+
+// Finds the mistakes of a route that no single key shows, and values that cannot be meant.
+
+/// `x` is the table that `route` was read from.
+void check_route(
+  const front::route& route, const toml_entry& x, const doubt_list& doubts);
+
+/// The same for the keys that a site can have.
+void check_inherited(
+  const front::route& route, const toml_entry& x, const doubt_list& doubts);
+
+/// Returns why no request can have this host, or an empty text. `in_site` allows "www.*".
+[[nodiscard]] std::string host_problem(const std::string& host, bool in_site);
+
+/// "routes.toml:12", the line of the table's header.
+[[nodiscard]] std::string origin_of_table(const toml_entry& x);
+
+// Reads a table [groups.NAME] of the routes file.
+
+/// Rejects a mistake, as `toml_entry` does. Appends to `doubts` (`rules::doubts`).
+[[nodiscard]] front_group
+read_group(const toml_entry& x, std::vector<std::string>& doubts);
+
+// Reads the tables [maps.NAME] of the routes file.
+
+void read_maps(const toml_entry& all, rules& to);
+
+/// Rejects `x`, the table of a route, if a template of the route or of its limits reads a map that
+/// `rules` lack. Sets `mapped_templates`.
+void link_maps(front::route& route, const toml_entry& x, const front::rules& rules);
+
+/// How many bytes at the start of an exact key are a part of a URL before its query, and are
+/// therefore percent-decoded. 0 unless `subject` has {path}, and otherwise only parts of a URL.
+[[nodiscard]] std::size_t
+path_bytes_in_key(std::string_view subject, std::string_view key);
+
+// Reads the tables [limits.NAME], and the key `limits` of a route or a site.
+
+void read_limit_rules(const toml_entry& all, rules& to);
+
+/// `to` has what the route inherits.
+void read_named_limits(const toml_entry& x, route& to);
+
+/// Rejects the table `x` of a route that names an unknown limit. Turns the route's `rate_max`,
+/// `burst_max` and `active_max` into a further limit of `rules`.
+void check_named_limits(front::route& route, const toml_entry& x, front::rules& rules);
+
+// Reads the tables [rooms.NAME], and the key `room` of a route or a site.
+
+void read_room_rules(const toml_entry& all, rules& to);
+
+/// `to` has what the route inherits.
+void read_room(const toml_entry& x, route& to);
+
+/// Adds the room that the table `x` of a route or a site describes in place. Rejects a route
+/// that names an unknown room.
+void check_room(const front::route& route, const toml_entry& x, front::rules& rules);
+
+// Reads the key `cache` of a route or a site.
+
+/// `to` has what the route inherits.
+void read_cache(const toml_entry& x, route& to);
+
+/// Sets `cache_rule::version`. `root` is the whole file.
+void set_cache_versions(const toml_entry& root, std::vector<route>& routes);
 
 } // namespace troupe::router::front

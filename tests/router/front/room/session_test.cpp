@@ -1,4 +1,4 @@
-#include "router/front/room/session.hpp"
+#include "router/front/room/ticket.hpp"
 
 #include <initializer_list>
 #include <string>

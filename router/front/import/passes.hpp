@@ -1,0 +1,68 @@
+/// The passes that translate a configuration of nginx into routes, from the whole file down to
+/// one request. `translate` calls the first three, and these call the others.
+#pragma once
+
+#include "router/front/import/context.hpp"
+#include "router/front/import/draft.hpp"
+#include "router/front/import/request.hpp"
+#include "router/front/import/syntax.hpp"
+#include "router/front/import/verdicts.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace troupe::router::front::nginx {
+
+// Gives each directive its first verdict, from a table of names.
+
+/// Visits all directives below `root`, so none can be without a verdict. Unknown ones are
+/// refused. Those that the translation reads become valid, and are "not needed" until it uses
+/// them. The lines in `map`, `types` and `geo` are no directives; the block's verdict covers them.
+void survey(directive& root, verdict_table& book);
+
+// nginx has one set of groups for a request, so an expression of a map that matches replaces
+// the $1 of a location. Routes cannot do that.
+//
+// Source: ngx_http_regex_exec in nginx's src/http/ngx_http_variables.c.
+
+/// Refuses the directives that read a group which a map may have replaced.
+void refuse_lost_groups(const directive& http, verdict_table& book);
+
+// Turns servers into sites, and their ports into settings of the node.
+
+/// Writes the settings of the node as a comment, then the groups and the sites.
+void write_sites(import_context& context, routes_text& into);
+
+// Finds the directives that are settings of the node here.
+
+struct listen_address {
+  std::string host;
+  std::uint64_t port;
+  bool has_tls;
+};
+
+/// The settings with which a node finds the address of a client as `server` does.
+[[nodiscard]] std::string
+address_settings(import_context& context, const directive& server);
+
+/// The section `front` of troupe.toml, as a comment, and the table `real_ip`.
+/// Sets `context.address_settings`.
+[[nodiscard]] std::string
+node_settings(import_context& context, const std::vector<listen_address>& addresses);
+
+/// Turns the locations of a server, also nested ones, into one list of routes.
+[[nodiscard]] std::vector<route_draft>
+routes_of_server(import_context& context, server_info& server);
+
+// Follows a request through `if`, `set`, `rewrite` and `return`, and on to its answer.
+
+/// The route for the request in its location. Before a location is chosen, it is nothing if the
+/// server lets the request pass unchanged.
+[[nodiscard]] std::optional<route_draft> route_of(symbolic_request& request);
+
+/// The 301 with which nginx answers `/api` if the location `/api/` has `proxy_pass`.
+[[nodiscard]] route_draft redirect_to_slash(symbolic_request& request);
+
+} // namespace troupe::router::front::nginx
