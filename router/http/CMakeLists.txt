@@ -10,7 +10,6 @@ troupe_library(NAME router_http
     handler_io.cpp
     cookies.cpp
     head.cpp
-    http2_connection_io.cpp
     http2_head.cpp
     networks_io.cpp
     nghttp2_server.cpp

@@ -2,7 +2,6 @@
 
 #include "actors/base/assert.hpp"
 #include "actors/base/text.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/http2_head.hpp"
 #include "router/http/octets.hpp"
 #include "router/http/response.hpp"

@@ -1,6 +1,7 @@
 /// Texts of responses.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -28,5 +29,21 @@ void append_field(std::string_view name, std::uint64_t value, std::string& resul
 void append_chunk(std::string_view payload, std::string& result);
 
 inline constexpr std::string_view last_chunk = "0\r\n\r\n";
+
+// Fields as one text, each as `Name: value` and CRLF. Exchanges pass fields on in this form,
+// whatever the version of HTTP is, because a proxy can then copy them in runs.
+
+/// Calls `visit(name, value)` for each line. Values have no blanks around them.
+template <class Visit>
+void for_each_field(std::string_view lines, const Visit& visit) {
+  while (!lines.empty()) {
+    const auto line = lines.substr(0, lines.find('\r'));
+    lines.remove_prefix(std::min(line.size() + 2, lines.size()));
+    const auto name = line.substr(0, line.find(':'));
+    auto value = line.substr(std::min(name.size() + 1, line.size()));
+    value.remove_prefix(std::min(value.find_first_not_of(" \t"), value.size()));
+    visit(name, value.substr(0, value.find_last_not_of(" \t") + 1));
+  }
+}
 
 } // namespace troupe::router

@@ -3,7 +3,6 @@ troupe_library(NAME router_front_cache
     exchange_io.cpp
     fetch_io.cpp
     flights.cpp
-    loop_cache_io.cpp
     page.cpp
     policy.cpp
     shared_cache_io.cpp

@@ -2,8 +2,8 @@
 /// request. Or lets the origin answer. Runs on one loop.
 #pragma once
 
-#include "router/front/cache/loop_cache_io.hpp"
 #include "router/front/cache/policy.hpp"
+#include "router/front/cache/shared_cache_io.hpp"
 
 #include <memory>
 #include <string>

@@ -5,7 +5,6 @@
 #include "router/front/cache/exchange_io.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/response_fields.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

@@ -5,8 +5,8 @@
 /// while it arrives.
 #pragma once
 
-#include "router/front/cache/loop_cache_io.hpp"
-#include "router/front/routes/kept_head.hpp"
+#include "router/front/cache/shared_cache_io.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <cstddef>
 #include <memory>

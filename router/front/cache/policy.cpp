@@ -9,7 +9,6 @@
 #include "router/front/routes/static_file.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/date.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

@@ -11,7 +11,7 @@ troupe_library(NAME router_front_certificates
     records.proto
     records_wire.cpp
     sealer.cpp
-    shelf_io.cpp
+    store_io.cpp
     tls_signing_key.cpp
     upkeep.cpp
   DEPS troupe::actors_fetch troupe::cluster_authority troupe::router_front_proxy

@@ -10,7 +10,7 @@
 #include "actors/parts/journal_note.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "router/front/certificates/orderer.hpp"
-#include "router/front/certificates/shelf_io.hpp"
+#include "router/front/certificates/store_io.hpp"
 #include "router/front/proxy/site_certificates_io.hpp"
 
 #include <chrono>

@@ -11,12 +11,9 @@ troupe_library(NAME router_front_proxy
     plan_io.cpp
     pool_io.cpp
     port_io.cpp
-    route_call_io.cpp
     server_io.cpp
     service_io.cpp
-    thread_io.cpp
     tls_client_io.cpp
-    spool_io.cpp
     request_context_io.cpp
     whole_request.proto
     whole_request_wire.cpp

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
+#include "router/calls/external_calls_actor.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/routes/request_info.hpp"
 #include "router/http/exchange.hpp"
@@ -77,5 +78,12 @@ private:
   /// Holds this exchange for responses, which may arrive when it is gone.
   std::shared_ptr<call_exchange*> self_ = std::make_shared<call_exchange*>(this);
 };
+
+// Calls the services that routes of the load balancer name.
+
+/// Calls the service of a route.
+void call_for_front(
+  const external_calls_actor& calls, call x, actors::client_identity who,
+  const http_responder& respond);
 
 } // namespace troupe::router::front

@@ -10,8 +10,6 @@
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/tls_client_io.hpp"
 #include "router/front/routes/server_group.hpp"
-#include "router/front/routes/sticky_clients.hpp"
-#include "router/front/routes/waiting_requests.hpp"
 
 #include <atomic>
 #include <cstddef>

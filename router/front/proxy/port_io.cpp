@@ -3,7 +3,8 @@
 #include "actors/engine/asio_loop.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/port_server_io.hpp"
-#include "router/front/proxy/thread_io.hpp"
+#include "router/front/proxy/request_log_io.hpp"
+#include "router/front/proxy/service_io.hpp"
 #include "router/http/client_certificates_io.hpp"
 #include "router/http/connection_io.hpp"
 
@@ -15,9 +16,202 @@
 #include <mutex>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 
+#include <boost/asio/steady_timer.hpp>
+
 namespace troupe::router::front {
+
+/// The plan that all threads follow. Thread-safe.
+/// One thread of a front, with its own plan, kept connections, service and lines of the log.
+class published_plan {
+public:
+  void set(std::shared_ptr<const shared_plan> next) {
+    const auto lock = std::lock_guard{mutex_};
+    plan_.swap(next);
+    ++version_;
+  }
+
+  [[nodiscard]] std::shared_ptr<const shared_plan> get() const {
+    const auto lock = std::lock_guard{mutex_};
+    return plan_;
+  }
+
+  /// Changes with the plan. Takes no lock.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<const shared_plan> plan_;
+  std::atomic<std::uint64_t> version_ = 0;
+};
+
+/// What the threads of a front share. It does not change while they run.
+struct commons {
+  front::config config;
+  front::host host;
+  metrics_registry& metrics;
+  front::callbacks callbacks;
+  network_set trusted{};
+  std::unique_ptr<front_log> log{}; ///< May be null.
+  published_plan plan{};
+  mutable front::resources resources{};
+};
+
+/// Create and destroy it on another thread, and use it on its loop only.
+class proxy_thread {
+public:
+  /// The first thread probes the servers, and calls `tick` four times a second. The others
+  /// sleep while they have nothing with a deadline.
+  /// @pre `commons` outlives it.
+  proxy_thread(
+    const front::commons& commons, std::size_t number, random_source random,
+    std::function<void()> tick);
+  proxy_thread(const proxy_thread&) = delete;
+  proxy_thread& operator=(const proxy_thread&) = delete;
+
+  /// Switches to the published plan if it is new, and returns it.
+  /// @pre not closed, and a plan has been published.
+  const plan& follow();
+  void follow_if_open() {
+    if (!closed_)
+      follow();
+  }
+
+  [[nodiscard]] std::unique_ptr<http_exchange>
+  begin(const request_head& head, http_client& client, front::entrance entrance) {
+    follow();
+    return service_.begin(head, client, entrance);
+  }
+
+  /// As `http_service::rejected`.
+  void rejected(std::string_view client, unsigned status, std::string_view first_line) {
+    follow();
+    service_.rejected(client, status, first_line);
+  }
+
+  /// Closes all connections to servers, and writes the log.
+  /// @pre all clients are closed.
+  void close();
+
+  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
+
+private:
+  void switch_to(std::shared_ptr<const plan> next);
+  void sweep_later();
+  void sweep();
+
+  const front::commons& commons_;
+  actors::event_loop& loop_;
+  std::function<void()> tick_;
+  environment groups_;
+  request_log book_;
+  front_service service_;
+  std::uint64_t version_ = 0;                           // Of the plan in use.
+  std::vector<std::shared_ptr<front_servers>> retired_; // Until their last request.
+  boost::asio::steady_timer timer_;
+  bool closed_ = false;
+};
+
+namespace {
+
+constexpr auto group_sweep_interval = std::chrono::milliseconds{250};
+
+} // namespace
+
+proxy_thread::proxy_thread(
+  const front::commons& commons, std::size_t number, random_source random,
+  std::function<void()> tick)
+    : commons_{commons}, loop_{*commons.host.loops.at(number)}, tick_{std::move(tick)},
+      groups_{
+        .context = loop_.sockets(),
+        .clock = *commons.host.clock,
+        .metrics = commons.metrics,
+        .thread_count = commons.host.loops.size(),
+        .probes = number == 0,
+        .start_sweeping = [this] { sweep_later(); }},
+      book_{
+        commons.metrics, *commons.host.clock, commons.log.get(),
+        [this] { groups_.needs_sweeps(); }},
+      service_{
+        book_,
+        commons.resources,
+        commons.trusted,
+        commons.callbacks.call,
+        *commons.host.clock,
+        loop_,
+        random},
+      timer_{loop_.sockets()} {
+  groups_.poller.charge_to(commons.host.account);
+  service_.certificates = commons.callbacks.certificates;
+  service_.use(commons.callbacks.gates);
+  service_.use(commons.config);
+}
+
+const front::plan& proxy_thread::follow() {
+  if (const auto version = commons_.plan.version(); version != version_) {
+    version_ = version;
+    switch_to(
+      std::make_shared<front::plan>(groups_, *commons_.plan.get(), service_.plan.get()));
+    groups_.needs_sweeps();
+  }
+  return *service_.plan;
+}
+
+/// Groups that `next` does not have finish their requests.
+void proxy_thread::switch_to(std::shared_ptr<const front::plan> next) {
+  const auto former = std::exchange(service_.plan, std::move(next));
+  if (!former)
+    return;
+  for (const auto& [_, group] : former->groups())
+    if (!service_.plan || !service_.plan->uses(group)) {
+      group->retire();
+      retired_.push_back(group);
+    }
+}
+
+void proxy_thread::sweep_later() {
+  groups_.is_sweeping = true;
+  if (closed_)
+    return;
+  timer_.expires_after(group_sweep_interval);
+  timer_.async_wait([this](boost::system::error_code cancelled) {
+    // Cancelling does not stop a timer that has expired already.
+    if (!cancelled && !closed_)
+      sweep();
+  });
+}
+
+void proxy_thread::sweep() {
+  groups_.is_sweeping = false;
+  if (groups_.probes)
+    tick_();
+  // A copy, because the end of a request may begin another, which switches the plan.
+  auto all = retired_;
+  for (const auto& [_, group] : follow().groups())
+    all.push_back(group);
+  auto has_deadlines = false;
+  for (const auto& group : all)
+    has_deadlines = group->sweep() || has_deadlines;
+  all.clear();
+  // No function of the group is running here.
+  std::erase_if(retired_, [](const auto& x) { return x.use_count() == 1; });
+  book_.write_log();
+  if (groups_.probes || has_deadlines || !retired_.empty())
+    groups_.needs_sweeps();
+}
+
+void proxy_thread::close() {
+  closed_ = true;
+  timer_.cancel();
+  service_.close();
+  switch_to(nullptr);
+  for (const auto& x : retired_)
+    x->close();
+  groups_.poller.close();
+  book_.write_log();
+}
 
 /// Takes all addresses of a front out of service, so that no request fails.
 ///

@@ -14,8 +14,8 @@
 #include "router/front/proxy/logins_io.hpp"
 #include "router/front/proxy/output_io.hpp"
 #include "router/front/proxy/request.hpp"
-#include "router/front/routes/kept_head.hpp"
 #include "router/front/routes/own_answer.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/route_walk.hpp"
 
 #include <cstddef>

@@ -4,7 +4,6 @@ troupe_library(NAME router_front_routes
     address_lease.cpp
     forwarding.cpp
     group.cpp
-    kept_head.cpp
     own_answer.cpp
     passwords.cpp
     path.cpp
@@ -22,8 +21,6 @@ troupe_library(NAME router_front_routes
     server_group.cpp
     server_names.cpp
     static_file.cpp
-    sticky_clients.cpp
-    waiting_requests.cpp
   COLD
     cache_file.cpp
     explain.cpp

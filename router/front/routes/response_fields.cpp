@@ -7,7 +7,6 @@
 #include "router/front/routes/room_rule.hpp"
 #include "router/front/routes/static_file.hpp"
 #include "router/http/characters.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>

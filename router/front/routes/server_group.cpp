@@ -7,10 +7,16 @@
 #include "router/balance/random.hpp"
 #include "router/balance/round_robin.hpp"
 #include "router/balance/shortest_response.hpp"
+#include "router/balance/target_set.hpp"
 #include "router/balance/weighted_least_conn.hpp"
+#include "router/http/cookies.hpp"
+#include "router/http/response.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
+
+#include <fmt/format.h>
 
 namespace troupe::router::front {
 
@@ -307,6 +313,65 @@ void server_group::health_changed(member& x, time_point now) {
   for (const auto& y : members_)
     next_trial_ = std::min(next_trial_, y.health.trial_at());
   refresh(x);
+}
+
+sticky_clients::sticky_clients(const front_group& config)
+    : cookie_{config.sticky_cookie}, attributes_{"; Path=/; HttpOnly; SameSite=Lax"} {
+  if (!enabled())
+    return;
+  const auto life = std::chrono::duration_cast<std::chrono::seconds>(config.sticky_for);
+  if (life.count() > 0)
+    attributes_ += "; Max-Age=" + std::to_string(life.count());
+  for (const auto& x : config.servers)
+    values_.push_back(fmt::format("{:x}", hash_of(x.name())));
+}
+
+std::optional<std::size_t> sticky_clients::server_of(const request_head& x) const {
+  if (!enabled())
+    return std::nullopt;
+  const auto found = std::ranges::find(values_, cookie_of(x, cookie_));
+  if (found == values_.end())
+    return std::nullopt;
+  return static_cast<std::size_t>(found - values_.begin());
+}
+
+void sticky_clients::append_cookie(
+  std::size_t server, bool encrypted, std::string& result) const {
+  append_field(
+    "Set-Cookie",
+    cookie_ + "=" + values_[server] + attributes_ + (encrypted ? "; Secure" : ""),
+    result);
+}
+
+std::uint64_t
+waiting_requests::add(std::size_t thread, std::optional<std::size_t> bound) {
+  all_.emplace_hint(all_.end(), ++last_ticket_, entry{thread, bound});
+  return last_ticket_;
+}
+
+bool waiting_requests::begin_round() {
+  if (all_.empty())
+    return false;
+  repeats_round_ = std::exchange(is_in_round_, true);
+  return !repeats_round_;
+}
+
+std::optional<waiting_requests::turn>
+waiting_requests::next_turn(const room_check& has_room) {
+  const auto is_any_free = has_room(std::nullopt);
+  const auto fits = [&](const auto& x) {
+    return x.second.bound ? has_room(x.second.bound) : is_any_free;
+  };
+  auto next = std::find_if(all_.upper_bound(last_turn_), all_.end(), fits);
+  if (next == all_.end() && std::exchange(repeats_round_, false))
+    next = std::ranges::find_if(all_, fits);
+  if (next == all_.end()) {
+    is_in_round_ = false;
+    last_turn_ = 0;
+    return std::nullopt;
+  }
+  last_turn_ = next->first;
+  return turn{next->first, next->second.thread};
 }
 
 } // namespace troupe::router::front

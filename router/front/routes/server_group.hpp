@@ -12,12 +12,16 @@
 #include "router/balance/balancer.hpp"
 #include "router/balance/target_group.hpp"
 #include "router/front/routes/group.hpp"
+#include "router/http/head.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace troupe::router::front {
@@ -179,6 +183,92 @@ private:
   target_list targets_;
   time_point next_trial_ = time_point::max();
   bool retired_ = false;
+};
+
+/// Binds clients to servers with a cookie.
+///
+/// Its value is a hash of the server's name. So all nodes agree about it, and clients
+/// learn nothing about the network behind the front.
+class sticky_clients {
+public:
+  explicit sticky_clients(const front_group& config);
+
+  /// Returns the server that the client of `x` is bound to.
+  [[nodiscard]] std::optional<std::size_t> server_of(const request_head& x) const;
+
+  /// Whether clients are bound at all.
+  [[nodiscard]] bool enabled() const { return !cookie_.empty(); }
+
+  /// Appends a field that binds the client. `encrypted`: browsers must not send the cookie
+  /// without TLS.
+  void append_cookie(std::size_t server, bool encrypted, std::string& result) const;
+
+private:
+  std::string cookie_;
+  std::string attributes_;
+  std::vector<std::string> values_; // By server.
+};
+
+/// The order of the requests that wait until a server has room, on all threads of a front.
+///
+/// When there may be room, a *round* begins: each request for which a server has room gets a
+/// turn, the oldest first. A request may still find no server in its turn, because that one has
+/// failed it before. It keeps its place then.
+///
+/// Not thread-safe.
+class waiting_request {
+public:
+  waiting_request() = default;
+  waiting_request(const waiting_request&) = delete;
+  waiting_request& operator=(const waiting_request&) = delete;
+
+  /// Asks for a server again. Returns false if there is still none.
+  virtual bool try_again() = 0;
+
+  /// It has waited for too long.
+  virtual void give_up() = 0;
+
+protected:
+  ~waiting_request() = default;
+};
+
+class waiting_requests {
+public:
+  struct turn {
+    std::uint64_t ticket = 0;
+    std::size_t thread = 0;
+  };
+
+  /// Returns the ticket of a new request of this thread. Tickets grow.
+  /// `bound` is the server that a cookie binds it to.
+  [[nodiscard]] std::uint64_t
+  add(std::size_t thread, std::optional<std::size_t> bound = {});
+  void remove(std::uint64_t ticket) { all_.erase(ticket); }
+  [[nodiscard]] std::size_t size() const { return all_.size(); }
+
+  /// Returns true if the caller must now call `next_turn` until that returns none. A round that
+  /// is under way is repeated instead.
+  [[nodiscard]] bool begin_round();
+
+  [[nodiscard]] bool is_in_round() const { return is_in_round_; }
+
+  /// Whether a request that is bound to this server, or to none, could have one now.
+  using room_check = std::function<bool(std::optional<std::size_t> bound)>;
+
+  /// Returns none at the end of the round.
+  [[nodiscard]] std::optional<turn> next_turn(const room_check& has_room);
+
+private:
+  struct entry {
+    std::size_t thread = 0;
+    std::optional<std::size_t> bound;
+  };
+
+  std::map<std::uint64_t, entry> all_; // By ticket.
+  std::uint64_t last_ticket_ = 0;
+  std::uint64_t last_turn_ = 0; // Its ticket.
+  bool is_in_round_ = false;
+  bool repeats_round_ = false;
 };
 
 } // namespace troupe::router::front

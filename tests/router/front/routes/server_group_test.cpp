@@ -1,6 +1,4 @@
 #include "router/front/routes/server_group.hpp"
-#include "router/front/routes/sticky_clients.hpp"
-#include "router/front/routes/waiting_requests.hpp"
 
 #include <chrono>
 #include <cstddef>

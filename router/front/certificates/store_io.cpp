@@ -1,4 +1,4 @@
-#include "router/front/certificates/shelf_io.hpp"
+#include "router/front/certificates/store_io.hpp"
 
 #include "router/front/certificates/upkeep.hpp"
 

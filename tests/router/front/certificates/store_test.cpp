@@ -1,5 +1,5 @@
 #include "monitor/health/tls_expiry.hpp"
-#include "router/front/certificates/shelf_io.hpp"
+#include "router/front/certificates/store_io.hpp"
 #include "router/front/certificates/upkeep.hpp"
 #include "tests/router/front/certificates/made_certificate.hpp"
 #include "tests/support/temporary_directory.hpp"
