@@ -5,8 +5,7 @@
 #include "actors/parts/readable.hpp"
 #include "cluster/link/messages.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/front/cache/admin.pb.h"
 #include "router/front/cache/purge_tracker.hpp"
@@ -14,7 +13,6 @@
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/gate_io.hpp"
 #include "router/front/proxy/parts.hpp"
-#include "storage/catalog/catalog_wire.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -62,9 +60,6 @@ struct purge_manager_environment {
   data_client_actor data;
   cluster::links_actor links;
   node_id self;
-
-  /// Makes the question that asks another node to confirm a number.
-  parts::admin_request (*confirmation)(std::uint64_t) = nullptr;
 };
 
 class purge_manager_state {
@@ -85,6 +80,9 @@ private:
   void read();
   void write(const purge_tracker::write& x);
   void ask(const purge_tracker::question& x);
+  [[nodiscard]] catalog_access catalog(duration timeout) const {
+    return {self_, in_.data, timeout};
+  }
   [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
 
   pointer self_;
@@ -94,10 +92,6 @@ private:
   std::uint64_t last_request_ = 0;
   actors::wake_timer alarm_;
 };
-
-/// Spawn function. The actor begins with its first message.
-purge_manager::behavior_type make_purge_manager(
-  purge_manager_state::pointer self, const purge_manager_environment& in);
 
 namespace {
 
@@ -160,33 +154,21 @@ void purge_manager_state::perform(const purge_tracker::output& out) {
 }
 
 void purge_manager_state::read() {
-  const auto answered = [this](const expected<data_reply>& x) {
-    const auto reply = catalog_reply_of(x);
-    if (!reply)
+  catalog(purges_deadline).get(purges_key, [this](const auto& entry) {
+    if (!entry)
       return perform(desk_.failed(now()));
-    const auto entry
-      = reply->entries.empty() ? storage::catalog_entry{} : reply->entries.front();
     // A record that is malformed begins anew, so all fronts empty their caches.
-    const auto record = decode_purges(entry.value).value_or(purge_record{});
-    perform(desk_.seen(entry.version, record, now()));
-  };
-  ask_data(
-    self_, in_.data, read_catalog(storage::catalog_get{purges_key}, purges_deadline),
-    answered);
+    const auto record = decode_purges(entry->value).value_or(purge_record{});
+    perform(desk_.seen(entry->version, record, now()));
+  });
 }
 
 void purge_manager_state::write(const purge_tracker::write& x) {
-  auto put
-    = storage::catalog_put{purges_key, encode_purges(x.record), storage::is_absent{}};
-  if (x.expected != 0)
-    put.expected = storage::has_version{x.expected};
-  const auto answered = [this](const expected<data_reply>& y) {
-    const auto reply = catalog_reply_of(y);
-    const auto is_written = reply && reply->status == storage::catalog_status::ok;
+  const auto put = put_at_version(purges_key, encode_purges(x.record), x.expected);
+  catalog(purge_tracker::lease).write(purges_key, put, [this](const catalog_written& y) {
+    const auto is_written = y.status == storage::catalog_status::ok;
     perform(is_written ? desk_.written(now()) : desk_.failed(now()));
-  };
-  ask_data(
-    self_, in_.data, write_catalog(purges_key, put, purge_tracker::lease), answered);
+  });
 }
 
 // A node that cannot be asked needs no handling: the purge waits for the end of its lease.
@@ -194,7 +176,11 @@ void purge_manager_state::ask(const purge_tracker::question& x) {
   auto peer = uuid{};
   if (!parse(x.node, peer))
     return;
-  const auto request = in_.confirmation(x.number);
+  auto query = troupe::cache::v1::ConfirmPurge{};
+  query.set_number(x.number);
+  const auto request = parts::admin_request{
+    parts::method_of(decltype(query)::descriptor()), parts::serialize(query),
+    purge_tracker::lease};
   const auto ignore = [](const error&) {};
   const auto ask_admin = [this, x, request, ignore](const caf::strong_actor_ptr& admin) {
     self_
@@ -209,6 +195,7 @@ void purge_manager_state::ask(const purge_tracker::question& x) {
     .then(ask_admin, ignore);
 }
 
+/// The actor begins with its first message.
 purge_manager::behavior_type make_purge_manager(
   purge_manager_state::pointer self, const purge_manager_environment& in) {
   actors::install_defaults(self, in.context);
@@ -245,24 +232,16 @@ void prepare_cache(parts::environment& in) {
   in.get<gates*>()->cache = cache;
 }
 
-parts::admin_request confirmation_of(std::uint64_t number) {
-  auto query = ConfirmPurge{};
-  query.set_number(number);
-  return {
-    parts::method_of(ConfirmPurge::descriptor()), parts::serialize(query),
-    purge_tracker::lease};
-}
-
 // A node without a load balancer has a keeper too, because any node can purge.
 std::vector<actors::child_spec> cache_children(parts::environment& in) {
   if (in.loops == nullptr)
     return {};
   return {in.child("front-cache", [&in] {
     auto actor = in.engine->spawn(
-      make_purge_manager, purge_manager_environment{
-                            &in.context, in.get<shared_cache*>(),
-                            in.get<data_client_actor>(), in.get<cluster::links_actor>(),
-                            in.get<cluster::stored_identity>().id, confirmation_of});
+      make_purge_manager,
+      purge_manager_environment{
+        &in.context, in.get<shared_cache*>(), in.get<data_client_actor>(),
+        in.get<cluster::links_actor>(), in.get<cluster::stored_identity>().id});
     in.locator->put(actor); // Before the first flush, so that no wake-up is lost.
     caf::anon_send(actor, caf::flush_atom_v);
     return actor;

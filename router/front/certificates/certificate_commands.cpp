@@ -4,8 +4,7 @@
 #include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/journal_note.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/front/certificates/admin.pb.h"
 #include "router/front/certificates/manager_io.hpp"
 #include "router/front/certificates/upkeep.hpp"
@@ -35,31 +34,18 @@ sealer sealer_of_node(const parts::rpc_context& in) {
   return result;
 }
 
-using entries_use = std::function<void(const tls_entries&)>;
-using failure_use = std::function<void(const error&)>;
-
+/// Passes all entries about certificates to `then`, or answers with the error.
+template <class Query, class Then>
 void with_entries(
-  const parts::rpc_context& in, const failure_use& failed, const entries_use& then,
-  const tls_entries& so_far = {}) {
-  const auto client = in.get<data_client_actor>();
-  if (!client)
-    return failed(parts::not_joined());
-  const auto list = storage::catalog_list{
-    std::string{tls_entries_prefix}, so_far.empty() ? "" : so_far.rbegin()->first + "!"};
-  ask_data(
-    in.self, client, read_catalog(list, certificate_deadline),
-    [=](const expected<data_reply>& x) {
-      const auto reply = catalog_reply_of(x);
-      if (!reply)
-        return failed(reply.error());
-      auto all = so_far;
-      for (const auto& each : reply->entries)
-        all.emplace(each.key, each);
-      if (reply->more && !reply->entries.empty())
-        with_entries(in, failed, then, all);
-      else
-        then(all);
-    });
+  const parts::rpc_context& in, const parts::answer<Query>& to, Then then) {
+  const auto by_key = [then](const catalog_access::entries& found) {
+    auto all = tls_entries{};
+    for (const auto& x : found)
+      all.emplace(x.key, x);
+    then(all);
+  };
+  catalog_access{in, certificate_deadline}.list(
+    std::string{tls_entries_prefix}, or_fail(to, by_key));
 }
 
 /// Performs a change, tells the journal, and answers with `reply`.
@@ -68,12 +54,10 @@ void change_certificate(
   const parts::rpc_context& in, const storage::catalog_command& change,
   const std::string& text, const std::string& author, const typename Query::Reply& reply,
   const parts::answer<Query>& to) {
-  ask_data(
-    in.self, in.get<data_client_actor>(),
-    write_catalog(tls_entries_prefix, change, certificate_deadline),
-    [=](const expected<data_reply>& x) {
-      if (const auto done = catalog_reply_of(x); !done)
-        return to.fail(done.error());
+  catalog_access{in, certificate_deadline}.write(
+    tls_entries_prefix, change, [=](const catalog_written& x) {
+      if (x.why)
+        return to.fail(x.why);
       parts::note(
         in, {.kind = "front",
              .text = text,
@@ -103,7 +87,7 @@ api::Certificate certificate_row(const known_certificate& x) {
 void list_certificates(
   const parts::rpc_context& in, const api::CertificatesQuery&,
   const parts::answer<api::CertificatesQuery>& to) {
-  with_entries(in, to.failed(), [in, to](const tls_entries& entries) {
+  with_entries(in, to, [in, to](const tls_entries& entries) {
     auto reply = api::CertificatesQuery::Reply{};
     const auto seals = sealer_of_node(in);
     for (const auto& each : entries)
@@ -165,7 +149,7 @@ void add_certificate(
       "the cluster has no key, so everybody who reaches it can read the private key");
   const auto text = fmt::format(
     "added a certificate for {}, valid until {}", name, utc_text(summary.ends));
-  with_entries(in, to.failed(), [=, author = x.author()](const tls_entries& entries) {
+  with_entries(in, to, [=, author = x.author()](const tls_entries& entries) {
     if (const auto why = check_room(entries, key, value.size()))
       return to.fail(why);
     change_certificate(in, storage::catalog_put{key, value, {}}, text, author, reply, to);
@@ -190,7 +174,7 @@ entry_for_host(const tls_entries& entries, const std::string& host) {
 void remove_certificate(
   const parts::rpc_context& in, const api::RemoveCertificate& x,
   const parts::answer<api::RemoveCertificate>& to) {
-  with_entries(in, to.failed(), [=](const tls_entries& entries) {
+  with_entries(in, to, [=](const tls_entries& entries) {
     const auto* found = entry_for_host(entries, lower_case(x.host()));
     if (found == nullptr)
       return to.fail(fail(
@@ -208,7 +192,7 @@ void remove_certificate(
 void renew_certificate(
   const parts::rpc_context& in, const api::RenewCertificate& x,
   const parts::answer<api::RenewCertificate>& to) {
-  with_entries(in, to.failed(), [=](const tls_entries& entries) {
+  with_entries(in, to, [=](const tls_entries& entries) {
     const auto found
       = entries.find(certificate_key(automatic_prefix, lower_case(x.host())));
     auto record = certificate_record{};

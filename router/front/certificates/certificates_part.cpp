@@ -68,10 +68,6 @@ private:
   std::optional<std::string> announced_;
 };
 
-/// Spawn function.
-certificate_follower::behavior_type make_certificate_follower(
-  certificate_follower_state::pointer self, const follower_environment& in);
-
 } // namespace troupe::router::front
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::catalog_errand)

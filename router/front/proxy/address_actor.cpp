@@ -2,9 +2,8 @@
 
 #include "actors/base/sure_reply.hpp"
 #include "actors/os/posix_program.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/front/proxy/front_actor.hpp"
-#include "storage/catalog/catalog_wire.hpp"
 
 #include <chrono>
 #include <utility>
@@ -17,7 +16,6 @@ namespace troupe::router::front {
 namespace {
 
 using namespace std::chrono_literals;
-using storage::catalog_status;
 
 constexpr auto announcement_deadline = 10s;
 
@@ -102,33 +100,20 @@ void address_actor_state::write(const address_lease::write& x) {
   auto put = storage::catalog_put{key_, x.value, storage::is_absent{}};
   if (x.expected)
     put.expected = storage::has_version{*x.expected};
-  auto request = write_catalog("front/address/", put, core_->answer_within());
-  self_->request(environment_.data, 2 * core_->answer_within(), std::move(request))
-    .then(
-      [this](const data_reply& answer) {
-        const auto reply = storage::decode_catalog_reply(answer.reply);
-        if (reply && reply->status == catalog_status::ok)
-          perform(core_->written(answer.at.seq.value(), now()));
-        else
-          perform(core_->lost(now()));
-      },
-      [this](const error&) { perform(core_->failed(now())); });
+  const auto catalog = catalog_access{self_, environment_.data, core_->answer_within()};
+  catalog.write("front/address/", put, [this](const catalog_written& y) {
+    if (y.status == storage::catalog_status::ok)
+      return perform(core_->written(y.version, now()));
+    perform(y.status ? core_->lost(now()) : core_->failed(now()));
+  });
 }
 
 void address_actor_state::read() {
-  auto request = read_catalog(storage::catalog_get{key_}, environment_.config.lease);
-  self_->request(environment_.data, 2 * environment_.config.lease, std::move(request))
-    .then(
-      [this](const data_reply& answer) {
-        const auto reply = storage::decode_catalog_reply(answer.reply);
-        if (!reply)
-          return perform(core_->failed(now()));
-        if (reply->entries.empty())
-          return perform(core_->seen(0, {}, now()));
-        const auto& entry = reply->entries.front();
-        perform(core_->seen(entry.version, entry.value, now()));
-      },
-      [this](const error&) { perform(core_->failed(now())); });
+  const auto catalog
+    = catalog_access{self_, environment_.data, environment_.config.lease};
+  catalog.get(key_, [this](const expected<storage::catalog_entry>& x) {
+    perform(x ? core_->seen(x->version, x->value, now()) : core_->failed(now()));
+  });
 }
 
 // -- the interface

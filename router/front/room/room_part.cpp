@@ -5,13 +5,12 @@
 #include "actors/parts/readable.hpp"
 #include "cluster/keys/tls_channel.hpp"
 #include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/data/data_client_actor.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/parts.hpp"
 #include "router/front/room/admin.pb.h"
 #include "router/front/room/gate_io.hpp"
-#include "storage/catalog/catalog_wire.hpp"
 #include "storage/model/key_slot.hpp"
 #include "storage/model/row_fetch.hpp"
 #include "storage/repository/cipher.hpp"
@@ -72,16 +71,15 @@ private:
     time_point deadline);
   void end_claim(const room_ptr& room, const room_claim& x, claim_result result);
   [[nodiscard]] sip_key cluster_key() const;
+  [[nodiscard]] catalog_access catalog() const {
+    return {self_, in_.data, room_machine::hold_max};
+  }
   [[nodiscard]] time_point now() const { return in_.context->clock->now(); }
 
   pointer self_;
   room_manager_environment in_;
   actors::wake_timer alarm_;
 };
-
-/// Spawn function. The actor begins with its first message.
-room_manager::behavior_type
-make_room_manager(room_manager_state::pointer self, const room_manager_environment& in);
 
 namespace {
 
@@ -140,33 +138,22 @@ sip_key room_manager_state::cluster_key() const {
 
 // Any replica answers this read, also without a majority.
 void room_manager_state::recall(const room_ptr& room) {
-  auto request
-    = read_catalog(storage::catalog_get{catalog_key_of(*room)}, room_machine::hold_max);
-  request.level = storage::read_level::any;
-  ask_data(
-    self_, in_.data, std::move(request), [this, room](const expected<data_reply>& x) {
-      const auto reply = catalog_reply_of(x);
-      if (!reply || reply->entries.empty())
-        return;
-      if (const auto line = decode_line(reply->entries.front().value))
-        perform(
-          room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
-            return desk.recalled(*line, key, at);
-          });
-    });
+  catalog().from_any_replica().get(catalog_key_of(*room), [this, room](const auto& x) {
+    if (const auto line = x ? decode_line(x->value) : std::nullopt)
+      perform(room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
+        return desk.recalled(*line, key, at);
+      });
+  });
 }
 
 void room_manager_state::read(const room_ptr& room) {
   if (!room->status().age)
     recall(room);
-  const auto answered = [this, room](const expected<data_reply>& x) {
-    const auto reply = catalog_reply_of(x);
-    if (!reply)
+  catalog().get(catalog_key_of(*room), [this, room](const auto& entry) {
+    if (!entry)
       return perform(room, &room_machine::failed);
-    const auto entry
-      = reply->entries.empty() ? storage::catalog_entry{} : reply->entries.front();
-    auto line = decode_line(entry.value);
-    if (!line && entry.version != 0)
+    auto line = decode_line(entry->value);
+    if (!line && entry->version != 0)
       in_.context->log.error(
         "the record of a waiting room is malformed; the room begins anew", "room",
         room->name());
@@ -174,36 +161,22 @@ void room_manager_state::read(const room_ptr& room) {
       line = room_line{.secret = storage::unpredictable_bytes(room_secret_bytes)};
     perform(room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
       desk.cluster_key_is(key);
-      return desk.seen(entry.version, *line, at);
+      return desk.seen(entry->version, *line, at);
     });
-  };
-  ask_data(
-    self_, in_.data,
-    read_catalog(storage::catalog_get{catalog_key_of(*room)}, room_machine::hold_max),
-    answered);
+  });
 }
 
 void room_manager_state::write(const room_ptr& room, const room_machine::write& x) {
-  auto put = storage::catalog_put{
-    catalog_key_of(*room), encode_line(x.line), storage::is_absent{}};
-  if (x.expected != 0)
-    put.expected = storage::has_version{x.expected};
-  const auto answered = [this, room](const expected<data_reply>& y) {
-    if (!y)
-      return perform(room, &room_machine::failed);
-    const auto reply = storage::decode_catalog_reply(y->reply);
+  const auto put = put_at_version(catalog_key_of(*room), encode_line(x.line), x.expected);
+  catalog().write(room_entry_prefix, put, [this, room](const catalog_written& y) {
     perform(room, [&](room_machine& desk, const room_moment& at) {
-      if (!reply || reply->status == storage::catalog_status::refused)
+      if (!y.status || y.status == storage::catalog_status::refused)
         return desk.failed(at);
       // The answer to a repeated write has no position. The next read brings the version.
-      return reply->status == storage::catalog_status::ok
-               ? desk.written(y->at.seq.value(), at)
-               : desk.lost(at);
+      return y.status == storage::catalog_status::ok ? desk.written(y.version, at)
+                                                     : desk.lost(at);
     });
-  };
-  ask_data(
-    self_, in_.data, write_catalog(room_entry_prefix, put, room_machine::hold_max),
-    answered);
+  });
 }
 
 // -- the sessions of a pass
@@ -272,6 +245,7 @@ void room_manager_state::end_claim(
   });
 }
 
+/// The actor begins with its first message.
 room_manager::behavior_type
 make_room_manager(room_manager_state::pointer self, const room_manager_environment& in) {
   actors::install_defaults(self, in.context);

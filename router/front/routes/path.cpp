@@ -131,7 +131,12 @@ bool goes_up(std::string_view path) {
 }
 
 void append_encoded(std::string_view path, std::string& result) {
-  result += percent_encode(path, "-._~!$&'()*+,;=:@/");
+  static constexpr auto kept = std::string_view{"-._~!$&'()*+,;=:@/"};
+  if (std::ranges::all_of(
+        path, [](char x) { return is_alnum(x) || has_element(kept, x); }))
+    result += path; // The usual case needs no temporary text.
+  else
+    result += percent_encode(path, kept);
 }
 
 std::string as_target(std::string_view text) {
