@@ -21,6 +21,8 @@
 
 namespace troupe::apps::front {
 
+namespace nginx = router::front::nginx;
+
 struct proxy_address {
   std::string scheme;
   actors::address where;
@@ -30,7 +32,7 @@ struct proxy_address {
 class curl_proxy {
 public:
   /// `host` goes into `Host` and SNI. No other address than `address` is ever connected.
-  curl_proxy(proxy_address address, std::string host, const compare_options& order);
+  curl_proxy(proxy_address address, std::string host, const compare_options& options);
 
   /// Fails if the proxy cannot be reached. Follows no redirect.
   [[nodiscard]] expected<seen_response> send(const logged_request& x);
@@ -38,7 +40,7 @@ public:
 private:
   proxy_address address_;
   std::string host_;
-  const compare_options& order_;
+  const compare_options& options_;
   std::shared_ptr<void> handle_;
 };
 
@@ -91,8 +93,8 @@ std::size_t take_body(char* bytes, std::size_t, std::size_t count, void* context
 } // namespace
 
 curl_proxy::curl_proxy(
-  proxy_address address, std::string host, const compare_options& order)
-    : address_{std::move(address)}, host_{std::move(host)}, order_{order} {}
+  proxy_address address, std::string host, const compare_options& options)
+    : address_{std::move(address)}, host_{std::move(host)}, options_{options} {}
 
 expected<seen_response> curl_proxy::send(const logged_request& x) {
   if (handle_ == nullptr) {
@@ -107,7 +109,7 @@ expected<seen_response> curl_proxy::send(const logged_request& x) {
     {"Host: " + host_, "Referer: " + x.referer, "User-Agent: " + x.agent});
   const auto way = actors::make_curl_list({"::" + to_string(address_.where)});
   const auto url = fmt::format("{}://{}/", address_.scheme, host_);
-  auto transfer = replay_transfer{order_.compares_bodies};
+  auto transfer = replay_transfer{options_.compares_bodies};
   set_curl_option(handle, CURLOPT_URL, url.c_str());
   set_curl_option(handle, CURLOPT_CONNECT_TO, way.get());
   set_curl_option(handle, CURLOPT_PROXY, "");
@@ -115,9 +117,10 @@ expected<seen_response> curl_proxy::send(const logged_request& x) {
   set_curl_option(handle, CURLOPT_NOBODY, x.method == "HEAD" ? 1L : 0L);
   set_curl_option(handle, CURLOPT_HTTPHEADER, fields.get());
   set_curl_option(handle, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
-  set_curl_option(handle, CURLOPT_SSL_VERIFYPEER, order_.is_insecure ? 0L : 1L);
-  set_curl_option(handle, CURLOPT_SSL_VERIFYHOST, order_.is_insecure ? 0L : 2L);
-  set_curl_option(handle, CURLOPT_TIMEOUT_MS, std::max<long>(order_.deadline.count(), 1));
+  set_curl_option(handle, CURLOPT_SSL_VERIFYPEER, options_.is_insecure ? 0L : 1L);
+  set_curl_option(handle, CURLOPT_SSL_VERIFYHOST, options_.is_insecure ? 0L : 2L);
+  set_curl_option(
+    handle, CURLOPT_TIMEOUT_MS, std::max<long>(options_.deadline.count(), 1));
   set_curl_option(handle, CURLOPT_NOSIGNAL, 1L);
   set_curl_option(handle, CURLOPT_HEADERFUNCTION, &take_head_line);
   set_curl_option(handle, CURLOPT_HEADERDATA, &transfer);
@@ -158,7 +161,7 @@ expected<proxy_address> proxy_address_of(const std::string& flag, std::string te
   if (text.find(':', text.rfind(']') + 1) == std::string::npos)
     text += scheme == "https" ? ":443" : ":80";
   const auto where = actors::parse_address(text);
-  if (!where || !router::front::nginx::consists_of(where->host, "-._:"))
+  if (!where || !nginx::consists_of(where->host, "-._:"))
     return fail(ec::invalid_argument, flag + " needs HOST:PORT or https://HOST:PORT");
   return proxy_address{scheme, *where};
 }
@@ -179,19 +182,19 @@ bool next_line(std::istream& log, std::vector<char>& buffer, std::string_view& l
 
 expected<int> replay_log(
   std::istream& log, curl_proxy& theirs, curl_proxy& ours, const comparison_rules& rules,
-  const compare_options& order) {
+  const compare_options& options) {
   auto sent = std::set<std::pair<std::string, std::string>>{};
   auto buffer = std::vector<char>(line_bytes_max);
   auto number = std::size_t{0};
   auto different = std::size_t{0};
   auto unread = std::size_t{0};
   for (auto line = std::string_view{};
-       sent.size() < order.requests_max && next_line(log, buffer, line);) {
+       sent.size() < options.requests_max && next_line(log, buffer, line);) {
     ++number;
     const auto request = request_in_line(line);
     unread += request ? 0 : 1;
     if (
-      !request || !router::front::nginx::is_among(request->method, "GET HEAD")
+      !request || !nginx::is_among(request->method, "GET HEAD")
       || !sent.emplace(request->method, request->target).second)
       continue;
     const auto first = theirs.send(*request);
@@ -203,13 +206,13 @@ expected<int> replay_log(
       continue;
     ++different;
     std::cout << fmt::format(
-      "{}:{}: {} {}\n  {}\n", order.log, number, request->method,
-      router::front::nginx::printable(request->target), fmt::join(all, "\n  "));
+      "{}:{}: {} {}\n  {}\n", options.log, number, request->method,
+      nginx::printable(request->target), fmt::join(all, "\n  "));
   }
   if (sent.empty())
     return fail(
       ec::invalid_argument,
-      order.log + " has no GET or HEAD request in the format combined");
+      options.log + " has no GET or HEAD request in the format combined");
   std::cout << fmt::format(
     "{} of {} requests differ. Of {} lines, {} are repeats or have other methods, and {} have "
     "no request.{}\n",
@@ -229,7 +232,7 @@ expected<int> compare_proxies(const compare_options& x) {
     return fail(ec::invalid_argument, "use https:// for both addresses, or for none");
   const auto whole = to_string(first->where);
   const auto host = x.host.empty() ? whole.substr(0, whole.rfind(':')) : x.host;
-  if (!router::front::nginx::consists_of(host, "-._:[]"))
+  if (!nginx::consists_of(host, "-._:[]"))
     return fail(ec::invalid_argument, "--host needs a name such as shop.example");
   if (x.log.empty() || x.requests_max == 0)
     return fail(

@@ -11,6 +11,8 @@
 
 namespace troupe::apps::front {
 
+namespace nginx = router::front::nginx;
+
 namespace {
 
 /// The byte that the two hexadecimal digits at the start of `text` stand for.
@@ -70,14 +72,14 @@ std::map<std::string, std::string> comparable_fields(
   for (auto [name, value] : x.fields) {
     if (
       rules.ignored_fields.contains(name)
-      || router::front::nginx::is_among(
+      || nginx::is_among(
         name, "age cache-status date server etag connection keep-alive transfer-encoding")
-      || (x.status >= 300 && router::front::nginx::is_among(name, "content-type content-length"))
-      || (x.status >= 400 && router::front::nginx::is_among(name, "accept-ranges last-modified vary")))
+      || (x.status >= 300 && nginx::is_among(name, "content-type content-length"))
+      || (x.status >= 400 && nginx::is_among(name, "accept-ranges last-modified vary")))
       continue;
     if (name == "location")
       value = resolved_location(value, rules.origin, request.target, x.port);
-    else if (router::front::nginx::is_among(name, "expires retry-after"))
+    else if (nginx::is_among(name, "expires retry-after"))
       value = "(a time)";
     else if (name == "set-cookie") {
       const auto end = std::min(value.find(';'), value.size());
@@ -130,7 +132,7 @@ std::string resolved_location(
     url.insert(0, origin + (url.starts_with('?') ? path : target));
   else if (url.find(':') >= url.find_first_of("/?#")) {
     const auto whole = path.substr(0, path.rfind('/') + 1) + url.substr(0, path_size);
-    url.replace(0, path_size, origin + router::front::nginx::path_in("", whole));
+    url.replace(0, path_size, origin + nginx::path_in("", whole));
   }
   if (const auto mark = url.find("://"); mark != std::string::npos) {
     const auto end = std::min(url.find_first_of("/?#", mark + 3), url.size());
@@ -150,7 +152,7 @@ std::vector<std::string> differences_of(
   const comparison_rules& rules) {
   const auto line =
     [](std::string_view what, const std::string& a, const std::string& b) {
-      return router::front::nginx::printable(fmt::format(
+      return nginx::printable(fmt::format(
         "{}: nginx {}, troupe {}", what, a.empty() ? "none" : a, b.empty() ? "none" : b));
     };
   if (outcome_of(nginx) != outcome_of(ours))

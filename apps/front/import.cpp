@@ -16,6 +16,8 @@
 
 namespace troupe::apps::front {
 
+namespace nginx = router::front::nginx;
+
 namespace {
 
 constexpr auto file_bytes_max = std::size_t{16} << 20;
@@ -82,8 +84,8 @@ bool path_exists(const std::string& path) {
 }
 
 /// Returns the number of refusals.
-std::size_t print_verdicts(const router::front::nginx::translation& x) {
-  using kind = router::front::nginx::verdict_kind;
+std::size_t print_verdicts(const nginx::translation& x) {
+  using kind = nginx::verdict_kind;
   auto text = std::string{};
   for (const auto& verdict : x.verdicts)
     text += to_string(verdict) + '\n';
@@ -91,7 +93,7 @@ std::size_t print_verdicts(const router::front::nginx::translation& x) {
     text += fmt::format("always: differs: {}\n", difference);
   const auto count = [&](kind wanted) {
     return static_cast<std::size_t>(
-      std::ranges::count(x.verdicts, wanted, &router::front::nginx::verdict::kind));
+      std::ranges::count(x.verdicts, wanted, &nginx::verdict::kind));
   };
   std::cerr << text
             << fmt::format(
@@ -110,13 +112,13 @@ expected<int> import_file(const import_options& x) {
   if (!text)
     return text.error();
   auto ignored = std::error_code{}; // Paths stay relative without a current folder.
-  const auto options = router::front::nginx::import_options{
+  const auto options = nginx::import_options{
     .files = {read_included, paths_of_pattern},
     .prefix = (std::filesystem::current_path(ignored) / x.prefix).string(),
     .exists = path_exists};
   const auto path
     = std::filesystem::current_path(ignored) / (x.file == "-" ? "input" : x.file);
-  const auto result = router::front::nginx::translate(*text, path.string(), options);
+  const auto result = nginx::translate(*text, path.string(), options);
   if (!result)
     return result.error();
   const auto is_refused = print_verdicts(*result) > 0;

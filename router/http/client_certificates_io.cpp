@@ -10,23 +10,23 @@
 
 namespace troupe::router {
 
-expected<std::unique_ptr<front_certificates>> front_certificates::open(
+expected<std::unique_ptr<certificate_files>> certificate_files::open(
   const std::vector<std::string>& paths, std::chrono::milliseconds interval,
   const logger& log) {
   auto first = actors::tls_certificates::load(paths);
   if (!first)
     return first.error();
-  return std::make_unique<front_certificates>(paths, interval, log, std::move(*first));
+  return std::make_unique<certificate_files>(paths, interval, log, std::move(*first));
 }
 
-front_certificates::front_certificates(
+certificate_files::certificate_files(
   std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
   std::shared_ptr<const actors::tls_certificates> first)
     : paths_{std::move(paths)}, interval_{interval}, log_{std::move(log)},
       read_at_{times_of_files()}, current_{std::move(first)}, thread_{[this] { run(); }} {
 }
 
-front_certificates::~front_certificates() {
+certificate_files::~certificate_files() {
   {
     const auto lock = std::lock_guard{mutex_};
     ended_ = true;
@@ -35,12 +35,12 @@ front_certificates::~front_certificates() {
   thread_.join();
 }
 
-std::shared_ptr<const actors::tls_certificates> front_certificates::current() const {
+std::shared_ptr<const actors::tls_certificates> certificate_files::current() const {
   const auto lock = std::lock_guard{mutex_};
   return current_;
 }
 
-front_certificates::times front_certificates::times_of_files() const {
+certificate_files::times certificate_files::times_of_files() const {
   auto result = times{};
   auto missing = std::error_code{}; // Its time is then the earliest one.
   for (const auto& path : paths_)
@@ -49,7 +49,7 @@ front_certificates::times front_certificates::times_of_files() const {
   return result;
 }
 
-void front_certificates::run() {
+void certificate_files::run() {
   pthread_setname_np(pthread_self(), "troupe-certs");
   auto lock = std::unique_lock{mutex_};
   while (!changed_.wait_for(lock, interval_, [this] { return ended_; })) {
@@ -59,7 +59,7 @@ void front_certificates::run() {
   }
 }
 
-void front_certificates::look() {
+void certificate_files::look() {
   auto now = times_of_files();
   if (now == read_at_)
     return;
@@ -121,7 +121,7 @@ client_certificates(const parts::environment& in) {
       return std::move(own.error());
     return result{[made = std::move(*own)] { return made->current(); }};
   }
-  auto opened = front_certificates::open(
+  auto opened = certificate_files::open(
     config.certificates, config.certificates_interval, in.context.log);
   if (!opened)
     return fail(

@@ -20,19 +20,19 @@ namespace troupe::router {
 
 /// The certificates of a front. Reads their files again when they change, with a thread of
 /// its own, because a slow disk must not delay requests.
-class front_certificates {
+class certificate_files {
 public:
   /// Fails as `tls_certificates::load`.
-  [[nodiscard]] static expected<std::unique_ptr<front_certificates>> open(
+  [[nodiscard]] static expected<std::unique_ptr<certificate_files>> open(
     const std::vector<std::string>& paths, std::chrono::milliseconds interval,
     const logger& log);
 
-  front_certificates(
+  certificate_files(
     std::vector<std::string> paths, std::chrono::milliseconds interval, logger log,
     std::shared_ptr<const actors::tls_certificates> first);
-  front_certificates(const front_certificates&) = delete;
-  front_certificates& operator=(const front_certificates&) = delete;
-  ~front_certificates();
+  certificate_files(const certificate_files&) = delete;
+  certificate_files& operator=(const certificate_files&) = delete;
+  ~certificate_files();
 
   /// For new connections. Any thread may call this.
   [[nodiscard]] std::shared_ptr<const actors::tls_certificates> current() const;

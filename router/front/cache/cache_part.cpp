@@ -79,7 +79,7 @@ private:
   void perform(const purge_tracker::output& out);
   void read();
   void write(const purge_tracker::write& x);
-  void ask(const purge_tracker::question& x);
+  void ask(const purge_tracker::confirm_request& x);
   [[nodiscard]] catalog_access catalog(duration timeout) const {
     return {self_, in_.data, timeout};
   }
@@ -87,7 +87,7 @@ private:
 
   pointer self_;
   purge_manager_environment in_;
-  purge_tracker desk_{""};
+  purge_tracker tracker_{""};
   std::map<std::uint64_t, promise> requests_;
   std::uint64_t last_request_ = 0;
   actors::wake_timer alarm_;
@@ -104,8 +104,8 @@ constexpr auto purges_deadline = std::chrono::milliseconds{750};
 
 void purge_manager_state::start(purge_manager_environment in) {
   in_ = std::move(in);
-  desk_ = purge_tracker{to_string(in_.self.value())};
-  // An earlier keeper has taken the number of the last purge with it.
+  tracker_ = purge_tracker{to_string(in_.self.value())};
+  // An earlier manager has taken the number of the last purge with it.
   if (in_.cache != nullptr) {
     in_.cache->trust_until(time_point::min());
     in_.cache->remove({std::string{label_of_all}});
@@ -117,21 +117,21 @@ purge_manager_state::promise purge_manager_state::take(const purge_request& x) {
   auto result = self_->make_response_promise<purge_tracker::ending>();
   requests_.emplace(request, result);
   perform(
-    x.labels.empty() ? desk_.confirm(request, x.number, now())
-                     : desk_.purge(request, x.labels, now()));
+    x.labels.empty() ? tracker_.confirm(request, x.number, now())
+                     : tracker_.purge(request, x.labels, now()));
   return result;
 }
 
 void purge_manager_state::follow_cache() {
   if (in_.cache == nullptr)
     return;
-  perform(desk_.use_cache(in_.cache->is_used(), now()));
-  perform(desk_.purge(0, in_.cache->take_purges(), now()));
+  perform(tracker_.use_cache(in_.cache->is_used(), now()));
+  perform(tracker_.purge(0, in_.cache->take_purges(), now()));
 }
 
 void purge_manager_state::tick(std::uint64_t number) {
   if (alarm_.rings(number))
-    perform(desk_.tick(now()));
+    perform(tracker_.tick(now()));
 }
 
 void purge_manager_state::perform(const purge_tracker::output& out) {
@@ -145,7 +145,7 @@ void purge_manager_state::perform(const purge_tracker::output& out) {
     write(*out.put);
   if (out.read)
     read();
-  for (const auto& x : out.questions)
+  for (const auto& x : out.confirm_requests)
     ask(x);
   for (const auto& x : out.endings)
     if (auto request = requests_.extract(x.request))
@@ -156,10 +156,10 @@ void purge_manager_state::perform(const purge_tracker::output& out) {
 void purge_manager_state::read() {
   catalog(purges_deadline).get(purges_key, [this](const auto& entry) {
     if (!entry)
-      return perform(desk_.failed(now()));
+      return perform(tracker_.failed(now()));
     // A record that is malformed begins anew, so all fronts empty their caches.
     const auto record = decode_purges(entry->value).value_or(purge_record{});
-    perform(desk_.seen(entry->version, record, now()));
+    perform(tracker_.seen(entry->version, record, now()));
   });
 }
 
@@ -167,12 +167,12 @@ void purge_manager_state::write(const purge_tracker::write& x) {
   const auto put = put_at_version(purges_key, encode_purges(x.record), x.expected);
   catalog(purge_tracker::lease).write(purges_key, put, [this](const catalog_written& y) {
     const auto is_written = y.status == storage::catalog_status::ok;
-    perform(is_written ? desk_.written(now()) : desk_.failed(now()));
+    perform(is_written ? tracker_.written(now()) : tracker_.failed(now()));
   });
 }
 
 // A node that cannot be asked needs no handling: the purge waits for the end of its lease.
-void purge_manager_state::ask(const purge_tracker::question& x) {
+void purge_manager_state::ask(const purge_tracker::confirm_request& x) {
   auto peer = uuid{};
   if (!parse(x.node, peer))
     return;
@@ -186,7 +186,7 @@ void purge_manager_state::ask(const purge_tracker::question& x) {
     self_
       ->request(caf::actor_cast<parts::admin_actor>(admin), purge_tracker::lease, request)
       .then(
-        [this, x](const parts::admin_reply&) { perform(desk_.confirmed(x, now())); },
+        [this, x](const parts::admin_reply&) { perform(tracker_.confirmed(x, now())); },
         ignore);
   };
   self_
@@ -225,14 +225,14 @@ void prepare_cache(parts::environment& in) {
   auto* cache = in.make<shared_cache>(
     config.cache_max.bytes, *in.context.clock, *in.context.metrics,
     [locator = in.locator] {
-      if (const auto keeper = locator->get<purge_manager>())
-        caf::anon_send(keeper, caf::flush_atom_v);
+      if (const auto manager = locator->get<purge_manager>())
+        caf::anon_send(manager, caf::flush_atom_v);
     });
   in.locator->put(cache);
   in.get<gates*>()->cache = cache;
 }
 
-// A node without a load balancer has a keeper too, because any node can purge.
+// A node without a load balancer has a manager too, because any node can purge.
 std::vector<actors::child_spec> cache_children(parts::environment& in) {
   if (in.loops == nullptr)
     return {};

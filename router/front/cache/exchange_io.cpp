@@ -36,8 +36,8 @@ struct cache_exchange::wait {
 };
 
 cache_exchange::cache_exchange(
-  loop_cache& cache, cache_client& client, route_walk& walk, const cache_wish& wish)
-    : cache_{cache}, client_{client}, walk_{walk}, wish_{wish} {}
+  loop_cache& cache, cache_client& client, route_walk& walk, const cache_request& wanted)
+    : cache_{cache}, client_{client}, walk_{walk}, wanted_{wanted} {}
 
 cache_exchange::~cache_exchange() { leave_fetch(); }
 
@@ -134,7 +134,8 @@ void cache_exchange::look(time_point now) {
       return send_page(found.page, now, "hit");
     case kind::fetch:
       // A part of a large or private file must not begin a fetch of all of it.
-      return begin_fetch(found, wish_.has_range && !found.page && head().method == "GET");
+      return begin_fetch(
+        found, wanted_.has_range && !found.page && head().method == "GET");
     case kind::wait:
       return;
     case kind::pass:
@@ -232,7 +233,7 @@ void cache_exchange::send_page(
   leave_fetch();
   auto& fields = cache_.fields;
   fields.clear();
-  const auto part = part_for(*walk_.route(), *page, head(), wish_, fields);
+  const auto part = part_for(*walk_.route(), *page, head(), wanted_, fields);
   const auto age = std::max<std::int64_t>(whole_seconds(now - page->born), 0);
   append_field("Age", static_cast<std::uint64_t>(age), fields);
   fields.append(cookie).append(cache_status_start).append(status).append("; ttl=");

@@ -18,7 +18,8 @@ class cache_exchange final : public http_exchange {
 public:
   /// @pre the references outlive it.
   cache_exchange(
-    loop_cache& cache, cache_client& client, route_walk& walk, const cache_wish& wish);
+    loop_cache& cache, cache_client& client, route_walk& walk,
+    const cache_request& wanted);
   ~cache_exchange() override;
 
   void receive(std::string_view payload, bool last) override;
@@ -31,7 +32,7 @@ public:
   /// Goes on with `flight`, after the response to the range has shown that the page can be kept.
   void fetch_whole(flight_ptr flight);
 
-  [[nodiscard]] bool wants_range() const { return wish_.has_range; }
+  [[nodiscard]] bool wants_range() const { return wanted_.has_range; }
   void pass_range() { pass("fwd=miss; detail=range"); }
 
   void send_fetched(const page_ptr& page, bool is_validated, std::string_view cookie);
@@ -71,7 +72,7 @@ private:
   loop_cache& cache_;
   cache_client& client_;
   route_walk& walk_;
-  cache_wish wish_;
+  cache_request wanted_;
   wait_history history_;
   bool is_queued_ = false; // The end of a fetch will wake it.
   bool is_bypassed_ = false;

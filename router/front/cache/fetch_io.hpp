@@ -21,7 +21,7 @@ namespace troupe::router::front {
 
 class cache_exchange;
 
-class cache_fetch final : public front_client,
+class cache_fetch final : public downstream,
                           public std::enable_shared_from_this<cache_fetch> {
 public:
   /// Validates the page of `found`, if it has one. `cache` keeps the fetch until it has ended.

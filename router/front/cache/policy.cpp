@@ -198,7 +198,7 @@ std::string_view opaque_tag(std::string_view tag) {
   return tag.substr(tag.starts_with("W/") ? 2 : 0);
 }
 
-bool client_has(const cached_page& page, const file_wish& x) {
+bool client_has(const cached_page& page, const file_request& x) {
   if (!x.known_tags.empty())
     return lists_tag(x.known_tags, opaque_tag(page.etag), tag_comparison::weak);
   const auto known = parse_http_date(x.known_date);
@@ -222,8 +222,8 @@ fields_as_sent(const front::route& route, const cached_page& page, bool packs) {
 
 } // namespace
 
-cache_wish
-wish_of(const request_head& x, const cache_rule& rule, std::string_view sticky_cookie) {
+cache_request cache_request_of(
+  const request_head& x, const cache_rule& rule, std::string_view sticky_cookie) {
   if (x.method != "GET" && x.method != "HEAD")
     return {"method"};
   // A field that Connection names does not reach the server, whose answer may vary by it.
@@ -231,7 +231,7 @@ wish_of(const request_head& x, const cache_rule& rule, std::string_view sticky_c
     x.body == body_kind::chunked || x.body_bytes > 0 || !x.upgrade.empty()
     || x.connection_names)
     return {"request"};
-  auto result = cache_wish{};
+  auto result = cache_request{};
   for (const auto& field : x.fields) {
     const auto is
       = [&](std::string_view name) { return equals_ignoring_case(field.name, name); };
@@ -310,9 +310,9 @@ std::string refreshed_fields(const cached_page& old, std::string_view fields) {
 
 page_part part_for(
   const front::route& route, const cached_page& page, const request_head& x,
-  const cache_wish& wish, std::string& fields) {
-  if (page.status == 200 && (wish.has_condition || wish.has_range)) {
-    const auto asked = file_wish{x};
+  const cache_request& wanted, std::string& fields) {
+  if (page.status == 200 && (wanted.has_condition || wanted.has_range)) {
+    const auto asked = file_request{x};
     if (client_has(page, asked)) {
       const auto whole = fields_as_sent(
         route, page, !asked.is_head && !x.is_1_0 && accepts_coding(x, "gzip"));

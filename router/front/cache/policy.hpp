@@ -19,7 +19,7 @@ namespace troupe::router::front {
 /// Servers and services purge tags with this field of a response.
 inline constexpr std::string_view purge_field = "troupe-purge";
 
-struct cache_wish {
+struct cache_request {
   /// Why the request must not use the cache, as a token. Empty: it may.
   std::string_view obstacle{};
   bool has_range = false;
@@ -28,8 +28,8 @@ struct cache_wish {
 
 /// `sticky_cookie` is that of the route's group, or empty. Neither it nor the cookie of a waiting
 /// room tells the server who the user is.
-[[nodiscard]] cache_wish
-wish_of(const request_head& x, const cache_rule& rule, std::string_view sticky_cookie);
+[[nodiscard]] cache_request cache_request_of(
+  const request_head& x, const cache_rule& rule, std::string_view sticky_cookie);
 
 /// Appends the fields whose names suggest that they tell who asks, such as X-Api-Key. Servers
 /// seldom name these in Vary.
@@ -69,6 +69,6 @@ struct page_part {
 /// Applies the conditions and the range of `x`. Appends the fields of the answer to `fields`.
 [[nodiscard]] page_part part_for(
   const front::route& route, const cached_page& page, const request_head& x,
-  const cache_wish& wish, std::string& fields);
+  const cache_request& wanted, std::string& fields);
 
 } // namespace troupe::router::front

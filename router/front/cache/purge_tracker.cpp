@@ -55,7 +55,7 @@ purge_tracker::confirm(std::uint64_t request, std::uint64_t number, time_point n
   return finish({}, now);
 }
 
-purge_tracker::output purge_tracker::confirmed(const question& x, time_point now) {
+purge_tracker::output purge_tracker::confirmed(const confirm_request& x, time_point now) {
   for (auto& [number, each] : rounds_)
     if (number <= x.number)
       each.missing.erase(x.node);
@@ -140,7 +140,7 @@ purge_tracker::output purge_tracker::written(time_point now) {
   for (const auto& [node, _] : writing_.fronts)
     if (node != self_) {
       next.missing.insert(node);
-      out.questions.push_back({node, writing_.last});
+      out.confirm_requests.push_back({node, writing_.last});
     }
   return finish(std::move(out), now);
 }

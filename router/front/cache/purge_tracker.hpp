@@ -56,7 +56,7 @@ public:
   };
 
   /// Asks `node` to `confirm`. Report its success with `confirmed`.
-  struct question {
+  struct confirm_request {
     std::string node;
     std::uint64_t number = 0;
   };
@@ -75,7 +75,7 @@ public:
     std::optional<time_point> trust_until;
     std::optional<write> put; ///< Answer with `written` or `failed`.
     bool read = false;        ///< Answer with `seen` or `failed`.
-    std::vector<question> questions;
+    std::vector<confirm_request> confirm_requests;
     std::vector<ending> endings;
     time_point wake_at = time_point::max();
   };
@@ -92,7 +92,7 @@ public:
   /// Ends `request` when this node has removed the labels up to `number`.
   [[nodiscard]] output
   confirm(std::uint64_t request, std::uint64_t number, time_point now);
-  [[nodiscard]] output confirmed(const question& x, time_point now);
+  [[nodiscard]] output confirmed(const confirm_request& x, time_point now);
 
   [[nodiscard]] output seen(std::uint64_t version, const purge_record& x, time_point now);
   [[nodiscard]] output written(time_point now);

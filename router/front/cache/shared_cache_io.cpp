@@ -136,17 +136,17 @@ bool is_unsafe_method(std::string_view x) {
 std::unique_ptr<http_exchange>
 loop_cache::begin(cache_client& client, route_walk& walk, std::string& status) {
   const auto& where = *client.about().where;
-  const auto wish = wish_of(
+  const auto wanted = cache_request_of(
     *walk.info().head, *where.rule->cache,
     where.servers ? std::string_view{where.servers->config().sticky_cookie} : "");
-  if (wish.obstacle.empty())
-    return std::make_unique<cache_exchange>(*this, client, walk, wish);
+  if (wanted.obstacle.empty())
+    return std::make_unique<cache_exchange>(*this, client, walk, wanted);
   shared_.metrics().passed.add();
-  walk.note_cache_status(wish.obstacle == "method" ? "" : "BYPASS");
+  walk.note_cache_status(wanted.obstacle == "method" ? "" : "BYPASS");
   status
-    = wish.obstacle == "method"
+    = wanted.obstacle == "method"
         ? cache_status_line("fwd=method")
-        : cache_status_line(std::string{"fwd=bypass; detail="}.append(wish.obstacle));
+        : cache_status_line(std::string{"fwd=bypass; detail="}.append(wanted.obstacle));
   return nullptr;
 }
 

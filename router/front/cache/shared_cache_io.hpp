@@ -38,7 +38,7 @@ struct cache_metrics {
 
 class shared_cache final : public cache {
 public:
-  /// `wake` tells the keeper to call `is_used` and `take_purges`. The references outlive it.
+  /// `wake` tells the manager to call `is_used` and `take_purges`. The references outlive it.
   shared_cache(
     std::size_t bytes_max, const actors::node_clock& clock, metrics_registry& registry,
     std::function<void()> wake)
@@ -69,7 +69,7 @@ public:
   /// As `page_store::invalidate`.
   void invalidate(const std::string& url_label);
 
-  /// Removes pages here, and lets the keeper purge them on all nodes.
+  /// Removes pages here, and lets the manager purge them on all nodes.
   void purge(const std::vector<std::string>& labels);
   [[nodiscard]] std::vector<std::string> take_purges();
 

@@ -93,8 +93,8 @@ void list_certificates(
     for (const auto& each : entries)
       if (const auto known = describe_entry(each.second, seals))
         *reply.add_certificates() = certificate_row(*known);
-    if (const auto* keeper = in.get<certificate_manager*>())
-      for (const auto& x : keeper->of_files())
+    if (const auto* manager = in.get<certificate_manager*>())
+      for (const auto& x : manager->of_files())
         *reply.add_certificates() = certificate_row(x);
     to(std::move(reply));
   });

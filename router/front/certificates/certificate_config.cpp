@@ -37,10 +37,10 @@ const std::vector<config_key>& certificate_config::keys() {
 }
 
 error certificate_config::validate() const {
-  if (!tls_ciphers.empty() && !has_ciphers(front_ciphers, tls_ciphers))
+  if (!tls_ciphers.empty() && !has_ciphers(offered_ciphers, tls_ciphers))
     return fail(
       ec::invalid_config,
-      std::string{"front.tls_ciphers must name only ciphers of "} + front_ciphers);
+      std::string{"front.tls_ciphers must name only ciphers of "} + offered_ciphers);
   if (!tls_curves.empty() && !are_curves(tls_curves))
     return fail(
       ec::invalid_config, "front.tls_curves must name curves, such as X25519:secp384r1");

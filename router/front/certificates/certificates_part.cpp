@@ -30,19 +30,19 @@
 
 namespace troupe::router::front {
 
-/// Connects the keeper of certificates to the cluster. It passes on the entries of the catalog,
-/// performs the keeper's commands, and tells all nodes which challenge this one answers.
+/// Connects the manager of certificates to the cluster. It passes on the entries of the catalog,
+/// performs the manager's commands, and tells all nodes which challenge this one answers.
 using certificate_follower = caf::typed_actor<
   // From the registry.
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // All entries with `tls_entries_prefix`.
   caf::reacts_to<parts::document_text>,
-  // From the keeper.
-  caf::reacts_to<catalog_errand>>;
+  // From the manager.
+  caf::reacts_to<catalog_call>>;
 
 struct follower_environment {
   const actors::actor_context* context = nullptr;
-  certificate_manager* keeper = nullptr; ///< Outlives the actor.
+  certificate_manager* manager = nullptr; ///< Outlives the actor.
   registry::registry_actor registry;
   data_client_actor data;
 };
@@ -57,7 +57,7 @@ public:
   void start(follower_environment in);
   std::uint64_t on(const registry::push& x);
   void on(const parts::document_text& x);
-  void on(const catalog_errand& x);
+  void on(const catalog_call& x);
 
 private:
   void announce(const std::string& token);
@@ -70,7 +70,7 @@ private:
 
 } // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::catalog_errand)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::catalog_call)
 
 namespace troupe::router::front {
 
@@ -104,7 +104,7 @@ std::uint64_t certificate_follower_state::on(const registry::push& x) {
   auto tokens = std::set<std::string>{};
   for (const auto& each : served_)
     tokens.insert(each.second);
-  in_.keeper->served_are(std::move(tokens));
+  in_.manager->served_are(std::move(tokens));
   return x.number;
 }
 
@@ -112,7 +112,7 @@ void certificate_follower_state::on(const parts::document_text& x) {
   auto entries = parse_entries(x.text);
   if (!entries)
     return x.done(entries.error());
-  announce(in_.keeper->entries_are(std::move(*entries)));
+  announce(in_.manager->entries_are(std::move(*entries)));
   x.done({});
 }
 
@@ -130,7 +130,7 @@ void certificate_follower_state::announce(const std::string& token) {
     .then([](caf::ok_atom) {}, [](const error&) {});
 }
 
-void certificate_follower_state::on(const catalog_errand& x) {
+void certificate_follower_state::on(const catalog_call& x) {
   const auto answered
     = [done = x.done](const expected<data_reply>& y) { done(catalog_reply_of(y)); };
   if (std::holds_alternative<storage::catalog_get>(x.command))
@@ -149,7 +149,7 @@ certificate_follower::behavior_type make_certificate_follower(
   return {
     [state](const registry::push& x) { return state->on(x); },
     [state](const parts::document_text& x) { state->on(x); },
-    [state](const catalog_errand& x) { state->on(x); }};
+    [state](const catalog_call& x) { state->on(x); }};
 }
 
 namespace {
@@ -161,12 +161,12 @@ void prepare_certificates(parts::environment& in) {
   if (!front.is_on())
     return;
   const auto* locator = in.locator;
-  auto* keeper = in.make<certificate_manager>(keeper_environment{
+  auto* manager = in.make<certificate_manager>(manager_environment{
     .context = &in.context,
     .keys = locator->get<cluster::tls_keys*>(),
-    .troubles = parts::alerts_of(*in.locator),
+    .alerts = parts::alerts_of(*in.locator),
     .catalog =
-      [locator](catalog_errand x) {
+      [locator](catalog_call x) {
         if (const auto follower = locator->get<certificate_follower>())
           caf::anon_send(follower, std::move(x));
         else
@@ -179,42 +179,42 @@ void prepare_certificates(parts::environment& in) {
     .files_interval = front.certificates_interval,
     .config = in.config_of<certificate_config>(),
     .acme = in.config_of<acme_config>()});
-  in.locator->put(keeper);
-  in.locator->put(static_cast<site_certificates*>(keeper));
+  in.locator->put(manager);
+  in.locator->put(static_cast<site_certificates*>(manager));
 }
 
 std::vector<actors::child_spec> certificate_children(parts::environment& in) {
-  auto* keeper = in.get<certificate_manager*>();
-  if (keeper == nullptr)
+  auto* manager = in.get<certificate_manager*>();
+  if (manager == nullptr)
     return {};
-  return {in.child("certificates", [&in, keeper] {
+  return {in.child("certificates", [&in, manager] {
     return in.engine->spawn(
       make_certificate_follower,
       follower_environment{
-        &in.context, keeper, in.get<registry::registry_actor>(),
+        &in.context, manager, in.get<registry::registry_actor>(),
         in.get<data_client_actor>()});
   })};
 }
 
 /// Has no socket. A port learns that the node leaves while the catalog can still be reached.
-class leaving_keeper final : public parts::port {
+class leaving_manager final : public parts::port {
 public:
-  explicit leaving_keeper(certificate_manager* keeper) : keeper_{keeper} {}
+  explicit leaving_manager(certificate_manager* manager) : manager_{manager} {}
   void drain(duration deadline, std::function<void()> done) override {
-    keeper_->leave(deadline, done);
+    manager_->leave(deadline, done);
   }
 
 private:
-  certificate_manager* keeper_;
+  certificate_manager* manager_;
 };
 
 expected<std::unique_ptr<parts::port>> open_certificates(parts::environment& in) {
-  auto* keeper = in.get<certificate_manager*>();
-  if (keeper == nullptr)
+  auto* manager = in.get<certificate_manager*>();
+  if (manager == nullptr)
     return std::unique_ptr<parts::port>{};
-  if (keeper->first_mistake())
-    return keeper->first_mistake();
-  return {std::make_unique<leaving_keeper>(keeper)};
+  if (manager->first_mistake())
+    return manager->first_mistake();
+  return {std::make_unique<leaving_manager>(manager)};
 }
 
 error check_acme_ca(const config_set& config) {

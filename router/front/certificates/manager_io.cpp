@@ -1,5 +1,6 @@
 #include "router/front/certificates/manager_io.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "router/data/entry_kinds.hpp"
 #include "router/front/certificates/upkeep.hpp"
 #include "router/front/routes/tls_choices.hpp"
@@ -17,11 +18,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto keeper_tick = duration{1s};
+constexpr auto manager_tick = duration{1s};
 constexpr auto reseal_pause = duration{100ms};
 
 // Long enough for an election.
-constexpr auto errand_deadline = duration{5s};
+constexpr auto catalog_call_deadline = duration{5s};
 
 std::vector<bool>
 validity_of(const std::vector<known_certificate>& all, std::int64_t now) {
@@ -37,11 +38,11 @@ bool are_same_keys(const std::vector<secret>& a, const std::vector<secret>& b) {
 
 } // namespace
 
-certificate_manager::certificate_manager(keeper_environment in) : in_{std::move(in)} {
+certificate_manager::certificate_manager(manager_environment in) : in_{std::move(in)} {
   static_cast<void>(
     seals()); // The key of the start may be replaced before its first use.
   if (in_.has_tls_port)
-    shelf_.read_files(in_.files, {});
+    store_.read_files(in_.files, {});
   // Until the catalog is known, tickets are valid on this node only.
   publish({}, {secret{storage::unpredictable_bytes(actors::ticket_key_bytes)}});
   if (!known_.empty() && !known_.front().problem.empty())
@@ -136,7 +137,8 @@ void certificate_manager::keep() {
     const auto has_news = [&] { return ended_ || departure_ || inputs_ != seen; };
     if (
       in_.has_tls_port || orders_.joinable() || (seen.entries && !seen.entries->empty()))
-      wake_.wait_for(lock, std::min<duration>(keeper_tick, in_.files_interval), has_news);
+      wake_.wait_for(
+        lock, std::min<duration>(manager_tick, in_.files_interval), has_news);
     else
       wake_.wait(lock, has_news);
   }
@@ -180,7 +182,7 @@ void certificate_manager::look(const inputs& x) {
   auto has_changed = std::exchange(sites_read_, x.sites) != x.sites;
   if (in_.has_tls_port && (has_changed || now() >= reads_at_)) {
     reads_at_ = now() + in_.files_interval;
-    if (shelf_.read_files(in_.files, *x.sites)) {
+    if (store_.read_files(in_.files, *x.sites)) {
       in_.context->log.info("the files of certificates have changed");
       has_changed = true;
     }
@@ -188,7 +190,7 @@ void certificate_manager::look(const inputs& x) {
   auto tickets = std::vector<secret>{};
   if (x.entries) {
     const auto opener = seals();
-    has_changed = shelf_.read_entries(*x.entries, opener) || has_changed;
+    has_changed = store_.read_entries(*x.entries, opener) || has_changed;
     tickets = ticket_keys_at(*x.entries, opener, seconds);
     maintain(*x.entries, automatic);
   }
@@ -206,8 +208,8 @@ void certificate_manager::look(const inputs& x) {
 void certificate_manager::publish(
   const std::vector<site>& sites, std::vector<secret> tickets) {
   const auto seconds = unix_seconds(wall_time());
-  auto all = shelf_.all();
-  auto offer = shelf_.offer(choose_certificates(all, sites, seconds));
+  auto all = store_.all();
+  auto offer = store_.offer(choose_certificates(all, sites, seconds));
   offer.ticket_keys = tickets;
   tickets_ = std::move(tickets);
   validity_ = validity_of(all, seconds);
@@ -250,14 +252,14 @@ void certificate_manager::maintain(
         writes.emplace_back(std::move(*put));
   }
   if (!writes.empty())
-    maintains_at_ = now() + keeper_tick;
+    maintains_at_ = now() + manager_tick;
   for (auto& x : writes)
-    in_.catalog(catalog_errand{std::move(x), errand_deadline, [](const auto&) {}});
+    in_.catalog(catalog_call{std::move(x), catalog_call_deadline, [](const auto&) {}});
 }
 
 void certificate_manager::report(
   const inputs& x, const std::set<std::string>& automatic) {
-  auto found = certificate_troubles(
+  auto found = certificate_alerts(
     known_, {in_.node, automatic,
              std::chrono::ceil<std::chrono::seconds>(in_.config.certificate_warning),
              unix_seconds(wall_time())});
@@ -285,11 +287,11 @@ void certificate_manager::report(
       in_.context->log.warn(
         "a certificate needs attention", "condition", each.condition, "why", each.text);
     standing.emplace(each.condition, each.subject);
-    in_.troubles->raise(std::move(each));
+    in_.alerts->raise(std::move(each));
   }
   for (const auto& each : raised_)
     if (!standing.contains(each))
-      in_.troubles->end(each.first, each.second);
+      in_.alerts->end(each.first, each.second);
   raised_ = std::move(standing);
 }
 
@@ -307,22 +309,22 @@ void certificate_manager::order_certificates() {
       worker.step(automatic_hosts(*seen.sites), *seen.entries);
     web_.reset();
     lock.lock();
-    order_failure_ = worker.trouble() ? sentence_of(worker.trouble()) : "";
-    wake_.wait_for(lock, keeper_tick, [this] { return ended_; });
+    order_failure_ = worker.last_error() ? sentence_of(worker.last_error()) : "";
+    wake_.wait_for(lock, manager_tick, [this] { return ended_; });
   }
 }
 
 expected<storage::catalog_reply>
 certificate_manager::ask_catalog(const storage::catalog_command& x) {
-  return ask_catalog_until(x, now() + 3 * errand_deadline);
+  return ask_catalog_until(x, now() + 3 * catalog_call_deadline);
 }
 
 expected<storage::catalog_reply> certificate_manager::ask_catalog_until(
   const storage::catalog_command& x, time_point end) {
   const auto promise = std::make_shared<std::promise<expected<storage::catalog_reply>>>();
   auto reply = promise->get_future();
-  in_.catalog(catalog_errand{
-    x, errand_deadline, [promise](const auto& y) { promise->set_value(y); }});
+  in_.catalog(catalog_call{
+    x, catalog_call_deadline, [promise](const auto& y) { promise->set_value(y); }});
   while (now() < end && sleep({}))
     if (reply.wait_for(100ms) == std::future_status::ready)
       return reply.get();

@@ -29,18 +29,18 @@
 namespace troupe::router::front {
 
 /// A command for the catalog. `done` may be called on any thread, or never if the node stops.
-struct catalog_errand {
+struct catalog_call {
   storage::catalog_command command;
   duration deadline{};
   std::function<void(const expected<storage::catalog_reply>&)> done{};
 };
 
-/// What the keeper needs of its node. Everything pointed to must be valid until `release`.
-struct keeper_environment {
+/// What the manager needs of its node. Everything pointed to must be valid until `release`.
+struct manager_environment {
   const actors::actor_context* context = nullptr;
   const cluster::tls_keys* keys = nullptr; ///< Null: the cluster has no key.
-  std::shared_ptr<parts::alerts> troubles;
-  std::function<void(catalog_errand)> catalog;
+  std::shared_ptr<parts::alerts> alerts;
+  std::function<void(catalog_call)> catalog;
   parts::journal_writer journal;
   std::string node;
   bool has_tls_port = false;
@@ -53,7 +53,7 @@ struct keeper_environment {
 class certificate_manager final : public site_certificates, private orderer_node {
 public:
   /// Reads the files of `front.certificates`.
-  explicit certificate_manager(keeper_environment in);
+  explicit certificate_manager(manager_environment in);
   ~certificate_manager() { release(); }
 
   /// Why the constructor could not use the files, or none.
@@ -119,7 +119,7 @@ private:
   void order_begins(const std::string& host) override;
   void order_ended(const certificate_record& result) override;
 
-  const keeper_environment in_;
+  const manager_environment in_;
   error first_mistake_;
 
   mutable std::mutex current_mutex_; // Guards the next two, which the ports read.
@@ -138,7 +138,7 @@ private:
   bool ended_ = false;
 
   // Of the first thread.
-  certificate_shelf shelf_;
+  certificate_store store_;
   std::shared_ptr<const std::vector<site>> sites_read_;
   time_point reads_at_{};
   time_point maintains_at_{};

@@ -68,7 +68,7 @@ public:
   void step(const std::set<std::string>& hosts, const tls_entries& entries);
 
   /// Why the last step could not use the catalog, or none.
-  [[nodiscard]] const error& trouble() const { return failure_; }
+  [[nodiscard]] const error& last_error() const { return failure_; }
 
 private:
   struct outcome {

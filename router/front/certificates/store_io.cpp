@@ -14,7 +14,7 @@ constexpr auto lost_key_problem
   = "its key is sealed with a cluster key that this node does not have";
 
 std::optional<parts::alert>
-problem_failure(const known_certificate& x, const shelf_info& info) {
+problem_alert(const known_certificate& x, const alert_settings& info) {
   if (x.problem.empty())
     return std::nullopt;
   const auto is_usable = x.summary && x.summary->is_valid_at(info.now);
@@ -42,7 +42,7 @@ problem_failure(const known_certificate& x, const shelf_info& info) {
 
 // The monitor watches the files of `front.certificates` itself.
 std::optional<parts::alert>
-expiry_failure(const known_certificate& x, const shelf_info& info) {
+expiry_alert(const known_certificate& x, const alert_settings& info) {
   if (!x.summary || x.source == certificate_source::setting)
     return std::nullopt;
   auto warning = info.warning.count();
@@ -96,7 +96,7 @@ describe_entry(const storage::catalog_entry& x, const sealer& seals) {
   return result;
 }
 
-bool certificate_shelf::read_set(
+bool certificate_store::read_set(
   file_set& x, const std::vector<std::string>& paths, const known_certificate& form) {
   auto texts = actors::read_pem_files(paths);
   if (texts && *texts == x.texts)
@@ -128,7 +128,7 @@ bool certificate_shelf::read_set(
   return std::exchange(x.problem, sentence_of(why)) != sentence_of(why);
 }
 
-bool certificate_shelf::read_files(
+bool certificate_store::read_files(
   const std::vector<std::string>& paths, const std::vector<front::site>& sites) {
   auto has_changed
     = !paths.empty()
@@ -147,7 +147,7 @@ bool certificate_shelf::read_files(
   return has_changed || !former.empty();
 }
 
-bool certificate_shelf::read_entries(const tls_entries& entries, const sealer& seals) {
+bool certificate_store::read_entries(const tls_entries& entries, const sealer& seals) {
   auto has_changed
     = std::erase_if(
         of_catalog_, [&](const auto& x) { return !entries.contains(x.first); })
@@ -184,7 +184,7 @@ bool certificate_shelf::read_entries(const tls_entries& entries, const sealer& s
   return has_changed;
 }
 
-std::vector<const certificate_shelf::item*> certificate_shelf::items() const {
+std::vector<const certificate_store::item*> certificate_store::items() const {
   auto result = std::vector<const item*>{};
   for (const auto& x : of_setting_.items)
     result.push_back(&x);
@@ -196,14 +196,14 @@ std::vector<const certificate_shelf::item*> certificate_shelf::items() const {
   return result;
 }
 
-std::vector<known_certificate> certificate_shelf::all() const {
+std::vector<known_certificate> certificate_store::all() const {
   auto result = std::vector<known_certificate>{};
   for (const auto* x : items())
     result.push_back(x->known);
   return result;
 }
 
-actors::tls_offer certificate_shelf::offer(const certificate_choice& choice) const {
+actors::tls_offer certificate_store::offer(const certificate_choice& choice) const {
   const auto loaded = items();
   auto result = actors::tls_offer{};
   for (const auto& [host, position] : choice.by_host)
@@ -213,13 +213,13 @@ actors::tls_offer certificate_shelf::offer(const certificate_choice& choice) con
   return result;
 }
 
-std::vector<parts::alert>
-certificate_troubles(const std::vector<known_certificate>& all, const shelf_info& info) {
+std::vector<parts::alert> certificate_alerts(
+  const std::vector<known_certificate>& all, const alert_settings& info) {
   auto result = std::vector<parts::alert>{};
   for (const auto& x : all) {
     if (x.source == certificate_source::automatic && !info.automatic.contains(x.name))
       continue;
-    for (const auto& found : {problem_failure(x, info), expiry_failure(x, info)})
+    for (const auto& found : {problem_alert(x, info), expiry_alert(x, info)})
       if (found)
         result.push_back(*found);
   }

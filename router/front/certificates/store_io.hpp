@@ -22,7 +22,7 @@ namespace troupe::router::front {
 [[nodiscard]] std::optional<known_certificate>
 describe_entry(const storage::catalog_entry& x, const sealer& seals);
 
-class certificate_shelf {
+class certificate_store {
 public:
   /// Reads the files of `front.certificates` and of the sites. Where that fails, the former
   /// certificate stays. Blocks. Returns whether anything has changed.
@@ -64,7 +64,7 @@ private:
   std::map<std::string, entry_item> of_catalog_;
 };
 
-struct shelf_info {
+struct alert_settings {
   std::string node;
   std::set<std::string> automatic{}; ///< The hosts of the sites with `tls = "auto"`.
   std::chrono::seconds warning{};
@@ -73,6 +73,6 @@ struct shelf_info {
 
 /// Says which certificates cannot be used, cannot be ordered, or expire soon.
 [[nodiscard]] std::vector<parts::alert>
-certificate_troubles(const std::vector<known_certificate>& all, const shelf_info& info);
+certificate_alerts(const std::vector<known_certificate>& all, const alert_settings& info);
 
 } // namespace troupe::router::front

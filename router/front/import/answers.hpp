@@ -38,14 +38,14 @@ void add_cache(import_context& context, const directive& block, route_draft& rou
 [[nodiscard]] std::string text_type(symbolic_request& request, const directive& block);
 
 /// Tells how a URL differs that `by` makes of parts of the request.
-void note_new_target(verdict_table& book, const directive& by);
+void note_new_target(verdict_table& verdicts, const directive& by);
 
 /// `block` can redirect to a path, of which nginx makes a whole URL by default.
 void note_relative_redirects(import_context& context, const directive& block);
 
 /// Makes a pattern for `new_path` or `go_to` to which no query is appended.
 [[nodiscard]] std::string
-whole_target(verdict_table& book, const directive& by, std::string pattern);
+whole_target(verdict_table& verdicts, const directive& by, std::string pattern);
 
 /// The value of `go_to` for the target of `try_files` or `error_page`.
 [[nodiscard]] std::string

@@ -40,7 +40,7 @@ const directive* obstacle_to_cache(const directive& block) {
 }
 
 /// A route has one time, so it gets the shortest. The first line with a status counts for it.
-void add_lifetime(verdict_table& book, const directive& block, toml_entries& keys) {
+void add_lifetime(verdict_table& verdicts, const directive& block, toml_entries& keys) {
   auto time = cache_time_max_ms;
   auto statuses = std::set<std::uint64_t>{};
   auto has_any = false;
@@ -59,16 +59,16 @@ void add_lifetime(verdict_table& book, const directive& block, toml_entries& key
           status >= 200 && status < 500 && status != 206 && status != 304)
         statuses.insert(status);
       else
-        book.differ(
+        verdicts.differ(
           *x, "the time does not apply to "
                 + (words[i] == "any" ? "5xx and bad requests" : words[i]));
     has_any = has_any || has_element(words, "any");
   }
   for (auto x = all.begin(); x != all.end(); ++x)
     if (x < end && time_of(*x) == time)
-      book.keep(**x);
+      verdicts.keep(**x);
     else
-      book.differ(
+      verdicts.differ(
         **x, x < end ? fmt::format(
                "a route has one time, the shortest: {} instead of {}", toml_time(time),
                toml_time(time_of(*x)))
@@ -79,17 +79,18 @@ void add_lifetime(verdict_table& book, const directive& block, toml_entries& key
   keys["statuses"] = has_any ? "\"any\"" : fmt::format("[{}]", fmt::join(statuses, ", "));
 }
 
-void add_stale_times(verdict_table& book, const directive& block, toml_entries& keys) {
+void add_stale_times(
+  verdict_table& verdicts, const directive& block, toml_entries& keys) {
   for (const auto* x : block.inherited("proxy_cache_use_stale")) {
     const auto has
       = [x](std::string_view word) { return has_element(x->arguments, word); };
     if (has("off"))
-      return book.keep(*x);
+      return verdicts.keep(*x);
     if (has("updating"))
       keys["stale"] = toml_time(default_inactive_ms);
     if (has("error") && has("timeout"))
       keys["stale_if_error"] = toml_time(default_inactive_ms);
-    book.differ(
+    verdicts.differ(
       *x,
       "`updating` becomes stale, and `error timeout` becomes stale_if_error, which also "
       "covers 500 and 502 to 504; both end after 10 min");
@@ -104,22 +105,23 @@ void add_cache(import_context& context, const directive& block, route_draft& rou
     all.empty() || all.front()->arguments[0] == "off"
     || !context.is_on(block, "proxy_buffering", true))
     return;
-  auto& book = context.book;
+  auto& verdicts = context.verdicts;
   const auto& cache = *all.front();
   if (cache.arguments[0].find('$') != std::string::npos)
-    return book.differ(cache, "a variable cannot choose the cache, so it is left out");
+    return verdicts.differ(
+      cache, "a variable cannot choose the cache, so it is left out");
   if (const auto* other = obstacle_to_cache(block)) {
-    book.differ(*other, "the route gets no cache");
-    return book.differ(
+    verdicts.differ(*other, "the route gets no cache");
+    return verdicts.differ(
       cache, fmt::format(
                "it is left out because of {} at {}; write the key `cache` yourself",
                other->name, other->place()));
   }
   auto keys = toml_entries{{"with_cookies", "true"}, {"strict_purges", "false"}};
-  add_lifetime(book, block, keys);
-  add_stale_times(book, block, keys);
+  add_lifetime(verdicts, block, keys);
+  add_stale_times(verdicts, block, keys);
   route.add("cache", toml_table(keys));
-  book.differ(
+  verdicts.differ(
     cache, "the cache is in memory, and keeps nothing above 8 MiB or for requests with "
            "Authorization");
 }

@@ -58,7 +58,7 @@ void check_referer_lists(symbolic_request& request, const directive& by) {
     if (
       reads_variable(*x, "invalid_referer") && may_precede(*x, here)
       && x->inherited("valid_referers") != here.inherited("valid_referers"))
-      request.context.book.refuse(
+      request.context.verdicts.refuse(
         by, "$invalid_referer may still have its value from " + x->place()
               + "; use one valid_referers for the server");
 }
@@ -80,7 +80,7 @@ std::vector<std::string> condition_words(const directive& x) {
 
 condition condition_of(symbolic_request& request, const directive& x) {
   auto& context = request.context;
-  context.book.keep(x);
+  context.verdicts.keep(x);
   const auto words = condition_words(x);
   if (words.size() == 1 && words[0].starts_with('$'))
     return {request.subject(x, words[0]), exactly({"", "0"}), {"", "0"}, false};
@@ -91,12 +91,12 @@ condition condition_of(symbolic_request& request, const directive& x) {
       std::swap(left, right);
     if (is_constant(right))
       return {left, exactly({right}), {right}, words[1] == "="};
-    context.book.refuse(x, "a condition can only compare with a constant");
+    context.verdicts.refuse(x, "a condition can only compare with a constant");
   } else if (words.size() == 3 && is_among(words[1], "~ ~* !~ !~*")) {
     const auto regex = (words[1].ends_with('*') ? "(?i)" : "") + words[2];
     return {request.subject(x, words[0]), regex, {}, words[1].starts_with('~')};
   } else
-    context.book.refuse(
+    context.verdicts.refuse(
       x, words.size() == 2 ? "a condition cannot look at files; use try_files"
                            : "nginx does not accept this condition either");
   return {"", "", {}, false};
@@ -117,7 +117,7 @@ bool has_valid_referer(symbolic_request& request, const directive& by) {
   auto entries = std::vector<std::string>{};
   auto accepts_none = false;
   for (const auto* x : all) {
-    context.book.keep(*x);
+    context.verdicts.keep(*x);
     for (const auto& word : x->arguments)
       if (word == "none")
         accepts_none = true;

@@ -13,7 +13,7 @@ import_context::compile(const directive& by, const std::string& pcre, bool any_c
     found = expressions.emplace(key, expression::of_pcre(key)).first;
   if (found->second)
     return &*found->second;
-  book.refuse(by, sentence_of(found->second.error()));
+  verdicts.refuse(by, sentence_of(found->second.error()));
   return nullptr;
 }
 
@@ -38,16 +38,16 @@ std::string import_context::expand(
       if (++size == 1 && is_group && !has_braces)
         break;
     if (size == 0 || (has_braces && !text.substr(size).starts_with('}'))) {
-      book.refuse(by, "the name of a variable must follow $");
+      verdicts.refuse(by, "the name of a variable must follow $");
       return result;
     }
     const auto value = value_of(std::string{text.substr(0, size)});
     if (result.ends_with('{') && !value.empty() && constant_start(value).empty())
-      book.refuse(by, "a template cannot have { before a variable; add a blank");
+      verdicts.refuse(by, "a template cannot have { before a variable; add a blank");
     result += value;
     text.remove_prefix(size + (has_braces ? 1 : 0));
     if (result.size() > value_bytes_max) {
-      book.refuse(by, "its value is too long for a routes file");
+      verdicts.refuse(by, "its value is too long for a routes file");
       return {};
     }
   }
@@ -73,9 +73,9 @@ const directive* import_context::use(const directive& block, std::string_view na
   const auto all = block.inherited(name);
   if (all.empty())
     return nullptr;
-  book.keep(*all[0]);
+  verdicts.keep(*all[0]);
   if (all.size() > 1)
-    book.refuse(
+    verdicts.refuse(
       *all[1], "the block has it already at " + all[0]->place() + "; remove one");
   return all[0];
 }
@@ -87,7 +87,7 @@ bool import_context::is_on(
     return otherwise;
   const auto value = lower_case(x->arguments[0]);
   if (!is_among(value, "on off"))
-    book.refuse(*x, "write on or off");
+    verdicts.refuse(*x, "write on or off");
   return value == "on";
 }
 
@@ -96,7 +96,7 @@ std::uint64_t import_context::milliseconds(
   const auto* x = use(block, name);
   const auto value = x != nullptr ? milliseconds_of(x->arguments[0]) : otherwise;
   if (!value)
-    book.refuse(*x, "write a time, such as 30s");
+    verdicts.refuse(*x, "write a time, such as 30s");
   return value.value_or(otherwise);
 }
 
@@ -105,13 +105,13 @@ std::uint64_t import_context::amount(
   const auto* x = use(block, name);
   const auto value = x != nullptr ? bytes_of(x->arguments[0]) : otherwise;
   if (!value)
-    book.refuse(*x, "write a number, or a size such as 10m");
+    verdicts.refuse(*x, "write a number, or a size such as 10m");
   return value.value_or(otherwise);
 }
 
-void server_info::need_address(verdict_table& book, const directive& by) const {
+void server_info::need_address(verdict_table& verdicts, const directive& by) const {
   if (!has_right_address)
-    book.refuse(
+    verdicts.refuse(
       by,
       "it needs the client's address, which a node finds in one way for all sites; move "
       "set_real_ip_from, real_ip_header and real_ip_recursive to the block http");

@@ -38,7 +38,7 @@ struct import_context {
   const configuration& files;
   const import_options& options;
   const directive& http;
-  verdict_table& book;
+  verdict_table& verdicts;
   std::size_t& steps_left;        ///< Of the whole import, with all its repetitions.
   std::string address_settings{}; ///< Those of the node (node_settings.hpp).
   std::set<general> differences{};
@@ -92,7 +92,7 @@ struct server_info {
   std::set<std::string> own_variables{}; ///< Those that a `set` names, in lower case.
 
   /// Refuses `by` unless `has_right_address`.
-  void need_address(verdict_table& book, const directive& by) const;
+  void need_address(verdict_table& verdicts, const directive& by) const;
 };
 
 struct location_info {

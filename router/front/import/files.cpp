@@ -43,7 +43,7 @@ types_of(import_context& context, const directive& block) {
     result["xml"] = "text/xml";
   }
   for (const auto* types : all) {
-    context.book.keep(*types);
+    context.verdicts.keep(*types);
     for (const auto& x : types->children)
       for (const auto& ending : x->arguments)
         if (x->is_valid)
@@ -57,11 +57,11 @@ void add_file_options(
   auto& context = request.context;
   auto index = std::vector<std::string>{};
   for (const auto* x : block.inherited("index")) {
-    context.book.keep(*x);
+    context.verdicts.keep(*x);
     for (const auto& word : x->arguments) {
       index.push_back(request.chosen(*x, request.evaluate(*x, word)));
       if (!is_constant(index.back()) || index.back().find('/') != std::string::npos)
-        context.book.refuse(
+        context.verdicts.refuse(
           *x, "write names of files, and use try_files for other paths");
     }
   }
@@ -72,7 +72,7 @@ void add_file_options(
   const auto sends_zipped = zipped != nullptr && zipped->arguments[0] != "off";
   route.set("precompressed", sends_zipped ? "" : "false");
   if (sends_zipped)
-    context.book.differ(
+    context.verdicts.differ(
       *zipped, "FILE.br is sent too, and only to clients that accept it");
   auto& types = route.tables["file_types"];
   for (const auto& [ending, type] : types_of(context, block))
@@ -114,14 +114,15 @@ folder_choice aliased_file(
   if (!std::ranges::all_of(tried, [&](const auto& x) {
         return x.empty() || x == request.path() || x == request.path() + "/";
       }))
-    request.context.book.refuse(alias, "with try_files, use `root` or a plain prefix");
+    request.context.verdicts.refuse(
+      alias, "with try_files, use `root` or a plain prefix");
   const auto slash = constant_start(pattern).rfind('/');
   const auto name = pattern.substr(slash == std::string::npos ? 0 : slash);
   if (!request.path().ends_with(std::filesystem::path{name}.extension().string()))
-    request.context.book.differ(
+    request.context.verdicts.differ(
       alias, "the type is that of the file, not that of the path");
   if (!is_constant(name))
-    request.context.book.differ(alias, "a folder is 404");
+    request.context.verdicts.differ(alias, "a folder is 404");
   return {"root", pattern.substr(0, std::max<std::size_t>(slash, 1)), {name}};
 }
 
@@ -131,10 +132,10 @@ folder_choice aliased_folder(
   std::vector<std::string> tried) {
   const auto& prefix = alias.parent->arguments.back();
   if (prefix.ends_with('/') && !folder.ends_with('/'))
-    request.context.book.refuse(
+    request.context.verdicts.refuse(
       alias, "nginx looks beside this folder; end it with /, as the prefix");
   else if (prefix.ends_with('/') != folder.ends_with('/'))
-    request.context.book.differ(
+    request.context.verdicts.differ(
       alias,
       "only one of prefix and folder ends with /; paths name files within the folder");
   const auto is_own = request.location.block == alias.parent;
@@ -147,24 +148,26 @@ folder_choice aliased_folder(
     return {"directory", folder, std::move(tried)};
   }
   if (!std::ranges::all_of(tried, [&](const auto& x) { return x == request.path(); }))
-    request.context.book.refuse(alias, "with try_files in a nested location, use `root`");
+    request.context.verdicts.refuse(
+      alias, "with try_files in a nested location, use `root`");
   return {"root", folder, {"/" + request.path_after(alias, prefix)}};
 }
 
 folder_choice choose_folder(
   symbolic_request& request, const directive& x, std::vector<std::string> tried) {
-  auto& book = request.context.book;
+  auto& verdicts = request.context.verdicts;
   auto pattern = request.chosen(x, request.evaluate(x, x.arguments[0]));
   if (!pattern.starts_with('/'))
     pattern.insert(0, request.context.options.prefix + "/");
   const auto is_alias = x.name == "alias";
   const auto& words = x.parent->arguments;
   if (is_alias && request.is_rewritten())
-    book.refuse(x, "nginx cannot use it after `rewrite ... break` either; use `root`");
+    verdicts.refuse(
+      x, "nginx cannot use it after `rewrite ... break` either; use `root`");
   else if (is_alias && (words[0].starts_with('~') || words[0].starts_with('=')))
     return aliased_file(request, x, pattern, tried);
   else if (!is_constant(pattern))
-    book.refuse(
+    verdicts.refuse(
       x, "a folder cannot have variables; write one server or location for each");
   else if (is_alias)
     return aliased_folder(request, x, pattern, std::move(tried));
@@ -182,7 +185,7 @@ bool add_folder(symbolic_request& request, const directive& block, route_draft& 
     tried = {path};
     if (!path.ends_with('/') && !std::filesystem::path{path}.has_extension()) {
       tried.push_back(path + "/");
-      context.book.differ(
+      context.verdicts.differ(
         *route.origin, "a folder without the last slash gets its index instead of a 301");
     }
   }
@@ -200,14 +203,14 @@ bool add_folder(symbolic_request& request, const directive& block, route_draft& 
     choice.folder.pop_back();
   if (!context.options.exists(choice.folder)) {
     if (x == nullptr) {
-      context.book.differ(
+      context.verdicts.differ(
         *request.location.block,
         "without `root`, no files are sent, because this machine has no "
         "folder "
           + choice.folder + "; see --prefix");
       return false;
     }
-    context.book.differ(
+    context.verdicts.differ(
       *x, "this machine has no folder " + choice.folder
             + "; `front set` needs it on the node");
   }
@@ -215,7 +218,7 @@ bool add_folder(symbolic_request& request, const directive& block, route_draft& 
        {"files have another ETag", "a 405 has Allow",
         "a 416 gets only the fields of errors",
         "Accept-Ranges, Last-Modified and Vary differ in 206 and error pages"})
-    context.book.differ(x != nullptr ? *x : *request.location.block, how);
+    context.verdicts.differ(x != nullptr ? *x : *request.location.block, how);
   route.add(choice.key, toml_text(choice.folder));
   for (auto& y : choice.tried)
     y = template_of(y);
@@ -241,7 +244,8 @@ void answer_with_files(
   if (
     !constant_start(target).empty() && !target.starts_with('/')
     && !target.starts_with('@'))
-    request.context.book.refuse(*x, "the last entry must be a path, a @name, or =404");
+    request.context.verdicts.refuse(
+      *x, "the last entry must be a path, a @name, or =404");
   route.add("go_to", toml_text(template_of(target)));
   route.may_jump = true;
 }

@@ -14,7 +14,7 @@
 
 namespace troupe::router::front::nginx {
 
-struct group_wish {
+struct group_request {
   const directive* by;       ///< The `proxy_pass`.
   const directive* upstream; ///< Null if it names an address.
   std::string address;       ///< Or the name of the upstream.
@@ -27,7 +27,7 @@ class group_list {
 public:
   /// Returns the name of the group. An upstream becomes several groups if its locations differ
   /// in deadlines or TLS.
-  [[nodiscard]] std::string add(const group_wish& wish, verdict_table& book);
+  [[nodiscard]] std::string add(const group_request& wanted, verdict_table& verdicts);
 
   void write(routes_text& into) const;
 
@@ -39,7 +39,7 @@ private:
     std::uint64_t kept_connections_max;
   };
 
-  [[nodiscard]] group make(const group_wish& wish, verdict_table& book) const;
+  [[nodiscard]] group make(const group_request& wanted, verdict_table& verdicts) const;
 
   std::vector<group> groups_;
   std::map<std::pair<std::string, std::string>, std::size_t> places_;

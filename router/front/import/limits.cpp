@@ -28,9 +28,9 @@ std::string name_of_zone(const directive& x) {
 
 const directive* zone_of(import_context& context, const directive& x) {
   if (const auto* zone = find_zone(context.http, x);
-      zone != nullptr && !context.book.is_closed(*zone))
+      zone != nullptr && !context.verdicts.is_closed(*zone))
     return zone;
-  context.book.refuse(
+  context.verdicts.refuse(
     x, "the zone " + name_of_zone(x) + " is not defined; import the whole nginx.conf");
   return nullptr;
 }
@@ -71,10 +71,10 @@ limit_list::add(symbolic_request& request, const directive& block) {
       const auto* zone = zone_of(context, *x);
       if (zone == nullptr || context.is_on(block, kind + "_dry_run", false))
         continue;
-      context.book.keep(*x);
+      context.verdicts.keep(*x);
       const auto number = [&](const std::string& text) {
         if (!text.empty() && !number_of(text))
-          context.book.refuse(*x, "write a number instead of " + text);
+          context.verdicts.refuse(*x, "write a number instead of " + text);
         return number_of(text).value_or(0);
       };
       const auto at_once = kind == "limit_req" ? number(parameter_of(*x, "burst=")) + 1
@@ -85,7 +85,7 @@ limit_list::add(symbolic_request& request, const directive& block) {
         context.amount(block, kind + "_status", 503)};
       const auto key = request.limit_key(*x, zone->arguments[0]);
       check_use(context, *x, key, wanted);
-      if (!key.empty() && !context.book.is_closed(block))
+      if (!key.empty() && !context.verdicts.is_closed(block))
         result.push_back(add_use(*zone, key, wanted));
     }
   return result;
@@ -99,13 +99,13 @@ void limit_list::check_use(
     if (x.zone != zone || key.empty())
       continue;
     if (x.key != key && may_be_same_key(x.key, key))
-      context.book.refuse(
+      context.verdicts.refuse(
         use,
         "the key of its zone is formed in several ways, which would count apart; use one `map`");
     else if (
       x.key == key && x.strictest.status != wanted.status
       && has_error_page(context.http, std::min(x.strictest.status, wanted.status)))
-      context.book.refuse(
+      context.verdicts.refuse(
         use,
         "a limit has one status, which chooses the error page; use the same for the whole zone");
   }
@@ -130,11 +130,11 @@ limit_list::add_use(const directive& zone, const std::string& key, bounds wanted
   return name;
 }
 
-void limit_list::write(routes_text& into, verdict_table& book) const {
+void limit_list::write(routes_text& into, verdict_table& verdicts) const {
   for (const auto& [name, zone, key, most, is_uneven] : limits_) {
-    book.keep(*zone);
+    verdicts.keep(*zone);
     if (is_uneven)
-      book.differ(
+      verdicts.differ(
         *zone, "its uses differ in their numbers, so the smallest apply to all");
     auto lines = fmt::format("\n[limits.{}] # {}\n", name, zone->place());
     if (is_constant(key))
@@ -142,7 +142,7 @@ void limit_list::write(routes_text& into, verdict_table& book) const {
     else if (key != placeholder("client"))
       lines += toml_line("key", toml_text(template_of(key))) + "count_empty = false\n";
     if (zone->name == "limit_conn_zone") {
-      book.differ(
+      verdicts.differ(
         *zone,
         "nodes without a moving address divide the number, but each admits at least 1");
       lines += fmt::format("active_max = {}\nscope = \"cluster\"\n", most.at_once);

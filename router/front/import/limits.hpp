@@ -20,7 +20,7 @@ public:
   [[nodiscard]] std::vector<std::string>
   add(symbolic_request& request, const directive& block);
 
-  void write(routes_text& into, verdict_table& book) const;
+  void write(routes_text& into, verdict_table& verdicts) const;
 
 private:
   /// In nginx these belong to each use of a zone. A limit gets the smallest of each.

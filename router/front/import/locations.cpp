@@ -45,7 +45,7 @@ std::optional<location_info> read_location(import_context& context, const direct
   else if (sign.empty() && result.text.starts_with('@') && x.parent->name == "server")
     result.how = match_kind::named;
   else if (!sign.empty() && !result.skips_regex) {
-    context.book.refuse(x, "write =, ^~, ~ or ~* before the path");
+    context.verdicts.refuse(x, "write =, ^~, ~ or ~* before the path");
     return std::nullopt;
   }
   return result;
@@ -54,7 +54,7 @@ std::optional<location_info> read_location(import_context& context, const direct
 class route_builder {
 public:
   route_builder(import_context& context, server_info& server)
-      : context_{context}, book_{context.book}, server_{server} {}
+      : context_{context}, verdicts_{context.verdicts}, server_{server} {}
 
   std::vector<route_draft> routes() {
     refuse_methods(R"(methods = ["TRACE"])", "405");
@@ -82,7 +82,7 @@ private:
     for (const auto* x : block.own("location"))
       if (const auto info = read_location(context_, *x);
           info && is_reachable(*info, outer)) {
-        book_.keep(*x);
+        verdicts_.keep(*x);
         level.push_back(&nodes_.emplace_back(location_node{*info, outer}));
         has_expressions = has_expressions || info->how == match_kind::regex;
       }
@@ -101,7 +101,8 @@ private:
         || (outer->info.how == match_kind::regex && !is_path);
     const auto* same = x.how == match_kind::regex ? nullptr : find(x.how, x.text);
     if (!fits_outer || (same != nullptr && (same->outer == outer || same == outer))) {
-      book_.refuse(*x.block, "it is a duplicate, or outside of its location; correct it");
+      verdicts_.refuse(
+        *x.block, "it is a duplicate, or outside of its location; correct it");
       return false;
     }
     auto is_hidden = same != nullptr || (is_path && !x.text.starts_with('/'));
@@ -112,7 +113,8 @@ private:
                         && y.info.text.size() > level->info.text.size()
                         && x.text.starts_with(y.info.text));
     if (is_hidden)
-      book_.judge(*x.block, verdict_kind::not_needed, "no request reaches it in nginx");
+      verdicts_.judge(
+        *x.block, verdict_kind::not_needed, "no request reaches it in nginx");
     return !is_hidden;
   }
 
@@ -136,10 +138,10 @@ private:
   branch_list branches_of(const location_info& x) {
     auto result = ways_of(x, route_of);
     if (!result)
-      book_.refuse_block(
+      verdicts_.refuse_block(
         *x.block,
         "its conditions give more than 1,000 ways, or its lists more than 20,000; simplify them");
-    if (!result || (x.how != match_kind::server && book_.is_closed(*x.block)))
+    if (!result || (x.how != match_kind::server && verdicts_.is_closed(*x.block)))
       return {{branch{{}, closed_route(*x.block)}}, true};
     return std::move(*result);
   }
@@ -153,7 +155,7 @@ private:
       if (const auto* internal = context_.use(*place.block, "internal")) {
         x.route.selection += toml_line("internal", "true");
         if (x.route.tables["error_pages"].contains("404"))
-          book_.differ(*internal, "a client gets 404 even if its body is too large");
+          verdicts_.differ(*internal, "a client gets 404 even if its body is too large");
       }
     routes_.push_back(std::move(x.route));
   }
@@ -319,7 +321,7 @@ private:
   }
 
   import_context& context_;
-  verdict_table& book_;
+  verdict_table& verdicts_;
   server_info& server_;
   std::deque<location_node> nodes_;
   bool has_expressions_ = false; // Directly within the server.
@@ -330,7 +332,7 @@ private:
 
 std::vector<route_draft> routes_of_server(import_context& context, server_info& server) {
   auto result = route_builder{context, server}.routes();
-  if (!context.book.is_closed(*server.block))
+  if (!context.verdicts.is_closed(*server.block))
     return result;
   auto closed = closed_route(*server.block);
   closed.selection = toml_line("prefix", "\"/\"");

@@ -45,7 +45,8 @@ std::set<std::string> variables_in(const directive& x) {
 
 class group_watch {
 public:
-  group_watch(const directive& http, verdict_table& book) : http_{http}, book_{book} {
+  group_watch(const directive& http, verdict_table& verdicts)
+      : http_{http}, verdicts_{verdicts} {
     auto readers = std::multimap<std::string, const directive*>{};
     auto open = std::vector<const directive*>{};
     for (const auto* map : http.own("map")) {
@@ -93,14 +94,14 @@ private:
     const auto is_entry = x.parent->name == "map";
     for (const auto& name : names)
       if (lost_to != nullptr && name[0] >= '1' && name[0] <= '9')
-        book_.refuse(
+        verdicts_.refuse(
           is_entry ? *x.parent : x,
           "nginx loses $" + name.substr(0, 1) + " when the map at " + lost_to->place()
             + " matches an expression; name the group, as in (?<name>...)");
       else if (
         !is_entry && by_group_.contains(name)
         && (lost_to != nullptr || sets_variable(http_, name)))
-        book_.refuse(
+        verdicts_.refuse(
           x, "the map at " + by_group_.at(name)->place() + " sets $" + name
                + " when it matches; rename its group");
     return lost_to;
@@ -136,15 +137,15 @@ private:
   }
 
   const directive& http_;
-  verdict_table& book_;
+  verdict_table& verdicts_;
   std::map<std::string, const directive*> matching_; // Maps that may run an expression.
   std::map<std::string, const directive*> by_group_;
 };
 
 } // namespace
 
-void refuse_lost_groups(const directive& http, verdict_table& book) {
-  group_watch{http, book}.run();
+void refuse_lost_groups(const directive& http, verdict_table& verdicts) {
+  group_watch{http, verdicts}.run();
 }
 
 } // namespace troupe::router::front::nginx

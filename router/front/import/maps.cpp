@@ -51,7 +51,7 @@ map_draft read_entries(
   for (const auto& x : map.children) {
     if (
       x->is_valid && x->arguments.size() != 1 && !is_among(x->name, "hostnames volatile"))
-      context.book.refuse(map, "write a key and one value at " + x->place());
+      context.verdicts.refuse(map, "write a key and one value at " + x->place());
     if (!x->is_valid || x->arguments.size() != 1)
       continue;
     context.spend(map, steps_of_directive / 100);
@@ -69,7 +69,7 @@ map_draft read_entries(
       if (
         test == nullptr
         || *number > std::min<std::size_t>(test->compiled.group_count(), 9))
-        context.book.refuse(
+        context.verdicts.refuse(
           map, "a value can only use nine groups of its own key; see " + x->place());
       return placeholder(std::to_string(*number));
     });
@@ -112,7 +112,7 @@ const map_source* map_list::find(import_context& context, const std::string& nam
       if (lower_case(x->arguments[1]) == "$" + name)
         map.block = x;
   if (is_new && map.block != nullptr) {
-    context.book.keep(*map.block);
+    context.verdicts.keep(*map.block);
     context.steps_left += steps_of_directive * map.block->children.size();
     read_entries(context, *map.block, [&](const std::string& x) {
       return *map.variables.insert(x).first;

@@ -51,11 +51,11 @@ std::string time_line(
   value = std::max<std::uint64_t>(value, 1'000);
   for (const auto* x : all)
     if (const auto own = milliseconds_of(x->arguments[0]); !own)
-      context.book.refuse(*x, "write a time, such as 30s");
+      context.verdicts.refuse(*x, "write a time, such as 30s");
     else if (*own == value && x->parent == &context.http && x->arguments.size() == 1)
-      context.book.keep(*x);
+      context.verdicts.keep(*x);
     else
-      context.book.differ(
+      context.verdicts.differ(
         *x, fmt::format("front.{} is {} for all sites", key, toml_time(value)));
   return all.empty() ? "" : toml_line(key, toml_time(value));
 }
@@ -71,7 +71,7 @@ std::string header_lines(import_context& context) {
     head = std::min(
       head, size * (x != nullptr ? number_of(x->arguments[0]).value_or(1) : 4));
     if (x != nullptr && x->parent == server)
-      context.book.differ(*x, "the smallest sizes of all servers apply");
+      context.verdicts.differ(*x, "the smallest sizes of all servers apply");
   }
   return toml_line("header_max", toml_size(std::max(head, line)))
          + toml_line("header_line_max", toml_size(line));
@@ -85,9 +85,9 @@ std::string log_line(import_context& context) {
   });
   for (const auto* x : all)
     if (first == all.end() && x->arguments[0] == "off")
-      context.book.keep(*x);
+      context.verdicts.keep(*x);
     else
-      context.book.differ(
+      context.verdicts.differ(
         *x, "a node has one log file of its own for all requests, in a fixed format");
   // Not the file of nginx, which still writes it during the move.
   return first == all.end() ? "" : toml_line("access_log", toml_text("front-access.log"));
@@ -101,15 +101,17 @@ std::string proxy_lines(import_context& context) {
       own = address_settings(context, *server);
   for (const auto* server : context.http.own("server"))
     if (address_settings(context, *server) != own)
-      context.book.differ(
+      context.verdicts.differ(
         *server,
         "the address of a client is found as in the first server with set_real_ip_from");
   const auto reads_header = has_substring(own, "\"proxy_protocol\"");
   for (const auto* x : everywhere(context.http, "listen"))
     if (has_element(x->arguments, "proxy_protocol") && !reads_header)
-      context.book.refuse(*x, "add set_real_ip_from and `real_ip_header proxy_protocol`");
+      context.verdicts.refuse(
+        *x, "add set_real_ip_from and `real_ip_header proxy_protocol`");
     else if (has_element(x->arguments, "proxy_protocol"))
-      context.book.differ(*x, "trusted proxies, and only they, use PROXY at all ports");
+      context.verdicts.differ(
+        *x, "trusted proxies, and only they, use PROXY at all ports");
   return own
          + (reads_header && some_listen_has(context.http, "proxy_protocol") ? toml_line("proxy_protocol", "true") : "");
 }
@@ -118,11 +120,11 @@ void check_tls_versions(import_context& context) {
   for (const auto* x : everywhere(context.http, "ssl_protocols proxy_ssl_protocols"))
     if (const auto all = std::set(x->arguments.begin(), x->arguments.end());
         all == std::set<std::string>{"TLSv1.3"})
-      context.book.refuse(*x, "TLS 1.2 cannot be switched off; add TLSv1.2");
+      context.verdicts.refuse(*x, "TLS 1.2 cannot be switched off; add TLSv1.2");
     else if (all == std::set<std::string>{"TLSv1.2", "TLSv1.3"})
-      context.book.keep(*x);
+      context.verdicts.keep(*x);
     else
-      context.book.differ(*x, "the versions are TLS 1.2 and 1.3");
+      context.verdicts.differ(*x, "the versions are TLS 1.2 and 1.3");
 }
 
 /// Whether a list of ciphers also demands longer keys than Debian's OpenSSL does.
@@ -135,41 +137,43 @@ bool raises_security_level(const std::string& list) {
 void check_ciphers(import_context& context) {
   for (const auto* x : everywhere(context.http, "ssl_ciphers proxy_ssl_ciphers"))
     if (raises_security_level(x->arguments[0]))
-      context.book.refuse(*x, "the security level cannot be raised; remove @SECLEVEL");
+      context.verdicts.refuse(
+        *x, "the security level cannot be raised; remove @SECLEVEL");
   for (const auto* x : everywhere(context.http, "proxy_ssl_ciphers"))
     if (has_ciphers(x->arguments[0], "DEFAULT"))
-      context.book.differ(*x, "servers are offered only the default ciphers of OpenSSL");
+      context.verdicts.differ(
+        *x, "servers are offered only the default ciphers of OpenSSL");
     else
-      context.book.refuse(
+      context.verdicts.refuse(
         *x, "the ciphers for servers cannot be narrowed; let the server do it");
 }
 
 /// Removes from `common` what `x` does not allow. Refuses `x` if nothing would be left.
 void narrow_list(
-  verdict_table& book, const directive& x, const std::vector<std::string>& allowed,
+  verdict_table& verdicts, const directive& x, const std::vector<std::string>& allowed,
   std::vector<std::string>& common) {
   auto rest = common;
   std::erase_if(rest, [&](const auto& y) { return !has_element(allowed, y); });
   if (rest.empty())
-    return book.refuse(
+    return verdicts.refuse(
       x, fmt::format("a node has one list; add one of {}", fmt::join(common, ":")));
   common = rest;
-  book.differ(x, "a node offers only what it and all such lines allow");
+  verdicts.differ(x, "a node offers only what it and all such lines allow");
 }
 
 std::string cipher_lines(import_context& context) {
-  const auto usual = ciphers_in(front_ciphers);
+  const auto usual = ciphers_in(offered_ciphers);
   auto ciphers = usual;
   for (const auto* x : everywhere(context.http, "ssl_ciphers"))
-    narrow_list(context.book, *x, ciphers_in(x->arguments[0]), ciphers);
+    narrow_list(context.verdicts, *x, ciphers_in(x->arguments[0]), ciphers);
   auto curves = std::vector<std::string>{};
   for (const auto* x : everywhere(context.http, "ssl_ecdh_curve"))
     if (const auto& list = x->arguments[0]; are_curves(list)) {
       if (curves.empty())
         curves = split(list, ':');
-      narrow_list(context.book, *x, split(list, ':'), curves);
+      narrow_list(context.verdicts, *x, split(list, ':'), curves);
     } else if (list != "auto")
-      context.book.refuse(*x, "OpenSSL does not know these curves; correct them");
+      context.verdicts.refuse(*x, "OpenSSL does not know these curves; correct them");
   const auto line = [](std::string_view key, const std::vector<std::string>& all) {
     return toml_line(key, toml_text(fmt::format("{}", fmt::join(all, ":"))));
   };
@@ -181,7 +185,7 @@ std::string tickets_line(import_context& context) {
   auto result = std::string{};
   for (const auto* x : everywhere(context.http, "ssl_session_tickets"))
     if (!context.is_on(*x->parent, x->name, true)) {
-      context.book.differ(
+      context.verdicts.differ(
         *x, "no site resumes sessions, because there is no session cache");
       result = toml_line("tls_tickets", "false");
     }
@@ -196,9 +200,9 @@ std::string streams_line(import_context& context) {
       = std::clamp<std::uint64_t>(context.amount(*x->parent, x->name, count), 1, count);
   for (const auto* x : all)
     if (x->arguments[0] == "0")
-      context.book.refuse(*x, "write a number above 0");
+      context.verdicts.refuse(*x, "write a number above 0");
     else if (number_of(x->arguments[0]) != count || x->parent != &context.http)
-      context.book.differ(*x, fmt::format("the number is {} for all sites", count));
+      context.verdicts.differ(*x, fmt::format("the number is {} for all sites", count));
   return all.empty() ? "" : toml_line("http2_streams_max", std::to_string(count));
 }
 
@@ -209,7 +213,8 @@ std::string user_line(import_context& context) {
                     : context.use(context.http, "user");
   if (x == nullptr || x->arguments[0] == "root")
     return {};
-  context.book.differ(*x, "files are read as the user of the node, which cannot be root");
+  context.verdicts.differ(
+    *x, "files are read as the user of the node, which cannot be root");
   return toml_line("allow_root", "false");
 }
 
@@ -219,9 +224,9 @@ std::string tls_setting_lines(import_context& context) {
     has_http2 = has_http2 || x->arguments[0] == "on";
   for (const auto* x : everywhere(context.http, "http2"))
     if (has_http2 && x->parent != &context.http)
-      context.book.differ(*x, "all sites with TLS offer HTTP/2");
+      context.verdicts.differ(*x, "all sites with TLS offer HTTP/2");
     else
-      context.book.keep(*x);
+      context.verdicts.keep(*x);
   return toml_line("http2", has_http2 ? "true" : "false");
 }
 
@@ -230,11 +235,11 @@ std::string tls_setting_lines(import_context& context) {
 std::string address_settings(import_context& context, const directive& server) {
   auto networks = std::set<std::string>{};
   for (const auto* x : server.inherited("set_real_ip_from")) {
-    context.book.keep(*x);
+    context.verdicts.keep(*x);
     if (is_network(x->arguments[0]))
       networks.insert(x->arguments[0]);
     else
-      context.book.refuse(*x, "write an address or a network, and 2000::/3 for ::/0");
+      context.verdicts.refuse(*x, "write an address or a network, and 2000::/3 for ::/0");
   }
   if (networks.empty())
     return {};

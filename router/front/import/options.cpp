@@ -12,21 +12,22 @@ namespace {
 
 void add_response_fields(
   symbolic_request& request, const directive& block, route_draft& route) {
-  auto& book = request.context.book;
+  auto& verdicts = request.context.verdicts;
   auto values = std::map<std::pair<bool, std::string>, std::vector<std::string>>{};
   auto& replacing = route.tables["response_fields"];
   for (const auto* x : block.inherited("add_header")) {
-    book.keep(*x);
+    verdicts.keep(*x);
     const auto key = lower_case(x->arguments[0]);
     const auto& name = request.context.field_name(x->arguments[0]);
     const auto value = request.field_value(*x, x->arguments[1]);
     const auto is_always = x->arguments.size() == 3;
     if (!consists_of(key, "-_.") || (is_always && x->arguments[2] != "always"))
-      book.refuse(*x, "write a name without a colon, one value in quotes, and `always`");
+      verdicts.refuse(
+        *x, "write a name without a colon, one value in quotes, and `always`");
     else if (is_among(key, "content-length transfer-encoding connection keep-alive"))
-      book.differ(*x, "the load balancer writes this field itself");
+      verdicts.differ(*x, "the load balancer writes this field itself");
     else if (value && is_among(key, "etag last-modified content-type")) {
-      book.differ(*x, "it replaces this field in each response, whatever the status");
+      verdicts.differ(*x, "it replaces this field in each response, whatever the status");
       replacing[name] = toml_text(template_of(*value));
     } else if (value && !value->empty())
       values[{is_always, name}].push_back(template_of(*value));
@@ -51,11 +52,11 @@ std::string expiry_of(symbolic_request& request, const directive& block) {
   const auto time = milliseconds_of(value.substr(has_sign ? 1 : 0));
   if (value == "epoch" || (time && value[0] == '-' && *time > 0)) {
     if (time)
-      request.context.book.differ(*x, "Expires is in 1970, as with `epoch`");
+      request.context.verdicts.differ(*x, "Expires is in 1970, as with `epoch`");
     return "\"now\"";
   }
   if (!time || x->arguments.size() > 1)
-    request.context.book.refuse(
+    request.context.verdicts.refuse(
       *x, "write a time that counts from the response, such as 7d");
   return toml_time(time.value_or(0));
 }
@@ -67,17 +68,19 @@ void add_compression(
   if (!is_on)
     return;
   const auto& gzip = *context.use(block, "gzip");
-  context.book.differ(gzip, "a response to HEAD has the fields of the body without gzip");
-  context.book.differ(gzip, "a file supports ranges also if the client accepts gzip");
+  context.verdicts.differ(
+    gzip, "a response to HEAD has the fields of the body without gzip");
+  context.verdicts.differ(gzip, "a file supports ranges also if the client accepts gzip");
   if (!context.is_on(block, "gzip_vary", false))
-    context.book.differ(gzip, "Vary: Accept-Encoding is sent, as with `gzip_vary on`");
+    context.verdicts.differ(
+      gzip, "Vary: Accept-Encoding is sent, as with `gzip_vary on`");
   if (const auto all = block.inherited("gzip_proxied");
       all.empty() || all[0]->arguments[0] != "any")
-    context.book.differ(
+    context.verdicts.differ(
       gzip, "requests with Via get gzip too, as with `gzip_proxied any`");
   auto types = std::vector<std::string>{"text/html"};
   for (const auto* x : block.inherited("gzip_types")) {
-    context.book.keep(*x);
+    context.verdicts.keep(*x);
     for (const auto& type : x->arguments)
       if (!has_element(types, type))
         types.push_back(type);
@@ -94,7 +97,7 @@ error_page_of(symbolic_request& request, const directive& x, const std::string& 
   const auto status = number_of(change.substr(change.empty() ? 0 : 1));
   auto page = toml_entries{};
   if (change.size() > 1 && !status)
-    request.context.book.refuse(x, "write a status after =");
+    request.context.verdicts.refuse(x, "write a status after =");
   if (target.starts_with('/') || target.starts_with('@') || target.starts_with("$uri")) {
     auto path = internal_target(request, x, target);
     if (path.ends_with('?')) // An error page drops the query anyway.
@@ -114,21 +117,23 @@ error_page_of(symbolic_request& request, const directive& x, const std::string& 
 
 void add_error_pages(
   symbolic_request& request, const directive& block, route_draft& route) {
-  auto& book = request.context.book;
+  auto& verdicts = request.context.verdicts;
   auto& pages = route.tables["error_pages"];
   for (const auto* x : block.inherited("error_page")) {
-    book.keep(*x);
+    verdicts.keep(*x);
     auto codes = std::vector(x->arguments.begin(), x->arguments.end() - 1);
     const auto change = codes.back().starts_with('=') ? codes.back() : "";
     codes.resize(codes.size() - (change.empty() ? 0 : 1));
     if (is_among(x->parent->name, "http server") && has_element(codes, "405"))
-      book.differ(*x, "TRACE may get the plain 405");
+      verdicts.differ(*x, "TRACE may get the plain 405");
     const auto page = error_page_of(request, *x, change);
     for (const auto& code : codes)
       if (const auto status = number_of(code).value_or(0); status >= 494 && status <= 497)
-        book.differ(*x, "a request with the error " + code + " gets the plain answer");
+        verdicts.differ(
+          *x, "a request with the error " + code + " gets the plain answer");
       else if (status < 400 || status > 599)
-        book.refuse(*x, "only the statuses 400 to 599 can have a page; remove " + code);
+        verdicts.refuse(
+          *x, "only the statuses 400 to 599 can have a page; remove " + code);
       else
         pages.try_emplace(std::to_string(status), page);
     route.may_jump = true;
@@ -141,16 +146,16 @@ std::string password_lines(import_context& context, const directive& block) {
     return {};
   const auto* file = context.use(block, "auth_basic_user_file");
   if (file == nullptr) {
-    context.book.refuse(
+    context.verdicts.refuse(
       *realm, "add auth_basic_user_file; without it, nginx lets all pass");
     return {};
   }
   for (const auto* x : {realm, file})
     if (x->arguments[0].empty() || x->arguments[0].find('$') != std::string::npos)
-      context.book.refuse(*x, "write a text without variables");
+      context.verdicts.refuse(*x, "write a text without variables");
   const auto path = path_in(context.files.folder, file->arguments[0]);
   if (!context.options.exists(path))
-    context.book.differ(
+    context.verdicts.differ(
       *file, "this machine has no file " + path + "; `front set` needs it on the node");
   return toml_line("passwords", toml_text(path))
          + toml_line("realm", toml_text(realm->arguments[0]));
@@ -171,9 +176,10 @@ void add_response_options(
       x != nullptr && x->arguments[0] != "off") {
     route.set("charset", toml_text(x->arguments[0]));
     if (consists_of(x->arguments[0], "-_"))
-      context.book.differ(*x, "all texts get it, also those that charset_types lacks");
+      context.verdicts.differ(
+        *x, "all texts get it, also those that charset_types lacks");
     else
-      context.book.refuse(*x, "write the name of a charset");
+      context.verdicts.refuse(*x, "write the name of a charset");
   }
   add_response_fields(request, block, route);
   add_compression(context, block, route);
@@ -185,8 +191,8 @@ void add_checks(symbolic_request& request, const directive& block, route_draft& 
   for (const auto* name : {"allow", "deny"})
     for (const auto* x : block.inherited(name))
       if (x->arguments[0] != "all")
-        request.server.need_address(context.book, *x);
-  auto lists = access_lists_of(block, context.book);
+        request.server.need_address(context.verdicts, *x);
+  auto lists = access_lists_of(block, context.verdicts);
   const auto passwords = password_lines(context, block);
   const auto* satisfy = context.use(block, "satisfy");
   const auto suffices
@@ -221,19 +227,20 @@ internal_target(symbolic_request& request, const directive& by, const std::strin
   if (result.starts_with('@')) {
     const auto locations = request.server.block->own("location");
     if (request.is_rewritten())
-      request.context.book.refuse(
+      request.context.verdicts.refuse(
         by, "the path has changed before; use `rewrite ... last`");
     else if (std::ranges::none_of(
                locations, [&](const auto* x) { return x->arguments[0] == result; }))
-      request.context.book.refuse(by, "the server has no location " + word + "; add it");
+      request.context.verdicts.refuse(
+        by, "the server has no location " + word + "; add it");
     return result;
   }
-  return whole_target(request.context.book, by, std::move(result));
+  return whole_target(request.context.verdicts, by, std::move(result));
 }
 
-void note_new_target(verdict_table& book, const directive& by) {
-  book.differ(by, "the new URL may be percent-encoded in another way");
-  book.differ(by, "a ? without a query may stay or vanish");
+void note_new_target(verdict_table& verdicts, const directive& by) {
+  verdicts.differ(by, "the new URL may be percent-encoded in another way");
+  verdicts.differ(by, "a ? without a query may stay or vanish");
 }
 
 void note_relative_redirects(import_context& context, const directive& block) {
@@ -241,11 +248,12 @@ void note_relative_redirects(import_context& context, const directive& block) {
     context.differences.insert(general::relative_redirects);
 }
 
-std::string whole_target(verdict_table& book, const directive& by, std::string pattern) {
+std::string
+whole_target(verdict_table& verdicts, const directive& by, std::string pattern) {
   if (!is_constant(pattern))
-    note_new_target(book, by);
+    note_new_target(verdicts, by);
   if (pattern.find(placeholder("target")) != std::string::npos)
-    book.differ(by, "the path of $request_uri is in its normal form");
+    verdicts.differ(by, "the path of $request_uri is in its normal form");
   pattern = replace_all(
     pattern, placeholder("target"), placeholder("path") + std::string{marked_query});
   if (const auto tail = "?" + placeholder("query"); pattern.ends_with(tail))

@@ -20,7 +20,7 @@ namespace troupe::router::front::nginx {
 /// Visits all directives below `root`, so none can be without a verdict. Unknown ones are
 /// refused. Those that the translation reads become valid, and are "not needed" until it uses
 /// them. The lines in `map`, `types` and `geo` are no directives; the block's verdict covers them.
-void survey(directive& root, verdict_table& book);
+void survey(directive& root, verdict_table& verdicts);
 
 // nginx has one set of groups for a request, so an expression of a map that matches replaces
 // the $1 of a location. Routes cannot do that.
@@ -28,7 +28,7 @@ void survey(directive& root, verdict_table& book);
 // Source: ngx_http_regex_exec in nginx's src/http/ngx_http_variables.c.
 
 /// Refuses the directives that read a group which a map may have replaced.
-void refuse_lost_groups(const directive& http, verdict_table& book);
+void refuse_lost_groups(const directive& http, verdict_table& verdicts);
 
 // Turns servers into sites, and their ports into settings of the node.
 

@@ -48,9 +48,9 @@ std::optional<listed_network> network_in(const std::string& text) {
 
 } // namespace
 
-access_lists access_lists_of(const directive& block, verdict_table& book) {
+access_lists access_lists_of(const directive& block, verdict_table& verdicts) {
   if (block.own("allow").empty() && block.own("deny").empty() && block.parent != nullptr)
-    return access_lists_of(*block.parent, book);
+    return access_lists_of(*block.parent, verdicts);
   auto result = access_lists{};
   auto earlier = std::vector<std::string>{};
   for (const auto& x : block.children) {
@@ -59,16 +59,18 @@ access_lists access_lists_of(const directive& block, verdict_table& book) {
     const auto& text = x->arguments[0];
     const auto network = text == "all" ? listed_network{"", text} : network_in(text);
     if (text == "unix:")
-      book.judge(*x, verdict_kind::not_needed, "clients cannot use a Unix socket");
+      verdicts.judge(*x, verdict_kind::not_needed, "clients cannot use a Unix socket");
     else if (!network)
-      book.refuse(*x, "this is no address or network; correct it");
+      verdicts.refuse(*x, "this is no address or network; correct it");
     else if (text != "all" && !is_network(text))
-      book.refuse(*x, "this network would have all clients with IPv4 too; use 2000::/3");
+      verdicts.refuse(
+        *x, "this network would have all clients with IPv4 too; use 2000::/3");
     else if (std::ranges::any_of(
                earlier, [&](const auto& y) { return network->bits.starts_with(y); }))
-      book.judge(*x, verdict_kind::not_needed, "an earlier entry has all these clients");
+      verdicts.judge(
+        *x, verdict_kind::not_needed, "an earlier entry has all these clients");
     else {
-      book.keep(*x);
+      verdicts.keep(*x);
       earlier.push_back(network->bits);
       (x->name == "allow" ? result.allow : result.deny).push_back(network->text);
       result.covers_all = text == "all";

@@ -17,7 +17,8 @@ struct access_lists {
 
 /// The lists that apply in `block`. An entry within an earlier one is dropped. Of the remaining
 /// entries that have a client, the first one is then the smallest.
-[[nodiscard]] access_lists access_lists_of(const directive& block, verdict_table& book);
+[[nodiscard]] access_lists
+access_lists_of(const directive& block, verdict_table& verdicts);
 
 /// Whether `text` is an IP address, or a network of only one family.
 [[nodiscard]] bool is_network(const std::string& text);

@@ -60,7 +60,7 @@ std::string new_path_of(const std::string& pattern) {
 void add_new_path(
   symbolic_request& request, const directive& pass, const proxy_url& url,
   route_draft& route) {
-  auto& book = request.context.book;
+  auto& verdicts = request.context.verdicts;
   const auto how = request.location.how;
   if (
     url.has_variables && !url.path.empty()
@@ -71,17 +71,17 @@ void add_new_path(
   if (
     url.path.find('%') < url.path.find('?')
     && (url.has_variables || how == location_info::kind::exact))
-    book.refuse(pass, "the path would be encoded twice; use `rewrite ... break`");
+    verdicts.refuse(pass, "the path would be encoded twice; use `rewrite ... break`");
   if (!url.path.empty() && url.path != placeholder("target"))
-    note_new_target(book, pass);
+    note_new_target(verdicts, pass);
   else if (!request.is_rewritten())
-    book.differ(pass, "servers get a path with .. in its normal form");
+    verdicts.differ(pass, "servers get a path with .. in its normal form");
   if (url.has_variables && url.path == placeholder("target")) {
     if (request.follows_other_location())
-      book.differ(
+      verdicts.differ(
         pass, "the server gets the path with which the request reached this location");
   } else if (url.has_variables && !url.path.empty())
-    route.add("new_path", new_path_of(whole_target(book, pass, url.path)));
+    route.add("new_path", new_path_of(whole_target(verdicts, pass, url.path)));
   else if (request.is_rewritten())
     route.add("new_path", new_path_of(request.target(pass)));
   else if (url.path.empty())
@@ -93,7 +93,7 @@ void add_new_path(
     && url.path.find('?') == std::string::npos)
     route.add("new_prefix", toml_text(url.path));
   else
-    book.refuse(pass, "it cannot have this path here; use `rewrite ... break`");
+    verdicts.refuse(pass, "it cannot have this path here; use `rewrite ... break`");
 }
 
 std::string
@@ -116,7 +116,8 @@ tls_lines(symbolic_request& request, const directive& block, const proxy_url& ur
   auto name
     = x != nullptr ? request.chosen(*x, request.evaluate(*x, x->arguments[0])) : url.host;
   if (!is_constant(name))
-    context.book.refuse(*x, "a group has one name for TLS; write it without variables");
+    context.verdicts.refuse(
+      *x, "a group has one name for TLS; write it without variables");
   name = name.starts_with('[') ? name.substr(1, name.find(']') - 1)
                                : name.substr(0, name.find(':'));
   return result + toml_line("tls_name", toml_text(name));
@@ -158,7 +159,7 @@ bool asks_to_keep(
   const auto* version = request.context.use(block, "proxy_http_version");
   const auto is_old = version == nullptr || version->arguments[0] == "1.0";
   if (is_old)
-    request.context.book.differ(
+    request.context.verdicts.differ(
       pass, "servers get HTTP/1.1, as with `proxy_http_version 1.1`");
   const auto* x = setter_of(block, "connection");
   // A part of a configuration often lacks the map for this variable.
@@ -202,11 +203,11 @@ std::vector<std::string> upgrades_of(symbolic_request& request, const directive&
     || (value != placeholder("field.upgrade") && request.equals(*x, value, {""})))
     return {};
   if (!names_upgrade(request, setter_of(block, "connection"))) {
-    request.context.book.differ(*x, "it is left out unless Connection names it");
+    request.context.verdicts.differ(*x, "it is left out unless Connection names it");
     return {};
   }
   const auto is_any = value == placeholder("field.upgrade");
-  request.context.book.differ(
+  request.context.verdicts.differ(
     *x, is_any ? "h2c is not passed on"
                : "only a client's own wish for a protocol in `upgrades` is passed on");
   auto named
@@ -218,7 +219,7 @@ std::vector<std::string> upgrades_of(symbolic_request& request, const directive&
 void add_request_fields(
   symbolic_request& request, const directive& block, const proxy_url& url,
   route_draft& route) {
-  auto& book = request.context.book;
+  auto& verdicts = request.context.verdicts;
   auto& fields = route.tables["request_fields"];
   fields["Host"] = toml_text(url.host);
   auto seen = std::set<std::string>{};
@@ -226,15 +227,15 @@ void add_request_fields(
     const auto key = lower_case(x->arguments[0]);
     const auto& text = x->arguments[1];
     const auto& name = request.context.field_name(x->arguments[0]);
-    book.keep(*x);
+    verdicts.keep(*x);
     if (is_among(key, "connection upgrade"))
       continue;
     if (!consists_of(key, "-_."))
-      book.refuse(*x, "this is no name of a field; remove the colon or blank");
+      verdicts.refuse(*x, "this is no name of a field; remove the colon or blank");
     else if (is_among(key, "content-length transfer-encoding te expect keep-alive"))
-      book.differ(*x, "the load balancer writes this field itself");
+      verdicts.differ(*x, "the load balancer writes this field itself");
     else if (!seen.insert(key).second)
-      book.differ(*x, "the field is sent once, with its first value");
+      verdicts.differ(*x, "the field is sent once, with its first value");
     else if (is_usual_field(request, key, text))
       fields.erase(name);
     else // A field that is left out must not come from the client instead.
@@ -243,16 +244,16 @@ void add_request_fields(
   // nginx does not tell which program the server runs.
   auto hides_server = true;
   for (const auto* x : block.inherited("proxy_pass_header")) {
-    book.keep(*x);
+    verdicts.keep(*x);
     hides_server = hides_server && !equals_ignoring_case(x->arguments[0], "server");
     if (!block.inherited("proxy_hide_header").empty())
-      book.differ(*x, "it does not undo proxy_hide_header");
+      verdicts.differ(*x, "it does not undo proxy_hide_header");
   }
   if (hides_server)
     route.tables["response_fields"].try_emplace(
       request.context.field_name("Server"), "\"\"");
   for (const auto* x : block.inherited("proxy_hide_header")) {
-    book.keep(*x);
+    verdicts.keep(*x);
     route.tables["response_fields"].try_emplace(
       request.context.field_name(x->arguments[0]), "\"\"");
   }
@@ -263,14 +264,14 @@ void add_request_fields(
 toml_entries mapping_of(
   symbolic_request& request, const directive& block, std::string_view name,
   const std::pair<std::string, std::string>& by_default) {
-  auto& book = request.context.book;
+  auto& verdicts = request.context.verdicts;
   const auto all = block.inherited(name);
   const auto is_domain = name == "proxy_cookie_domain";
   auto result = toml_entries{};
   if (all.empty() && !by_default.first.empty())
     result[by_default.first] = toml_text(template_of(by_default.second));
   for (const auto* x : all) {
-    book.keep(*x);
+    verdicts.keep(*x);
     const auto& words = x->arguments;
     if (words.size() == 1 && words[0] == "off")
       return {};
@@ -284,7 +285,7 @@ toml_entries mapping_of(
     if (is_domain && entry.first.starts_with('.'))
       entry.first.erase(0, 1);
     if (entry.first.empty() || !is_constant(entry.first))
-      book.refuse(
+      verdicts.refuse(
         *x, "write a constant beginning and its replacement, not an expression");
     else if (is_domain || std::ranges::none_of(result, [&](const auto& y) {
                return entry.first.starts_with(y.first);
@@ -318,20 +319,20 @@ void add_retries(
     = attempts == 0 ? server_count : std::min<std::uint64_t>(attempts, server_count);
   route.set("retry_unsafe", "");
   for (const auto* x : block.inherited("proxy_next_upstream")) {
-    context.book.keep(*x);
+    context.verdicts.keep(*x);
     const auto has
       = [&](std::string_view word) { return has_element(x->arguments, word); };
     for (const auto& word : x->arguments)
       if (word.starts_with("http_") && number_of(word.substr(5)))
         statuses += (statuses.empty() ? "" : ", ") + word.substr(5);
       else if (!is_among(word, "error timeout invalid_header non_idempotent off"))
-        context.book.refuse(*x, "nginx does not know " + word + " either");
+        context.verdicts.refuse(*x, "nginx does not know " + word + " either");
     if (has("non_idempotent") && has("error") && has("timeout"))
       route.set("retry_unsafe", "true");
     if (has("off"))
       attempts = 1;
     else if (!has("error") || !has("timeout"))
-      context.book.differ(
+      context.verdicts.differ(
         *x,
         "the next server is also asked after each error and timeout, but never for POST");
   }
@@ -355,10 +356,10 @@ void add_switches(import_context& context, const directive& block, route_draft& 
   for (const auto* x : block.inherited("proxy_ignore_headers"))
     for (const auto& word : x->arguments)
       if (equals_ignoring_case(word, "x-accel-redirect")) {
-        context.book.keep(*x);
+        context.verdicts.keep(*x);
         route.set("accel_redirect", "false");
       } else if (equals_ignoring_case(word, "x-accel-buffering"))
-        context.book.differ(*x, "X-Accel-Buffering is obeyed");
+        context.verdicts.differ(*x, "X-Accel-Buffering is obeyed");
 }
 
 } // namespace
@@ -367,34 +368,34 @@ void answer_with_servers(
   symbolic_request& request, const directive& block, const directive& pass,
   route_draft& route) {
   auto& context = request.context;
-  context.book.keep(pass);
+  context.verdicts.keep(pass);
   const auto url = url_of(request, pass);
   if (!url) {
-    context.book.refuse(
+    context.verdicts.refuse(
       pass,
       "write http:// or https:// and a server that does not come from the request; a "
       "`map` can choose between several, if its values have no variable but $request_uri");
     return;
   }
   for (const auto* x : block.own("try_files"))
-    context.book.refuse(
+    context.verdicts.refuse(
       *x, "move proxy_pass to a location @name, and end try_files with it");
   request.set_proxy_host(url->host);
-  auto wish = group_wish{
+  auto wanted = group_request{
     &pass, nullptr, url->address, url->has_tls, deadline_lines(context, block)};
-  wish.keeps_connections = asks_to_keep(request, block, pass);
+  wanted.keeps_connections = asks_to_keep(request, block, pass);
   if (url->has_tls)
-    wish.lines += tls_lines(request, block, *url);
+    wanted.lines += tls_lines(request, block, *url);
   for (const auto* x : context.http.own("upstream"))
     if (lower_case(x->arguments[0]) == lower_case(url->address))
-      wish.upstream = x;
-  if (wish.upstream != nullptr && context.book.is_closed(*wish.upstream)) {
-    context.book.refuse(pass, "it needs the upstream at " + wish.upstream->place());
+      wanted.upstream = x;
+  if (wanted.upstream != nullptr && context.verdicts.is_closed(*wanted.upstream)) {
+    context.verdicts.refuse(pass, "it needs the upstream at " + wanted.upstream->place());
     return;
   }
-  if (!context.book.is_closed(
+  if (!context.verdicts.is_closed(
         block)) // Its group could have the mistake that has closed it.
-    route.add("group", toml_text(context.groups.add(wish, context.book)));
+    route.add("group", toml_text(context.groups.add(wanted, context.verdicts)));
   route.uses_servers = route.may_jump = true;
   context.differences.insert(general::origin_fields);
   note_relative_redirects(context, block);
@@ -403,8 +404,8 @@ void answer_with_servers(
   add_request_fields(request, block, *url, route);
   add_mappings(request, block, *url, route);
   add_retries(
-    context, block, wish.upstream != nullptr ? wish.upstream->own("server").size() : 1,
-    route);
+    context, block,
+    wanted.upstream != nullptr ? wanted.upstream->own("server").size() : 1, route);
   add_switches(context, block, route);
   add_cache(context, block, route);
 }

@@ -134,11 +134,12 @@ symbolic_request::field_value(const directive& by, std::string_view text) {
   auto result = evaluate(by, text);
   is_in_field_ = false;
   if (!missing_.empty()) {
-    context.book.differ(by, "the field is left out, because there is no $" + missing_);
+    context.verdicts.differ(
+      by, "the field is left out, because there is no $" + missing_);
     return std::nullopt;
   }
   if (result.find_first_of("\r\n") != std::string::npos)
-    context.book.differ(by, "line breaks in the value become blanks");
+    context.verdicts.differ(by, "line breaks in the value become blanks");
   std::ranges::replace_if(
     result, [](char x) { return x == '\r' || x == '\n' || x == '\t'; }, ' ');
   return std::string{trimmed(result)};
@@ -146,7 +147,8 @@ symbolic_request::field_value(const directive& by, std::string_view text) {
 
 std::string symbolic_request::variable(const directive& by, const std::string& name) {
   if (depth_ >= variable_depth_max || ++lookups_ > lookups_max) {
-    context.book.refuse(by, "its variables refer to each other too often; simplify them");
+    context.verdicts.refuse(
+      by, "its variables refer to each other too often; simplify them");
     return {};
   }
   context.spend(by, 1);
@@ -188,13 +190,13 @@ void symbolic_request::check_other_blocks(
   if (
     is_carried
     || (!is_early && std::ranges::any_of(everywhere(all, "location rewrite if"), captures)))
-    context.book.refuse(
+    context.verdicts.refuse(
       by, "$" + name + " may come from another location; set it here"
             + (is_carried ? "" : ", under a name that no group has"));
   else if (
     !is_set && reads_path && !is_early && std::ranges::any_of(all.own("if"), sets)
     && may_start_again(all))
-    context.book.refuse(
+    context.verdicts.refuse(
       by,
       "$" + name
         + " may still have the value for an earlier path; let its `if` test $request_uri");
@@ -205,11 +207,12 @@ void symbolic_request::check_server_step(
   if (server.reliable_steps.contains({&step, name}))
     return;
   if (may_be_skipped(*server.block, step))
-    context.book.refuse(
+    context.verdicts.refuse(
       by, "`break` or `rewrite` may skip the line that sets $" + name + " at "
             + step.place() + "; move that line before them");
   else if (is_carried_by_rewrite(*server.block, name))
-    context.book.refuse(by, "$" + name + " may come from another location; set it here");
+    context.verdicts.refuse(
+      by, "$" + name + " may come from another location; set it here");
   else
     server.reliable_steps.emplace(&step, name);
 }
@@ -223,7 +226,7 @@ std::string symbolic_request::group(const directive& by, std::size_t number) {
   }
   const auto& groups = now_.groups;
   if (groups.is_lost || number > 9)
-    context.book.refuse(
+    context.verdicts.refuse(
       by, "routes have only nine groups of the expressions in their own block");
   if (
     groups.test == nullptr
@@ -262,7 +265,7 @@ symbolic_request::assigned(const directive& by, const std::string& name) {
       check_server_step(by, *x->source, name);
     local_lookups_ += now_.is_past || location.block == server.block ? 0 : 1;
     if (!is_if) {
-      context.book.keep(*x->source);
+      context.verdicts.keep(*x->source);
       return evaluate(*x->source, x->source->arguments[1]);
     }
     if (const auto sets = x->source->own("set");
@@ -283,20 +286,20 @@ symbolic_request::assigned(const directive& by, const std::string& name) {
 
 /// The value after the `if` around `set`, as a map.
 std::string symbolic_request::extended(const directive& set, const std::string& name) {
-  context.book.keep(set);
+  context.verdicts.keep(set);
   const auto test = condition_of(*this, *set.parent);
   auto other = without_groups(set, variable(set, name));
   auto matched = without_groups(
     set, context.expand(set, set.arguments[1], [&](const std::string& x) {
       if (number_of(x) || names_group(*set.parent, lower_case(x)))
-        context.book.refuse(
+        context.verdicts.refuse(
           set, "so many `if` cannot add groups to a variable; use `map`");
       return lower_case(x) == name ? other : variable(set, x);
     }));
   if (!test.holds)
     std::swap(matched, other);
   const auto* regex = context.compile(*set.parent, test.regex);
-  if (context.book.is_closed(set))
+  if (context.verdicts.is_closed(set))
     return {};
   return context.maps.add(
     set, name,
@@ -313,7 +316,7 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
       || is_among(name, "uri document_uri args query_string is_args is_args_and_args");
   path_lookups_ += follows_rewrite ? 1 : 0;
   if (now_.is_past && follows_rewrite && changes_path(*server.block))
-    context.book.refuse(
+    context.verdicts.refuse(
       by,
       "a location needs its result, but a `rewrite` may have changed the path or query "
       "by then; use $request_uri, or move it into the location");
@@ -321,11 +324,12 @@ symbolic_request::built_in(const directive& by, const std::string& name) {
   if (
     name.ends_with("remote_addr")
     || is_among(name, "proxy_protocol_addr proxy_add_x_forwarded_for"))
-    server.need_address(context.book, by);
+    server.need_address(context.verdicts, by);
   if (
     name == "proxy_protocol_addr"
     && !has_substring(context.address_settings, "\"proxy_protocol\""))
-    context.book.refuse(by, "add set_real_ip_from and `real_ip_header proxy_protocol`");
+    context.verdicts.refuse(
+      by, "add set_real_ip_from and `real_ip_header proxy_protocol`");
   if (name == "ssl_early_data") // The load balancer accepts none.
     return "";
   for (const auto& [theirs, ours] : plain_variables)
@@ -395,14 +399,14 @@ std::string symbolic_request::mapped(const directive& by, const map_source& map)
     {"", without_groups(block, subject(block, block.arguments[0]))}};
   for (const auto& name : map.variables)
     inputs[name] = without_groups(block, variable(block, name));
-  if (context.book.is_closed(block)) {
-    context.book.refuse(by, "it needs the map at " + block.place());
+  if (context.verdicts.is_closed(block)) {
+    context.verdicts.refuse(by, "it needs the map at " + block.place());
     return {};
   }
   if (
     (path_lookups_ > lookups && may_be_kept(by, map))
     || (local_lookups_ > local_lookups && is_read_before(map, false)))
-    context.book.refuse(
+    context.verdicts.refuse(
       by,
       "nginx may still have the value for an earlier path; add `volatile` to the map at "
         + block.place());
@@ -425,21 +429,23 @@ std::string symbolic_request::unknown(const directive& by, const std::string& na
   if (is_in_field_ && only_informs(name))
     missing_ = name;
   else if (is_part_of_host)
-    context.book.refuse(
+    context.verdicts.refuse(
       by,
       "routes have no parts of a host, such as $" + name + "; write a server for each");
   else if (!is_set_here && is_set_in_locations(*server.block, name))
-    context.book.refuse(by, "$" + name + " may come from another location; set it here");
+    context.verdicts.refuse(
+      by, "$" + name + " may come from another location; set it here");
   else if (sets_variable(*server.block, name))
     return {}; // It is not set on this way.
   else
-    context.book.refuse(
+    context.verdicts.refuse(
       by,
       "routes have no $" + name + "; use another variable, or a condition of a route");
   for (const auto* kind : {"geo", "split_clients"})
     for (const auto* x : context.http.own(kind))
       if (x->arguments.back() == "$" + name)
-        context.book.refuse_block(*x, "use `allow` and `deny`, or weights of servers");
+        context.verdicts.refuse_block(
+          *x, "use `allow` and `deny`, or weights of servers");
   return {};
 }
 
@@ -485,9 +491,9 @@ bool symbolic_request::has_held(const directive& x) {
 void symbolic_request::assign(const directive& x) {
   for (const auto* set : x.name == "set" ? std::vector{&x} : x.own("set"))
     if (set->arguments[0] == "$limit_rate")
-      context.book.refuse(*set, "the speed cannot be limited; remove it");
+      context.verdicts.refuse(*set, "the speed cannot be limited; remove it");
     else if (set->arguments[0] == "$args" || !set->arguments[0].starts_with('$'))
-      context.book.refuse(
+      context.verdicts.refuse(
         *set, "only own variables can be set; `rewrite` can change the query");
   const auto name = x.name == "set" ? lower_case(x.arguments[0]) : "";
   now_.last = &assignments_.emplace_back(
@@ -515,7 +521,7 @@ void symbolic_request::rewrite(
     now_.own_query = new_query + "&" + now_.own_query;
   now_.keeps_query = now_.keeps_query && keeps_query;
   if (now_.path.size() + now_.own_query.size() > value_bytes_max) {
-    context.book.refuse(by, "its value is too long for a routes file");
+    context.verdicts.refuse(by, "its value is too long for a routes file");
     now_ = {};
   }
 }

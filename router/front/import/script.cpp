@@ -28,8 +28,10 @@ bool tests_missing_file(const directive& x) {
 class script_run {
 public:
   explicit script_run(symbolic_request& request)
-      : request_{request}, book_{request.context.book}, block_{request.location.block},
-        is_early_{request.location.how == location_info::kind::server} {
+      : request_{request}, verdicts_{request.context.verdicts},
+        block_{request.location.block}, is_early_{
+                                          request.location.how
+                                          == location_info::kind::server} {
     route_.origin = block_;
   }
 
@@ -42,7 +44,8 @@ public:
     if (is_early_ && end != flow::answered && !jumps)
       return std::nullopt;
     if (jumps && request_.raw_rewrite != nullptr) {
-      book_.differ(*request_.raw_rewrite, "the answer is 500 unless a `break` follows");
+      verdicts_.differ(
+        *request_.raw_rewrite, "the answer is 500 unless a `break` follows");
       route_.add("status", "500");
     } else if (jumps) {
       route_.add("go_to", toml_text(template_of(request_.target(*route_.origin))));
@@ -56,7 +59,7 @@ public:
     else
       answer();
     if (request_.raw_rewrite != nullptr && end != flow::answered && !jumps)
-      book_.refuse(
+      verdicts_.refuse(
         *request_.raw_rewrite,
         "nginx would encode the query as a part of the path; use $uri");
     route_.groups_from = request_.groups_from();
@@ -68,7 +71,7 @@ private:
 
   bool enter_limit() {
     for (const auto* x : block_->own("limit_except")) {
-      book_.keep(*x);
+      verdicts_.keep(*x);
       auto methods = std::vector<std::string>{};
       for (const auto& word : x->arguments)
         methods.push_back(upper_case(word));
@@ -116,7 +119,7 @@ private:
       request_.assign(x);
       return flow::on;
     }
-    book_.keep(x);
+    verdicts_.keep(x);
     jumps_ = false;
     return flow::stopped;
   }
@@ -165,10 +168,10 @@ private:
     if (
       has_later_steps || request_.is_rewritten() || !location.own("try_files").empty()
       || !location.own("proxy_pass").empty()) {
-      book_.refuse(x, "a condition cannot look at files; use try_files");
+      verdicts_.refuse(x, "a condition cannot look at files; use try_files");
       return flow::on;
     }
-    book_.differ(
+    verdicts_.differ(
       x, "it becomes `try`, so checks and fields apply with and without a file");
     choose_block();
     if (add_folder(request_, *block_, route_)) {
@@ -184,12 +187,12 @@ private:
   }
 
   bool rewrite_applies(const directive& x) {
-    book_.keep(x);
+    verdicts_.keep(x);
     const auto flag = x.arguments.size() == 3 ? x.arguments[2] : "";
     if (
       x.arguments[1].empty()
       || (!flag.empty() && !is_among(flag, "last break redirect permanent")))
-      book_.refuse(
+      verdicts_.refuse(
         x, "write an expression, a path, and last, break, redirect or permanent");
     const auto* test = request_.context.compile(x, x.arguments[0]);
     return test != nullptr && request_.matches(request_.path(), *test);
@@ -201,7 +204,7 @@ private:
     auto text = x.arguments[1];
     const auto flag = x.arguments.size() == 3 ? x.arguments[2] : "";
     route_.origin = &x;
-    note_new_target(book_, x);
+    note_new_target(verdicts_, x);
     const auto keeps_query = !text.ends_with('?');
     text.resize(text.size() - (keeps_query ? 0 : 1));
     if (is_url(text) || is_among(flag, "redirect permanent")) {
@@ -225,7 +228,7 @@ private:
   }
 
   flow run_return(const directive& x) {
-    book_.keep(x);
+    verdicts_.keep(x);
     route_.origin = &x;
     const auto& words = x.arguments;
     const auto status = number_of(words[0]);
@@ -234,7 +237,7 @@ private:
     const auto text = words.size() == 2 ? request_.evaluate(x, words[1]) : "";
     const auto is_redirect = is_among(words[0], "301 302 303 307 308");
     if (!status || *status < 200 || *status > 599 || (is_redirect && text.empty())) {
-      book_.refuse(x, "write a status from 200 to 599, and a URL for a redirect");
+      verdicts_.refuse(x, "write a status from 200 to 599, and a URL for a redirect");
       return flow::answered;
     }
     if (is_redirect)
@@ -244,7 +247,7 @@ private:
       return flow::answered;
     route_.add("text", toml_text(template_of(text)));
     if (request_.location.how != location_info::kind::exact)
-      book_.differ(x, "the text has one type, whatever the ending of the path");
+      verdicts_.differ(x, "the text has one type, whatever the ending of the path");
     route_.add("content_type", toml_text(text_type(request_, *block_)));
     return flow::answered;
   }
@@ -254,7 +257,7 @@ private:
     // Such a route would be left out with TLS, and another one would answer.
     const auto loops = text == "https://{host}{target}" && request_.may_have_tls(by);
     if (loops)
-      book_.differ(by, "clients with TLS get 500 instead of an endless redirect");
+      verdicts_.differ(by, "clients with TLS get 500 instead of an endless redirect");
     route_.add(loops ? "status" : "redirect", loops ? "500" : toml_text(text));
     if (by.name == "rewrite" && !loops)
       route_.add("decode_redirect", "true");
@@ -262,7 +265,7 @@ private:
       note_relative_redirects(request_.context, *block_);
     for (const auto* part : {"{path}", "{1}", "{2}", "{map.", "{field.", "{cookie."})
       if (text.find(part) != text.npos)
-        note_new_target(book_, by);
+        note_new_target(verdicts_, by);
     if (status != 301 && !loops)
       route_.add("redirect_status", std::to_string(status));
     return flow::answered;
@@ -285,7 +288,7 @@ private:
     else if (file_test_ == nullptr)
       answer_with_files(request_, *block_, route_);
     else if (request_.is_rewritten()) {
-      book_.differ(*file_test_, "the route of the new path sends its file");
+      verdicts_.differ(*file_test_, "the route of the new path sends its file");
       route_.add("go_to", toml_text(template_of(request_.target(*file_test_))));
       route_.add("skip_first", "true");
     } else if (!has_files_)
@@ -293,7 +296,7 @@ private:
   }
 
   symbolic_request& request_;
-  verdict_table& book_;
+  verdict_table& verdicts_;
   const directive* block_;                  // Whose settings apply.
   std::vector<const directive*> undecided_; // The `if` after that block.
   bool is_early_;
@@ -311,7 +314,7 @@ std::optional<route_draft> route_of(symbolic_request& request) {
 
 route_draft redirect_to_slash(symbolic_request& request) {
   const auto& place = request.location;
-  if (request.context.book.is_closed(*place.block))
+  if (request.context.verdicts.is_closed(*place.block))
     return closed_route(*place.block);
   auto result = route_draft{.origin = place.block};
   auto path = std::string{};

@@ -33,7 +33,7 @@ struct server_draft {
   bool has_all_names = true;
 };
 
-std::optional<server_port> read_listen(verdict_table& book, const directive& x) {
+std::optional<server_port> read_listen(verdict_table& verdicts, const directive& x) {
   const auto& text = x.arguments[0];
   const auto colon = text.find(':', text.rfind(']') + 1);
   const auto host = number_of(text) ? "*" : text.substr(0, colon);
@@ -44,24 +44,24 @@ std::optional<server_port> read_listen(verdict_table& book, const directive& x) 
     = server_port{&x, host == "*" ? "0.0.0.0" : host, number_of(port).value_or(0)};
   if (
     result.number == 0 || result.number > 65'535 || !consists_of(result.host, "-._:[]")) {
-    book.refuse(
+    verdicts.refuse(
       x, "clients can only connect to a port of TCP; write an address and a port");
     return std::nullopt;
   }
-  book.keep(x);
+  verdicts.keep(x);
   for (std::size_t i = 1; i < x.arguments.size(); ++i) {
     const auto word = x.arguments[i].substr(0, x.arguments[i].find('='));
     result.has_tls = result.has_tls || word == "ssl";
     result.is_default = result.is_default || is_among(word, "default default_server");
     if (word == "quic") {
-      book.differ(x, "there is no HTTP/3");
+      verdicts.differ(x, "there is no HTTP/3");
       return std::nullopt;
     }
     if (!is_among(
           word,
           "ssl default default_server http2 spdy proxy_protocol deferred bind reuseport "
           "backlog rcvbuf sndbuf ipv6only so_keepalive fastopen accept_filter"))
-      book.refuse(x, "nginx does not know " + word + " either");
+      verdicts.refuse(x, "nginx does not know " + word + " either");
   }
   return result;
 }
@@ -73,7 +73,7 @@ bool read_names(import_context& context, server_info& into) {
   });
   for (const auto* x : into.block->own("server_name"))
     for (const auto& word : x->arguments) {
-      context.book.keep(*x);
+      context.verdicts.keep(*x);
       const auto name = lower_case(word);
       if (x == into.block->own("server_name")[0] && &word == x->arguments.data())
         into.first_name = name.substr(name.starts_with('.') ? 1 : 0);
@@ -86,7 +86,7 @@ bool read_names(import_context& context, server_info& into) {
         else
           has_all = false;
       } else if (word.find('$') != std::string::npos) {
-        context.book.refuse(*x, "write the name without variables");
+        context.verdicts.refuse(*x, "write the name without variables");
         has_all = false;
       } else if (name.starts_with('.') && consists_of(name.substr(1), "-._"))
         into.hosts.insert(into.hosts.end(), {name.substr(1), "*" + name});
@@ -97,7 +97,7 @@ bool read_names(import_context& context, server_info& into) {
       else if (name.empty())
         into.hosts.emplace_back(no_host);
       else
-        context.book.differ(
+        context.verdicts.differ(
           *x, word + " is left out, because no request can have this host");
     }
   if (into.block->own("server_name").empty())
@@ -108,7 +108,7 @@ bool read_names(import_context& context, server_info& into) {
 class site_writer {
 public:
   explicit site_writer(import_context& context)
-      : context_{context}, book_{context.book} {}
+      : context_{context}, verdicts_{context.verdicts} {}
 
   void write(routes_text& into) {
     for (const auto* x : context_.http.own("server"))
@@ -131,20 +131,20 @@ public:
     into.append(nullptr, settings);
     context_.groups.write(into);
     context_.maps.write(into);
-    context_.limits.write(into, book_);
+    context_.limits.write(into, verdicts_);
     for (const auto& x : servers_)
       write_server(x, into);
   }
 
 private:
   void read_server(const directive& block) {
-    book_.keep(block);
+    verdicts_.keep(block);
     auto& server = servers_.emplace_back(server_draft{{&block}});
     for (const auto* x : everywhere(block, "set"))
       server.info.own_variables.insert(lower_case(x->arguments[0]).erase(0, 1));
     server.has_all_names = read_names(context_, server.info);
     for (const auto* x : block.own("listen"))
-      if (const auto port = read_listen(book_, *x))
+      if (const auto port = read_listen(verdicts_, *x))
         server.ports.push_back(*port);
     if (block.own("listen").empty())
       server.ports.push_back({&block, "0.0.0.0", 80});
@@ -171,11 +171,11 @@ private:
       const auto has_tls = ports_.at(x.number).has_tls;
       (has_tls ? server.info.has_https : server.info.has_http) = true;
       if (is_misplaced(server.info.block, x.number))
-        book_.refuse(
+        verdicts_.refuse(
           *x.origin, "other servers have this port at other addresses, and sites cannot "
                      "tell addresses apart; give this server a port of its own");
       if (has_tls && !ports_.at(x.number).has_certificate)
-        book_.refuse(
+        verdicts_.refuse(
           *x.origin, "no server of this port has a certificate; add ssl_certificate and "
                      "ssl_certificate_key");
       addresses.push_back({x.host, x.number, has_tls});
@@ -192,7 +192,7 @@ private:
         if (
           &x != &server && ports_.at(port.number).addresses.contains(x.info.block)
           && std::ranges::any_of(hosts_at(x, port.number), takes_others))
-          book_.refuse_block(
+          verdicts_.refuse_block(
             *x.info.block,
             "it could get the requests for a refused name of the server at "
               + server.info.block->place() + "; correct that name");
@@ -253,21 +253,21 @@ private:
         key == std::string_view{"key"} ? "ssl_certificate_key" : "ssl_certificate");
       for (const auto* x : all)
         if (x != all[0])
-          book_.differ(*x, "a site has one certificate, so only the first is used");
+          verdicts_.differ(*x, "a site has one certificate, so only the first is used");
         else if (x->arguments[0].find_first_of("$:") != std::string::npos)
-          book_.refuse(
+          verdicts_.refuse(
             *x, "write the path of a file, and one server for each certificate");
         else {
-          book_.keep(*x);
+          verdicts_.keep(*x);
           paths[key] = toml_text(path_in(context_.files.folder, x->arguments[0]));
         }
     }
     const auto certificates = server.inherited("ssl_certificate");
     const auto keys = server.inherited("ssl_certificate_key");
     if (keys.empty() && !certificates.empty())
-      book_.refuse(*certificates[0], "add ssl_certificate_key");
+      verdicts_.refuse(*certificates[0], "add ssl_certificate_key");
     else if (certificates.empty() && !keys.empty())
-      book_.refuse(*keys[0], "add ssl_certificate");
+      verdicts_.refuse(*keys[0], "add ssl_certificate");
     return paths.size() == 2 ? toml_line("tls", toml_table(paths)) : "";
   }
 
@@ -283,7 +283,7 @@ private:
     for (const auto* name : {"add_header", "error_page"})
       for (const auto* x : server.inherited(name))
         if (x->arguments.back() == "always" || has_element(x->arguments, "400"))
-          book_.differ(*x, "the 400 for an invalid path may lack it");
+          verdicts_.differ(*x, "the 400 for an invalid path may lack it");
   }
 
   /// nginx tries no expression for a request without a host.
@@ -304,7 +304,8 @@ private:
       if (const auto hosts = hosts_at(server, x.number); !hosts.empty())
         sites[hosts].insert(x.number);
     if (sites.empty())
-      book_.differ(block, "it is left out, because other servers get all its requests");
+      verdicts_.differ(
+        block, "it is left out, because other servers get all its requests");
     for (const auto& site : sites) {
       auto hosts = site.first;
       const auto is_default = std::erase(hosts, "") > 0;
@@ -334,7 +335,7 @@ private:
   };
 
   import_context& context_;
-  verdict_table& book_;
+  verdict_table& verdicts_;
   std::vector<server_draft> servers_;
   std::map<std::uint64_t, port_info> ports_;
 };

@@ -202,7 +202,7 @@ bool has_clean_words(const directive& x) {
 
 class surveyor {
 public:
-  explicit surveyor(verdict_table& book) : book_{book} {
+  explicit surveyor(verdict_table& verdicts) : verdicts_{verdicts} {
     for (const auto& row : fixed_rows)
       for (const auto& name : split(row.names, ' '))
         fixed_.emplace_back(name, &row);
@@ -221,19 +221,19 @@ public:
       else if (!x->is_block && has_clean_words(*x))
         x->is_valid = true;
       else
-        book_.refuse(*x, "this line is no entry in UTF-8; correct it");
+        verdicts_.refuse(*x, "this line is no entry in UTF-8; correct it");
   }
 
 private:
   void visit_include(const directive& x) {
     if (x.finds_nothing)
-      book_.judge(x, verdict_kind::not_needed, "no file fits " + x.arguments[0]);
+      verdicts_.judge(x, verdict_kind::not_needed, "no file fits " + x.arguments[0]);
     else if (x.problem.empty())
-      book_.keep(x);
+      verdicts_.keep(x);
     else if (x.arguments[0].ends_with("mime.types"))
-      book_.differ(x, "the file cannot be read, so the usual types of files apply");
+      verdicts_.differ(x, "the file cannot be read, so the usual types of files apply");
     else
-      book_.refuse(x, x.problem);
+      verdicts_.refuse(x, x.problem);
   }
 
   void visit(directive& x) {
@@ -243,16 +243,17 @@ private:
     else if (
       x.arguments.size() < row->arguments_min || x.arguments.size() > row->arguments_max
       || x.is_block != row->is_block)
-      book_.refuse(x, "nginx does not accept these arguments either; is a ; missing?");
+      verdicts_.refuse(
+        x, "nginx does not accept these arguments either; is a ; missing?");
     else if (!has_clean_words(x))
-      book_.refuse(
+      verdicts_.refuse(
         x, "it has control characters or is not UTF-8; save the file as UTF-8");
     else if (const auto word = swallowed_directive(x); !word.empty())
-      book_.refuse(
+      verdicts_.refuse(
         x, "is a ; missing before " + word + "? If it is a host, name it first or last");
     else {
       x.is_valid = true;
-      book_.judge(x, verdict_kind::not_needed, "no route depends on it");
+      verdicts_.judge(x, verdict_kind::not_needed, "no route depends on it");
     }
     if (x.is_valid || x.name == "events")
       visit_children(x);
@@ -286,35 +287,37 @@ private:
       return y.first == with_value || glob_matches(y.first, x.name);
     });
     if (found != fixed_.end() && found->second->kind != verdict_kind::refused)
-      book_.judge(x, found->second->kind, std::string{found->second->reason});
+      verdicts_.judge(x, found->second->kind, std::string{found->second->reason});
     else if (found != fixed_.end())
-      book_.refuse(x, std::string{found->second->reason});
+      verdicts_.refuse(x, std::string{found->second->reason});
     else if (translated_.contains(x.name))
-      book_.refuse(
+      verdicts_.refuse(
         x, "it cannot be in the block '" + x.parent->name
              + "'; import the file that has the whole server");
     else
-      book_.refuse(
+      verdicts_.refuse(
         x, "the import does not know this directive; remove it, or keep an nginx for it "
            "behind the load balancer");
   }
 
   void refuse_children(const directive& block, const directive& cause) {
     for (const auto& x : block.children) {
-      book_.refuse(*x, "it is a part of '" + cause.name + "' at " + cause.place());
+      verdicts_.refuse(*x, "it is a part of '" + cause.name + "' at " + cause.place());
       refuse_children(*x, cause);
     }
     if (!block.children.empty() && &block == &cause && cause.parent->name != "main")
-      book_.refuse(cause, "its block is left out");
+      verdicts_.refuse(cause, "its block is left out");
   }
 
-  verdict_table& book_;
+  verdict_table& verdicts_;
   std::vector<std::pair<std::string, const fixed_row*>> fixed_;
   std::multimap<std::string, const translated_row*> translated_;
 };
 
 } // namespace
 
-void survey(directive& root, verdict_table& book) { surveyor{book}.visit_children(root); }
+void survey(directive& root, verdict_table& verdicts) {
+  surveyor{verdicts}.visit_children(root);
+}
 
 } // namespace troupe::router::front::nginx

@@ -32,7 +32,7 @@ std::vector<std::string> mistakes_in(const std::string& routes) {
 
 /// Refuses the directive behind a line that the reader of routes does not accept.
 void refuse_mistake(
-  const std::string& mistake, const routes_text& text, verdict_table& book) {
+  const std::string& mistake, const routes_text& text, verdict_table& verdicts) {
   const auto parts = split(mistake, ':');
   const auto line = parts.size() > 2 ? number_of(parts[1]) : std::nullopt;
   const auto* origin = line ? text.origin_of(*line) : nullptr;
@@ -41,9 +41,9 @@ void refuse_mistake(
   const auto why
     = "the routes file cannot have this:" + mistake.substr(mistake.find(' '));
   if (is_among(origin->name, "server location upstream limit_req_zone limit_conn_zone"))
-    book.refuse_block(*origin, why);
+    verdicts.refuse_block(*origin, why);
   else
-    book.refuse(*origin, why);
+    verdicts.refuse(*origin, why);
 }
 
 } // namespace
@@ -53,41 +53,41 @@ translate(std::string_view text, const std::string& path, const import_options& 
   const auto files = parse(text, path, options.files);
   if (!files)
     return files.error();
-  auto book = verdict_table{};
+  auto verdicts = verdict_table{};
   auto& root = *files->root;
-  survey(root, book);
+  survey(root, verdicts);
   const auto blocks
     = root.name == "http" ? std::vector<const directive*>{&root} : root.own("http");
   if (blocks.empty())
-    return translation{"", book.all()};
-  book.keep(*blocks[0]);
-  refuse_lost_groups(*blocks[0], book);
+    return translation{"", verdicts.all()};
+  verdicts.keep(*blocks[0]);
+  refuse_lost_groups(*blocks[0], verdicts);
   for (std::size_t i = 1; i < blocks.size(); ++i)
-    book.refuse(*blocks[i], "there can be only one; join them");
-  auto steps_left = steps_of_import + steps_of_directive * book.all().size();
+    verdicts.refuse(*blocks[i], "there can be only one; join them");
+  auto steps_left = steps_of_import + steps_of_directive * verdicts.all().size();
   // A refusal closes a block, which changes routes that are written already. So the translation
   // is repeated until it closes nothing more.
   for (;;) {
-    const auto closed_before = book.closed_count();
-    auto context = import_context{*files, options, *blocks[0], book, steps_left};
+    const auto closed_before = verdicts.closed_count();
+    auto context = import_context{*files, options, *blocks[0], verdicts, steps_left};
     auto routes = routes_text{};
     try {
       write_sites(context, routes);
     } catch (const known_failure& x) {
       return x.why();
     }
-    if (book.closed_count() > closed_before)
+    if (verdicts.closed_count() > closed_before)
       continue;
     const auto mistakes = mistakes_in(routes.text());
     if (mistakes.empty()) {
-      auto result = translation{routes.text(), book.all()};
+      auto result = translation{routes.text(), verdicts.all()};
       for (const auto x : context.differences)
         result.general_differences.push_back(differences.at(static_cast<std::size_t>(x)));
       return result;
     }
     for (const auto& x : mistakes)
-      refuse_mistake(x, routes, book);
-    if (book.closed_count() == closed_before)
+      refuse_mistake(x, routes, verdicts);
+    if (verdicts.closed_count() == closed_before)
       return fail(
         ec::invalid_config,
         printable(path + " gives routes that cannot be used: " + mistakes[0]));

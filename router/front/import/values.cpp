@@ -44,9 +44,9 @@ bool is_among(std::string_view word, std::string_view words) {
   return false;
 }
 
-bool consists_of(std::string_view text, std::string_view signs) {
+bool consists_of(std::string_view text, std::string_view marks) {
   return !text.empty() && std::ranges::all_of(text, [&](char x) {
-    return is_alnum(x) || has_element(signs, x);
+    return is_alnum(x) || has_element(marks, x);
   });
 }
 

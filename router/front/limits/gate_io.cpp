@@ -191,14 +191,14 @@ limits_gate::advance(passage x, const std::function<gate_reply()>& wait) {
     const auto had_timer = !each->waiting.empty();
     const auto outcome = each->core.request(key, clock_(), out);
     each->show_counts();
-    auto errand = limits_errand{std::move(out.questions), each->core.wake_at()};
+    auto to_sync = limits_output{std::move(out.questions), each->core.wake_at()};
     if (!outcome.verdict) {
       x.reply = wait();
       each->waiting.emplace(outcome.waits_as, std::exchange(x, {}));
     }
     lock.unlock();
-    if (!errand.questions.empty() || (!outcome.verdict && !had_timer))
-      current()->send(std::move(errand));
+    if (!to_sync.questions.empty() || (!outcome.verdict && !had_timer))
+      current()->send(std::move(to_sync));
     if (!outcome.verdict)
       return std::nullopt;
     x.take(each->rule, *outcome.verdict);
@@ -230,7 +230,7 @@ void limits_gate::handle(limit& x, Event event) {
 
 // -- other nodes
 
-std::optional<token_answer> limits_gate::asked(const token_question& x) {
+std::optional<token_answer> limits_gate::asked(const token_request& x) {
   const auto found = find_or(current()->limits, x.limit);
   if (!found)
     return std::nullopt;

@@ -23,8 +23,8 @@
 namespace troupe::router::front {
 
 /// What the gate needs done.
-struct limits_errand {
-  std::vector<std::pair<node_id, token_question>> questions{};
+struct limits_output {
+  std::vector<std::pair<node_id, token_request>> questions{};
   time_point wake_at = time_point::max(); ///< Call `tick` then, at the latest.
   bool has_new_rules = false;             ///< `shared_names` may have changed.
 };
@@ -37,7 +37,7 @@ struct limit_row {
 
 class limits_gate final : public gate {
 public:
-  using dispatcher = std::function<void(limits_errand)>;
+  using dispatcher = std::function<void(limits_output)>;
 
   /// The nodes that have each limit.
   using fronts_by_limit = std::map<std::string, std::set<node_id>>;
@@ -60,7 +60,7 @@ public:
   void fronts_are(fronts_by_limit all);
 
   /// Returns nothing if this node has no such limit. The asker then treats it as silent.
-  [[nodiscard]] std::optional<token_answer> asked(const token_question& x);
+  [[nodiscard]] std::optional<token_answer> asked(const token_request& x);
   void answered(const node_id& from, const token_answer& x);
 
   /// Returns when to call it again.
@@ -79,7 +79,7 @@ private:
   struct setup {
     std::map<std::string, std::shared_ptr<limit>> limits{};
     sip_key salt{}; // Clients do not know it, so they cannot choose keys that collide.
-    dispatcher send = [](const limits_errand&) {};
+    dispatcher send = [](const limits_output&) {};
   };
 
   [[nodiscard]] std::shared_ptr<const setup> current() const;

@@ -117,7 +117,7 @@ limiter::outcome limiter::request_token(limit_key key, time_point now, output& o
   return {.waits_as = number};
 }
 
-token_answer limiter::asked(const token_question& x, time_point now) {
+token_answer limiter::asked(const token_request& x, time_point now) {
   if (x.number == 0)
     return {.limit = name_};
   const auto given = give(keys_.at(x.key, now), x.wanted, x.used, now);
@@ -289,7 +289,7 @@ void limiter::ask(key_record& x, std::size_t waiting, time_point now, output& ou
     send(owner, {name_, x.key, x.open_query, wanted, used}, now, out);
 }
 
-void limiter::send(const node_id& to, token_question x, time_point now, output& out) {
+void limiter::send(const node_id& to, token_request x, time_point now, output& out) {
   auto& peer = fronts_.at(to);
   if (now > peer.asked_at + silence_counts_for)
     peer = {.seed = peer.seed};

@@ -110,7 +110,7 @@ public:
   using ticket = std::uint64_t;
 
   struct output {
-    std::vector<std::pair<node_id, token_question>> questions;
+    std::vector<std::pair<node_id, token_request>> questions;
     std::vector<std::pair<ticket, limit_verdict>> verdicts;
   };
 
@@ -134,7 +134,7 @@ public:
   /// With `active_max`, call it at the end of each request that was admitted.
   void ended(limit_key key);
 
-  [[nodiscard]] token_answer asked(const token_question& x, time_point now);
+  [[nodiscard]] token_answer asked(const token_request& x, time_point now);
   [[nodiscard]] output
   answered(const node_id& from, const token_answer& x, time_point now);
 
@@ -179,7 +179,7 @@ private:
   void take(key_record& x, grant given);
   void serve_waiters(key_record& x, time_point now, output& out);
   void ask(key_record& x, std::size_t waiting, time_point now, output& out);
-  void send(const node_id& to, token_question x, time_point now, output& out);
+  void send(const node_id& to, token_request x, time_point now, output& out);
   [[nodiscard]] node_id choose_owner(limit_key key, time_point now, output& out);
   [[nodiscard]] std::uint32_t lease_size() const;
 

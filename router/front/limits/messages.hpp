@@ -12,5 +12,5 @@ void register_token_codecs(actors::message_codecs& codecs);
 
 } // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::token_question)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::token_request)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::token_answer)

@@ -12,14 +12,14 @@ namespace troupe::router::front {
 using limit_key = std::uint64_t;
 
 /// Asks the owner of a key for tokens. A token admits one request.
-struct token_question {
+struct token_request {
   std::string limit;
   limit_key key = 0;
   std::uint64_t number = 0; ///< 0: only asks whether the node answers.
   std::uint32_t wanted = 0;
   std::uint32_t used = 0; ///< Requests that the asker has admitted from its own share.
 
-  friend bool operator==(const token_question&, const token_question&) = default;
+  friend bool operator==(const token_request&, const token_request&) = default;
 };
 
 struct token_answer {

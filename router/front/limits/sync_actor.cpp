@@ -38,7 +38,7 @@ void limits_sync_state::start(const limits_sync_environment& environment) {
   in_ = environment;
   in_.gate->join(
     in_.self, in_.cluster,
-    [self = caf::actor_cast<limits_sync_actor>(self_)](limits_errand x) {
+    [self = caf::actor_cast<limits_sync_actor>(self_)](limits_output x) {
       caf::anon_send(self, std::move(x));
     });
   tell_registry(registry::subscribe_entries{
@@ -57,7 +57,7 @@ void limits_sync_state::announce() {
       tell_registry(registry::erase_entry{entry_of_limit(limit)});
 }
 
-void limits_sync_state::on(const cluster::peer_identity& from, const token_question& x) {
+void limits_sync_state::on(const cluster::peer_identity& from, const token_request& x) {
   if (from.role != cluster::link_role::node)
     return;
   if (auto answer = in_.gate->asked(x))
@@ -72,7 +72,7 @@ void limits_sync_state::on(
     in_.gate->answered(from.id, x);
 }
 
-void limits_sync_state::on(const limits_errand& x) {
+void limits_sync_state::on(const limits_output& x) {
   for (const auto& [to, question] : x.questions)
     self_->send(
       in_.links, cluster::post{to, limits_sync_name, caf::make_message(question)});
@@ -109,13 +109,13 @@ limits_sync_actor::behavior_type make_limits_sync(
   auto* state = &self->state;
   state->start(environment);
   return {
-    [state](const cluster::peer_identity& from, const token_question& x) {
+    [state](const cluster::peer_identity& from, const token_request& x) {
       state->on(from, x);
     },
     [state](const cluster::peer_identity& from, const token_answer& x) {
       state->on(from, x);
     },
-    [state](const limits_errand& x) { state->on(x); },
+    [state](const limits_output& x) { state->on(x); },
     [state](const registry::push& x) { return state->on(x); },
     [state](caf::tick_atom, std::uint64_t number) { state->tick(number); },
   };

@@ -25,10 +25,10 @@ inline constexpr auto limits_sync_name = "front-limits";
 
 using limits_sync_actor = caf::typed_actor<
   // From the same actor on another node.
-  caf::reacts_to<cluster::peer_identity, token_question>,
+  caf::reacts_to<cluster::peer_identity, token_request>,
   caf::reacts_to<cluster::peer_identity, token_answer>,
   // From the gate.
-  caf::reacts_to<limits_errand>,
+  caf::reacts_to<limits_output>,
   // From the registry: which nodes have which limits.
   caf::replies_to<registry::push>::with<std::uint64_t>,
   // Private: the actor's timer.
@@ -52,9 +52,9 @@ public:
   explicit limits_sync_state(pointer self) : self_{self} {}
 
   void start(const limits_sync_environment& environment);
-  void on(const cluster::peer_identity& from, const token_question& x);
+  void on(const cluster::peer_identity& from, const token_request& x);
   void on(const cluster::peer_identity& from, const token_answer& x) const;
-  void on(const limits_errand& x);
+  void on(const limits_output& x);
   std::uint64_t on(const registry::push& x);
   void tick(std::uint64_t number);
 
@@ -77,4 +77,4 @@ limits_sync_actor::behavior_type make_limits_sync(
 
 } // namespace troupe::router::front
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::limits_errand)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(troupe::router::front::limits_output)

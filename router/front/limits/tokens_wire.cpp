@@ -11,7 +11,7 @@ namespace {
 // A burst is worth at most a year. Sums of such times do not overflow.
 constexpr auto first_in_max = duration{std::chrono::days{800}};
 
-void to_wire(const token_question& x, v1::TokenQuestion& out) {
+void to_wire(const token_request& x, v1::TokenQuestion& out) {
   out.set_limit(x.limit);
   out.set_key(x.key);
   out.set_number(x.number);
@@ -19,7 +19,7 @@ void to_wire(const token_question& x, v1::TokenQuestion& out) {
   out.set_used(x.used);
 }
 
-bool from_wire(const v1::TokenQuestion& in, token_question& out) {
+bool from_wire(const v1::TokenQuestion& in, token_request& out) {
   out = {in.limit(), in.key(), in.number(), in.wanted(), in.used()};
   return !out.limit.empty();
 }
@@ -42,7 +42,7 @@ bool from_wire(const v1::TokenAnswer& in, token_answer& out) {
 
 // Clients decide how many of these there are, so they must not share a lane with votes.
 void register_token_codecs(actors::message_codecs& codecs) {
-  add_codec<token_question, v1::TokenQuestion>(
+  add_codec<token_request, v1::TokenQuestion>(
     codecs, actors::lane::bulk, to_wire, from_wire);
   add_codec<token_answer, v1::TokenAnswer>(
     codecs, actors::lane::bulk, to_wire, from_wire);

@@ -161,13 +161,13 @@ void drain_front(
   const open_front& front, const address_actor& holder, duration within,
   std::function<void()> done) {
   auto close = [&front, within, done = std::move(done)] {
-    front.if_open(&front_port::drain, within, done);
+    front.if_open(&proxy_port::drain, within, done);
   };
   if (!holder)
     return close();
   // The rest of the time is for the release.
   const auto vacate = [&front, within](const std::function<void()>& release) {
-    front.if_open(&front_port::vacate, within - within / 10, release);
+    front.if_open(&proxy_port::vacate, within - within / 10, release);
   };
   caf::anon_send(
     holder,

@@ -7,7 +7,6 @@
 
 #include <memory>
 #include <string>
-#include <string_view>
 
 namespace troupe::actors {
 class event_loop;
@@ -16,7 +15,7 @@ class event_loop;
 namespace troupe::router::front {
 
 /// A request at a route with a cache. Its *origin* is the route's group or service.
-class cache_client : public front_client {
+class cache_client : public downstream {
 public:
   [[nodiscard]] virtual const route_walk& walk() const = 0;
 
@@ -26,7 +25,7 @@ public:
   /// Returns an exchange that sends `head` to the origin for `other`, and may outlive this request.
   /// @pre `append_origin_key` succeeds.
   [[nodiscard]] virtual std::unique_ptr<http_exchange>
-  ask_origin_for(front_client& other, const request_head& head) const = 0;
+  ask_origin_for(downstream& other, const request_head& head) const = 0;
 
   /// Lets the origin answer. As `finish`, it must be the last action.
   /// @param status The line of Cache-Status.

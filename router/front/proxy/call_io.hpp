@@ -1,7 +1,7 @@
 /// Answers requests to the front with calls of services.
 ///
 /// The front does not know the cluster. It collects the body of a request, and passes the
-/// request to a `front_caller`, whose response it sends. Runs on the loop of the front.
+/// request to a `service_caller`, whose response it sends. Runs on the loop of the front.
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
@@ -42,14 +42,14 @@ struct call {
 };
 
 /// Must not block.
-using front_caller = std::function<void(call, http_responder)>;
+using service_caller = std::function<void(call, http_responder)>;
 
 class call_exchange final : public http_exchange {
 public:
   /// @pre the references outlive it, and the route of `client` has a service.
   call_exchange(
-    const front_caller& caller, std::atomic<std::size_t>& all_held_bytes,
-    actors::event_loop& loop, front_client& client)
+    const service_caller& caller, std::atomic<std::size_t>& all_held_bytes,
+    actors::event_loop& loop, downstream& client)
       : caller_{caller}, all_held_bytes_{all_held_bytes}, loop_{loop}, client_{client} {}
   ~call_exchange() override;
 
@@ -67,10 +67,10 @@ private:
   void call();
   void respond(const http_response& x);
 
-  const front_caller& caller_;
+  const service_caller& caller_;
   std::atomic<std::size_t>& all_held_bytes_; // Bodies in memory, of all exchanges.
   actors::event_loop& loop_;
-  front_client& client_;
+  downstream& client_;
   front::call call_;
   std::size_t held_bytes_ = 0;
   bool called_ = false;

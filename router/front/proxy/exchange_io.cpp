@@ -16,8 +16,8 @@ login_connections::~login_connections() {
       open->close();
 }
 
-std::shared_ptr<front_connection>
-login_connections::find(http_client& client, const front_servers& group) {
+std::shared_ptr<server_connection>
+login_connections::find(http_client& client, const upstream& group) {
   if (const auto* place = client.attachment(); place != nullptr && *place)
     for (const auto& x : dynamic_cast<login_connections&>(**place).all_)
       if (auto own = x.lock(); own && own->is_open_to(group))
@@ -26,7 +26,7 @@ login_connections::find(http_client& client, const front_servers& group) {
 }
 
 bool login_connections::keep(
-  http_client& client, const std::shared_ptr<front_connection>& x) {
+  http_client& client, const std::shared_ptr<server_connection>& x) {
   auto* place = client.attachment();
   if (place == nullptr)
     return false;
@@ -79,7 +79,7 @@ std::string_view method_and_path(std::string_view request_line) {
 
 } // namespace
 
-exchange::exchange(front_client& client)
+exchange::exchange(downstream& client)
     : client_{client}, rule_{*client.about().where->rule},
       servers_{*client.about().where->servers} {}
 
@@ -113,7 +113,7 @@ void exchange::prepare(
     has_own_connection_ = true;
     bound_ = own->server();
   }
-  if (servers_.config().strategy == front_strategy::hash)
+  if (servers_.config().strategy == group_strategy::hash)
     key_ = hash_of(value_of(servers_.config().hash_key, head, about.client));
   has_chunks_ = head.body == body_kind::chunked;
   request_.reserve(head.bytes + 256);
@@ -219,7 +219,7 @@ void exchange::use(server_group::choice picked) {
   server_ = servers_.connect(asked_.server, *this);
 }
 
-std::shared_ptr<front_connection> exchange::take_kept() {
+std::shared_ptr<server_connection> exchange::take_kept() {
   auto own = has_own_connection_ ? login_connections::find(client_, servers_) : nullptr;
   if (!own || own->server() != asked_.server)
     return servers_.take_idle(asked_.server, *this);
@@ -228,7 +228,7 @@ std::shared_ptr<front_connection> exchange::take_kept() {
 }
 
 void exchange::release(
-  const std::shared_ptr<front_connection>& server, bool server_stays) {
+  const std::shared_ptr<server_connection>& server, bool server_stays) {
   if (binds_login_)
     server->make_private();
   server->release(

@@ -29,24 +29,24 @@ public:
   ~login_connections() override;
 
   /// Returns the client's connection to this group, or null.
-  [[nodiscard]] static std::shared_ptr<front_connection>
-  find(http_client& client, const front_servers& group);
+  [[nodiscard]] static std::shared_ptr<server_connection>
+  find(http_client& client, const upstream& group);
 
   /// Gives `x` to the client, and closes its former connection to that group. Returns false if
   /// this client can have none.
   [[nodiscard]] static bool
-  keep(http_client& client, const std::shared_ptr<front_connection>& x);
+  keep(http_client& client, const std::shared_ptr<server_connection>& x);
 
 private:
-  std::vector<std::weak_ptr<front_connection>> all_; // Their groups own them.
+  std::vector<std::weak_ptr<server_connection>> all_; // Their groups own them.
 };
 
 class exchange final : public http_exchange,
-                       public front_server_user,
+                       public connection_user,
                        public waiting_request {
 public:
   /// @pre the route of `client` has a group.
-  explicit exchange(front_client& client);
+  explicit exchange(downstream& client);
   ~exchange() override;
 
   /// Call it first. `from_proxy`: as `forwarded_client::trusted`.
@@ -82,21 +82,21 @@ private:
   void leave_response(
     const response_head& head, std::string_view rest, server_group::outcome how);
 
-  [[nodiscard]] std::shared_ptr<front_connection> take_kept();
-  void release(const std::shared_ptr<front_connection>& server, bool server_stays);
+  [[nodiscard]] std::shared_ptr<server_connection> take_kept();
+  void release(const std::shared_ptr<server_connection>& server, bool server_stays);
   [[nodiscard]] server_group::choice pick();
   [[nodiscard]] bool may_repeat() const;
   [[nodiscard]] bool asks_another(unsigned status);
 
-  front_client& client_;
+  downstream& client_;
   const route& rule_;
-  front_servers& servers_;
+  upstream& servers_;
 
-  std::shared_ptr<front_connection> server_; // Null before the first and after the last.
-  server_request asked_;                     // Of the latest server.
-  std::uint64_t key_ = 0;                    // For `front_strategy::hash`.
-  std::optional<std::size_t> bound_;         // The server of this client.
-  std::vector<std::size_t> tried_;           // Servers that have failed.
+  std::shared_ptr<server_connection> server_; // Null before the first and after the last.
+  server_request asked_;                      // Of the latest server.
+  std::uint64_t key_ = 0;                     // For `group_strategy::hash`.
+  std::optional<std::size_t> bound_;          // The server of this client.
+  std::vector<std::size_t> tried_;            // Servers that have failed.
   std::size_t attempts_ = 0;
   bool has_own_connection_ = false; // It is among the `login_connections`.
   bool begun_ = false;

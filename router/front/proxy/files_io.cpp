@@ -37,13 +37,13 @@ std::string_view own_type_of(const front::route& route, std::string_view name) {
 
 // -- the search
 
-front_file::~front_file() {
+served_file::~served_file() {
   if (descriptor_ >= 0)
     ::close(descriptor_);
 }
 
 /// Keeps nothing open but an ordinary file, because others could block.
-front_file::entry front_file::open(const std::string& file) {
+served_file::entry served_file::open(const std::string& file) {
   const auto opened = ::open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (opened < 0) {
     if (errno == EMFILE || errno == ENFILE)
@@ -66,7 +66,7 @@ front_file::entry front_file::open(const std::string& file) {
   return entry::file;
 }
 
-front_file::outcome front_file::look_at(const file_candidate& x) {
+served_file::outcome served_file::look_at(const file_candidate& x) {
   path = x.path;
   name = x.file;
   const auto there = open(x.file);
@@ -87,7 +87,7 @@ front_file::outcome front_file::look_at(const file_candidate& x) {
   return outcome::no_index;
 }
 
-void front_file::choose_variant() {
+void served_file::choose_variant() {
   for (const auto& [ending, its_coding, is_accepted] :
        {std::tuple{".br", "br", accepts_br}, std::tuple{".gz", "gzip", accepts_gzip}}) {
     const auto variant = name + ending;
@@ -100,7 +100,7 @@ void front_file::choose_variant() {
   }
 }
 
-void front_file::search() {
+void served_file::search() {
   for (const auto& x : candidates) {
     found = look_at(x);
     if (found != outcome::nothing || failure_ == outcome::no_room)
@@ -116,7 +116,7 @@ void front_file::search() {
     read(0, static_cast<std::size_t>(bytes));
 }
 
-void front_file::read(std::uint64_t first, std::size_t count) {
+void served_file::read(std::uint64_t first, std::size_t count) {
   piece.resize(count);
   const auto got = ::pread(descriptor_, piece.data(), count, static_cast<off_t>(first));
   piece.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
@@ -126,8 +126,8 @@ void front_file::read(std::uint64_t first, std::size_t count) {
 
 void file_exchange::start(const request_head& head, const front::route* route) {
   auto answer = answer_with_file(
-    file_wish{head}, {file_->name, file_->bytes, file_->changed,
-                      route != nullptr ? own_type_of(*route, file_->name) : ""});
+    file_request{head}, {file_->name, file_->bytes, file_->changed,
+                         route != nullptr ? own_type_of(*route, file_->name) : ""});
   if (!file_->coding.empty() && answer.status < 300)
     append_field("Content-Encoding", file_->coding, answer.fields);
   if (file_->varies)

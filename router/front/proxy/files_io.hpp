@@ -22,7 +22,7 @@ namespace troupe::router::front {
 
 /// The search for a file, and then that file. One thread at a time uses it: the loop waits while
 /// the worker does.
-class front_file {
+class served_file {
 public:
   enum class outcome : std::uint8_t {
     nothing,
@@ -51,10 +51,10 @@ public:
   wall_point changed{};
   std::string piece; ///< After `search`, all of a small file.
 
-  front_file() = default;
-  front_file(const front_file&) = delete;
-  front_file& operator=(const front_file&) = delete;
-  ~front_file();
+  served_file() = default;
+  served_file(const served_file&) = delete;
+  served_file& operator=(const served_file&) = delete;
+  ~served_file();
 
   // These block.
   void search();
@@ -76,7 +76,7 @@ class file_exchange final : public http_exchange {
 public:
   /// @pre the references outlive it.
   file_exchange(
-    front::worker& worker, front_client& client, std::shared_ptr<front_file> file)
+    front::worker& worker, downstream& client, std::shared_ptr<served_file> file)
       : worker_{worker}, client_{client}, file_{std::move(file)} {}
 
   /// May finish the exchange, so this is the last action. `route` may be null.
@@ -92,8 +92,8 @@ private:
   void take_piece();
 
   front::worker& worker_;
-  front_client& client_;
-  std::shared_ptr<front_file> file_;
+  downstream& client_;
+  std::shared_ptr<served_file> file_;
   std::shared_ptr<bool> life_ = std::make_shared<bool>();
   std::uint64_t next_ = 0; // Where the next piece begins.
   std::uint64_t left_ = 0; // Bytes to send.

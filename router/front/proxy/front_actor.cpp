@@ -76,7 +76,7 @@ void actor_state::check(front::rules rules, rules_origin origin, callback done) 
   checks_.emplace(number, std::move(done));
   const auto self = caf::actor_cast<front_actor>(self_);
   environment_.front->if_open(
-    &front_port::check, std::move(rules), origin, [self, number](auto x) {
+    &proxy_port::check, std::move(rules), origin, [self, number](auto x) {
       caf::anon_send(
         self,
         rules_checked{
@@ -131,7 +131,7 @@ std::uint64_t actor_state::on(const registry::push& x) {
 void actor_state::suspect(const registry::view_change& x) const {
   if (x.removed || x.entry.owner == registry::owner_id{environment_.self})
     return;
-  environment_.front->if_open(&front_port::suspect, x.entry.key.instance);
+  environment_.front->if_open(&proxy_port::suspect, x.entry.key.instance);
 }
 
 void actor_state::take_servers(const registry::push& x) {
@@ -204,14 +204,14 @@ void actor_state::applied(const expected<checked_rules_ptr>& checked) {
   const auto rules = *std::exchange(checked_, std::nullopt);
   const auto is_new = rules.version != used_.version;
   if (checked) {
-    environment_.front->if_open(&front_port::change, *checked);
+    environment_.front->if_open(&proxy_port::change, *checked);
     used_ = {rules.rules, rules.version};
     environment_.front->use(rules.rules);
     environment_.front->used_version = rules.version;
     show_doubts();
     show_unreadable((*checked)->unreadable);
     if (rules.version > unusable_version_)
-      environment_.troubles->end(routes_unusable, environment_.node);
+      environment_.alerts->end(routes_unusable, environment_.node);
     if (rules.done) {
       environment_.front->has_rules = true;
       rules.done({});
@@ -233,7 +233,7 @@ void actor_state::cannot_use(std::uint64_t version, const error& why) {
   environment_.context->log.error(
     "the new rules of the load balancer cannot be used; the former ones stay", "version",
     version, "why", sentence_of(why));
-  environment_.troubles->raise(
+  environment_.alerts->raise(
     {.condition = routes_unusable,
      .subject = environment_.node,
      .text = fmt::format(
@@ -251,11 +251,11 @@ void actor_state::show_doubts() const {
   const auto stored = std::string{rules_key};
   const auto& subject = is_file ? environment_.node : stored;
   const auto& doubts = used_.rules.doubts;
-  auto& troubles = *environment_.troubles;
+  auto& alerts = *environment_.alerts;
   if (const auto& other = is_file ? stored : environment_.node; other != subject)
-    troubles.end(routes_doubtful, other);
+    alerts.end(routes_doubtful, other);
   if (doubts.empty())
-    return troubles.end(routes_doubtful, subject);
+    return alerts.end(routes_doubtful, subject);
   auto text = std::string{"The load balancer uses rules that cannot be what was meant: "};
   for (std::size_t i = 0; i < std::min(doubts.size(), shown_doubts_max); ++i)
     text += (i > 0 ? "; " : "") + doubts[i];
@@ -263,13 +263,13 @@ void actor_state::show_doubts() const {
     text += fmt::format("; and {} more", doubts.size() - shown_doubts_max);
   text
     += ". 'front check FILE' lists the mistakes. Correct them, and use 'front set FILE'.";
-  troubles.raise({.condition = routes_doubtful, .subject = subject, .text = text});
+  alerts.raise({.condition = routes_doubtful, .subject = subject, .text = text});
 }
 
 void actor_state::show_unreadable(const std::vector<std::string>& sentences) {
   if (sentences.empty())
-    return environment_.troubles->end(authorities_unreadable, environment_.node);
-  environment_.troubles->raise(
+    return environment_.alerts->end(authorities_unreadable, environment_.node);
+  environment_.alerts->raise(
     {.condition = authorities_unreadable,
      .subject = environment_.node,
      .text = fmt::format(

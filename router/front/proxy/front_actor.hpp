@@ -66,7 +66,7 @@ public:
     return port_ != nullptr;
   }
 
-  void is(front_port* port) {
+  void is(proxy_port* port) {
     const auto lock = std::lock_guard{mutex_};
     port_ = port;
   }
@@ -87,7 +87,7 @@ public:
 
 private:
   mutable std::mutex mutex_;
-  front_port* port_ = nullptr;
+  proxy_port* port_ = nullptr;
   std::shared_ptr<const front::rules> used_rules_
     = std::make_shared<const front::rules>();
 };
@@ -116,7 +116,7 @@ using front_actor = caf::typed_actor<
 struct actor_environment {
   const actors::actor_context* context = nullptr;
   registry::registry_actor registry;
-  std::shared_ptr<parts::alerts> troubles;
+  std::shared_ptr<parts::alerts> alerts;
   std::string node; ///< Its name.
   open_front* front = nullptr;
   node_id self;

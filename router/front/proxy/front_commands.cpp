@@ -45,7 +45,7 @@ view_servers(const apps::v1::FrontServersQuery::Reply& all, const parts::invocat
   return {parts::to_json_array(all.servers()), std::move(table)};
 }
 
-constexpr auto front_document = catalog_document{
+constexpr auto routes_document = catalog_document{
   rules_key, "rules of the load balancer", "'front set FILE' writes them", false,
   [](const parts::rpc_context& in) { return in.get<file_text>().text; }};
 
@@ -184,7 +184,7 @@ error run_explain(
 error run_front(
   const std::vector<front::action>& more, const parts::rpc_context& in,
   const parts::invocation& x, const receiver& to) {
-  if (const auto done = run_document_action(front_document, in, x, to))
+  if (const auto done = run_document_action(routes_document, in, x, to))
     return *done;
   const auto& action = x.arguments.front();
   if (action == "servers")

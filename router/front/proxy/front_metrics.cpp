@@ -6,7 +6,7 @@ namespace troupe::router::front {
 
 namespace {
 
-metric_labels labels_of(const std::string& group, const front_server& server) {
+metric_labels labels_of(const std::string& group, const server_config& server) {
   return {{"group", group}, {"server", server.name()}};
 }
 
@@ -26,7 +26,7 @@ metrics::metrics(metrics_registry& registry)
 }
 
 server_metrics::server_metrics(
-  metrics_registry& registry, const std::string& group, const front_server& server)
+  metrics_registry& registry, const std::string& group, const server_config& server)
     : name{server.name()}, seconds{registry.own_histogram(
                              "troupe_router_front_server_seconds",
                              "Time of the requests that a server has answered.",

@@ -21,7 +21,7 @@ struct metrics {
 /// Servers come and go. So these metrics end with the last group that has the server.
 struct server_metrics {
   server_metrics(
-    metrics_registry& registry, const std::string& group, const front_server& server);
+    metrics_registry& registry, const std::string& group, const server_config& server);
 
   std::string name;
   std::shared_ptr<histogram> seconds;

@@ -56,7 +56,7 @@ void withdraw_servers(const parts::locator& locator) {
 class port_of_node final : public parts::port {
 public:
   port_of_node(
-    open_front& front, const parts::locator& locator, std::unique_ptr<front_port> opened)
+    open_front& front, const parts::locator& locator, std::unique_ptr<proxy_port> opened)
       : front_{front}, locator_{locator}, port_{std::move(opened)} {
     front_.is(port_.get());
   }
@@ -69,7 +69,7 @@ public:
 private:
   open_front& front_;
   const parts::locator& locator_;
-  std::unique_ptr<front_port> port_;
+  std::unique_ptr<proxy_port> port_;
 };
 
 /// The port of a node without a load balancer.
@@ -114,11 +114,11 @@ void call_for_visitor(
 void show_name(
   const parts::environment& in, const std::string& host, const std::string& failure) {
   constexpr auto condition = "front_name_unknown";
-  const auto troubles = parts::alerts_of(*in.locator);
+  const auto alerts = parts::alerts_of(*in.locator);
   if (failure.empty())
-    return troubles->end(condition, host);
+    return alerts->end(condition, host);
   in.context.log.warn("the name of a server is not known", "name", host, "why", failure);
-  troubles->raise(
+  alerts->raise(
     {.condition = condition,
      .subject = host,
      .text = fmt::format(
@@ -198,7 +198,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   auto* budget = in.get<actors::port_budget*>();
   if (budget != nullptr)
     tell_of_few_descriptors(in, *budget);
-  auto port = front_port::open(
+  auto port = proxy_port::open(
     config, std::move(*checked),
     {.loops = start_threads(in, config.loops_for(actors::usable_core_count())),
      .clock = in.context.clock,
@@ -228,7 +228,7 @@ actors::child_spec address_holder(parts::environment& in) {
   });
 }
 
-std::vector<actors::child_spec> front_children(parts::environment& in) {
+std::vector<actors::child_spec> proxy_children(parts::environment& in) {
   const auto& config = in.config_of<front::config>();
   if (in.loops == nullptr || (!config.is_on() && config.servers.empty()))
     return {};
@@ -399,7 +399,7 @@ error check_front_files(const config_set& all) {
   return certificates ? error{} : certificates.error();
 }
 
-std::string_view front_port_setting(const config_set& config) {
+std::string_view proxy_port_setting(const config_set& config) {
   return config.of<front::config>().is_on() ? "front.listen" : "";
 }
 
@@ -412,12 +412,12 @@ parts::part front_part(std::vector<action> actions) {
     .needs = {"data"},
     .config = {schema_of<front::config>(), schema_of<address_config>()},
     .prepare = prepare_front,
-    .children = front_children,
+    .children = proxy_children,
     .open_port = open_port,
     .rpcs = {parts::for_viewers(parts::answering(servers))},
     .commands = {front_command(std::move(actions))},
     .documents = front_documents(),
-    .port_setting = front_port_setting,
+    .port_setting = proxy_port_setting,
     .check_files = check_front_files,
   };
 }

@@ -90,7 +90,8 @@ constexpr std::size_t unsent_bytes_max = std::size_t{64} << 10;
 
 } // namespace
 
-bool front_output::begin_compression(unsigned level, std::optional<std::uint64_t> bytes) {
+bool response_output::begin_compression(
+  unsigned level, std::optional<std::uint64_t> bytes) {
   if (shared_.compressor_count >= compressors_max)
     return false;
   ++shared_.compressor_count;
@@ -98,14 +99,14 @@ bool front_output::begin_compression(unsigned level, std::optional<std::uint64_t
   return true;
 }
 
-void front_output::end_compression() {
+void response_output::end_compression() {
   if (compressor_)
     --shared_.compressor_count;
   compressor_.reset();
 }
 
 std::string_view
-front_output::compressed(std::string_view data, bool last, std::string& space) {
+response_output::compressed(std::string_view data, bool last, std::string& space) {
   if (!compressor_)
     return data;
   compressor_->append(data, last, space);
@@ -114,7 +115,7 @@ front_output::compressed(std::string_view data, bool last, std::string& space) {
   return space;
 }
 
-void front_output::begin(
+void response_output::begin(
   response_start head, const treatment& how, std::string_view data, bool last) {
   auto fields = std::string{};
   auto space = std::string{};
@@ -145,7 +146,7 @@ void front_output::begin(
   client_.send({.head = &head, .data = data, .last = last});
 }
 
-void front_output::send(std::string_view data, bool last) {
+void response_output::send(std::string_view data, bool last) {
   if (is_complete_)
     return;
   is_complete_ = last;
@@ -160,7 +161,7 @@ void front_output::send(std::string_view data, bool last) {
     client_.send({.data = data, .last = last});
 }
 
-bool front_output::send_kept() {
+bool response_output::send_kept() {
   for (auto piece = std::string{};
        has_kept() && client_.unsent_bytes() <= unsent_bytes_max;) {
     if (!kept_.take(piece))
@@ -171,7 +172,7 @@ bool front_output::send_kept() {
   return true;
 }
 
-std::size_t front_output::unsent_bytes() const {
+std::size_t response_output::unsent_bytes() const {
   if (!keeps_)
     return client_.unsent_bytes();
   return kept_.is_full() ? std::numeric_limits<std::size_t>::max() : 0;

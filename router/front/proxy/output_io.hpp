@@ -77,15 +77,15 @@ struct resources {
   std::atomic<std::size_t> call_bytes = 0; ///< Bodies for services.
 };
 
-class front_output {
+class response_output {
 public:
   /// @pre the references outlive it.
-  front_output(http_client& client, resources& shared)
+  response_output(http_client& client, resources& shared)
       : client_{client}, shared_{shared}, kept_{shared.spools, spool::content::response} {
   }
-  front_output(const front_output&) = delete;
-  front_output& operator=(const front_output&) = delete;
-  ~front_output() { end_compression(); }
+  response_output(const response_output&) = delete;
+  response_output& operator=(const response_output&) = delete;
+  ~response_output() { end_compression(); }
 
   struct treatment {
     const front::route* route = nullptr; ///< Null: the response stays as it is.

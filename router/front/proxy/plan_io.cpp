@@ -175,7 +175,7 @@ plan::plan(front::environment& environment, const shared_plan& shared, const pla
     const auto before = former != nullptr ? find_or(former->groups_, name) : nullptr;
     const auto is_same = before && &before->pool() == pool.get();
     groups_.emplace(
-      name, is_same ? before : std::make_shared<front_servers>(environment, pool));
+      name, is_same ? before : std::make_shared<upstream>(environment, pool));
   }
   for (const auto& x : rules.routes) {
     auto& added = locations_.emplace_back();
@@ -194,7 +194,7 @@ std::string plan::client_of(std::string_view peer, const request_head& head) con
            : std::string{peer};
 }
 
-bool plan::uses(const std::shared_ptr<front_servers>& group) const {
+bool plan::uses(const std::shared_ptr<upstream>& group) const {
   return std::ranges::any_of(groups_, [&](const auto& x) { return x.second == group; });
 }
 

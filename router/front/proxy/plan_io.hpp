@@ -16,7 +16,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -81,7 +80,7 @@ struct shared_plan {
 
 struct location {
   const route* rule = nullptr;
-  std::shared_ptr<front_servers> servers{}; ///< Null if the route has no group.
+  std::shared_ptr<upstream> servers{}; ///< Null if the route has no group.
   histogram* seconds = nullptr;
 };
 
@@ -93,8 +92,7 @@ public:
   plan(const plan&) = delete;
   plan& operator=(const plan&) = delete;
 
-  [[nodiscard]] const std::map<std::string, std::shared_ptr<front_servers>>&
-  groups() const {
+  [[nodiscard]] const std::map<std::string, std::shared_ptr<upstream>>& groups() const {
     return groups_;
   }
 
@@ -109,11 +107,11 @@ public:
   /// `route` is an index into `rules::routes`.
   [[nodiscard]] const location& at(std::size_t route) const { return locations_[route]; }
 
-  [[nodiscard]] bool uses(const std::shared_ptr<front_servers>& group) const;
+  [[nodiscard]] bool uses(const std::shared_ptr<upstream>& group) const;
 
 private:
   checked_rules_ptr checked_;
-  std::map<std::string, std::shared_ptr<front_servers>> groups_;
+  std::map<std::string, std::shared_ptr<upstream>> groups_;
   std::vector<location> locations_; // By the index of the route.
 };
 

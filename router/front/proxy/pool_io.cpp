@@ -18,7 +18,7 @@ constexpr auto logged_request_bytes_max = std::size_t{300};
 // To sleep and be woken costs as much as some hundred tries.
 constexpr auto lock_tries_max = 100;
 
-server_pool::endpoint endpoint_for(const front_server& x) {
+server_pool::endpoint endpoint_for(const server_config& x) {
   if (const auto path = x.socket_path(); !path.empty())
     return boost::asio::local::stream_protocol::endpoint{std::string{path}};
   auto ignored = boost::system::error_code{}; // Only an unusable server has no address.
@@ -29,7 +29,7 @@ server_pool::endpoint endpoint_for(const front_server& x) {
 } // namespace
 
 server_pool::server_pool(
-  const pool_environment& environment, std::string name, front_group config,
+  const pool_environment& environment, std::string name, group_config config,
   std::shared_ptr<const tls_client> tls, std::uint64_t seed, server_pool* former)
     : environment_{environment}, name_{std::move(name)}, config_{std::move(config)},
       tls_{std::move(tls)}, sticky_{config_},
@@ -87,12 +87,12 @@ std::unique_lock<std::mutex> server_pool::lock() const {
 
 // -- requests and health
 
-server_group::choice server_pool::pick(const server_group::wish& x) {
+server_group::choice server_pool::pick(const server_group::pick_options& x) {
   const auto held = lock();
   // The room belongs to those whose turn is on its way to their threads.
   if (waiting_.is_in_round() && !x.has_turn)
     return {server_group::refusal::busy};
-  if (config_.strategy == front_strategy::weighted_least_connections)
+  if (config_.strategy == group_strategy::weighted_least_connections)
     for (std::size_t i = 0; i < idle_counts_.size(); ++i)
       group_.idle_connections_are(i, idle_count(i));
   return group_.pick(x);

@@ -41,7 +41,7 @@ struct server_row {
 
 /// A server has gone down, or is up again.
 struct server_health_news {
-  std::string server; ///< As `front_server::name`.
+  std::string server; ///< As `server_config::name`.
   bool up = false;
   std::string cause{}; ///< Why it is down.
 };
@@ -78,12 +78,12 @@ public:
   /// @pre `config` comes from `server_names::resolved`. `tls` is null only if the group has no
   /// TLS or no usable server.
   server_pool(
-    const pool_environment& environment, std::string name, front_group config,
+    const pool_environment& environment, std::string name, group_config config,
     std::shared_ptr<const tls_client> tls, std::uint64_t seed, server_pool* former);
 
   // -- These never change.
 
-  [[nodiscard]] const front_group& config() const { return config_; }
+  [[nodiscard]] const group_config& config() const { return config_; }
   [[nodiscard]] const sticky_clients& sticky() const { return sticky_; }
   [[nodiscard]] const std::shared_ptr<const tls_client>& tls() const { return tls_; }
   [[nodiscard]] const endpoint& endpoint_of(std::size_t server) const {
@@ -95,7 +95,7 @@ public:
 
   // -- Requests and health. `cause` matters only for a failure.
 
-  [[nodiscard]] server_group::choice pick(const server_group::wish& x);
+  [[nodiscard]] server_group::choice pick(const server_group::pick_options& x);
   void ended(server_request x, server_group::outcome how, std::string_view cause);
   void probed(std::size_t server, bool passed, std::string_view cause);
   void confirmed_down(std::size_t server);
@@ -166,7 +166,7 @@ private:
 
   const pool_environment& environment_;
   const std::string name_;
-  const front_group config_;
+  const group_config config_;
   const std::shared_ptr<const tls_client> tls_;
   const sticky_clients sticky_;
   std::weak_ptr<server_pool> former_;

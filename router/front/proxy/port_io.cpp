@@ -54,7 +54,7 @@ struct commons {
   metrics_registry& metrics;
   front::callbacks callbacks;
   network_set trusted{};
-  std::unique_ptr<front_log> log{}; ///< May be null.
+  std::unique_ptr<log_writer> log{}; ///< May be null.
   published_plan plan{};
   mutable front::resources resources{};
 };
@@ -106,10 +106,10 @@ private:
   actors::event_loop& loop_;
   std::function<void()> tick_;
   environment groups_;
-  request_log book_;
-  front_service service_;
-  std::uint64_t version_ = 0;                           // Of the plan in use.
-  std::vector<std::shared_ptr<front_servers>> retired_; // Until their last request.
+  request_log log_;
+  proxy_service service_;
+  std::uint64_t version_ = 0;                      // Of the plan in use.
+  std::vector<std::shared_ptr<upstream>> retired_; // Until their last request.
   boost::asio::steady_timer timer_;
   bool closed_ = false;
 };
@@ -131,11 +131,11 @@ proxy_thread::proxy_thread(
         .thread_count = commons.host.loops.size(),
         .probes = number == 0,
         .start_sweeping = [this] { sweep_later(); }},
-      book_{
+      log_{
         commons.metrics, *commons.host.clock, commons.log.get(),
         [this] { groups_.needs_sweeps(); }},
       service_{
-        book_,
+        log_,
         commons.resources,
         commons.trusted,
         commons.callbacks.call,
@@ -197,7 +197,7 @@ void proxy_thread::sweep() {
   all.clear();
   // No function of the group is running here.
   std::erase_if(retired_, [](const auto& x) { return x.use_count() == 1; });
-  book_.write_log();
+  log_.write_log();
   if (groups_.probes || has_deadlines || !retired_.empty())
     groups_.needs_sweeps();
 }
@@ -210,7 +210,7 @@ void proxy_thread::close() {
   for (const auto& x : retired_)
     x->close();
   groups_.poller.close();
-  book_.write_log();
+  log_.write_log();
 }
 
 /// Takes all addresses of a front out of service, so that no request fails.
@@ -218,11 +218,11 @@ void proxy_thread::close() {
 /// A listener that closes resets the clients in its queue, and an IP address that moves resets all
 /// of its connections. So the system first ignores new clients, which repeat their attempt after
 /// a second. Thread-safe.
-class front_departure {
+class port_drainer {
 public:
   using callback = std::function<void()>;
 
-  explicit front_departure(const actors::node_clock& clock) : clock_{clock} {}
+  explicit port_drainer(const actors::node_clock& clock) : clock_{clock} {}
 
   // Call these before the others.
   void add(actors::port_server& x) { servers_.push_back(&x); }
@@ -230,7 +230,7 @@ public:
     shares_.push_back({&loop, &x});
   }
 
-  // As those of `front_port`.
+  // As those of `proxy_port`.
   void vacate(duration within, const callback& done);
   void drain(duration within, const callback& done);
 
@@ -275,7 +275,7 @@ std::function<void()> at_last_of(std::size_t count, const std::function<void()>&
 } // namespace
 
 // New clients are served while long requests end, because no other node can serve them yet.
-void front_departure::vacate(duration within, const callback& done) {
+void port_drainer::vacate(duration within, const callback& done) {
   const auto until = clock_.now() + within;
   const auto has_only_new
     = [](http_connections& x) { return !x.has_early_connections(); };
@@ -293,7 +293,7 @@ void front_departure::vacate(duration within, const callback& done) {
   });
 }
 
-void front_departure::drain(duration within, const callback& done) {
+void port_drainer::drain(duration within, const callback& done) {
   const auto until = clock_.now() + within;
   ignore_new_clients(until, [this, until, done] {
     const auto lock = std::lock_guard{mutex_};
@@ -303,13 +303,13 @@ void front_departure::drain(duration within, const callback& done) {
   });
 }
 
-void front_departure::cancel() {
+void port_drainer::cancel() {
   const auto lock = std::lock_guard{mutex_};
   servers_.clear();
   shares_.clear();
 }
 
-void front_departure::ignore_new_clients(time_point until, const callback& next) {
+void port_drainer::ignore_new_clients(time_point until, const callback& next) {
   auto lock = std::unique_lock{mutex_};
   for (auto* x : servers_)
     x->ignore_new_clients();
@@ -319,7 +319,7 @@ void front_departure::ignore_new_clients(time_point until, const callback& next)
     std::min(until, clock_.now() + last_handshakes_time), next);
 }
 
-void front_departure::await(condition holds, time_point until, const callback& next) {
+void port_drainer::await(condition holds, time_point until, const callback& next) {
   const auto lock = std::lock_guard{mutex_};
   const auto one_less = at_last_of(shares_.size(), next);
   for (const auto& x : shares_)
@@ -408,7 +408,7 @@ struct open_address {
 
 using check_callback = std::function<void(expected<checked_rules_ptr>)>;
 
-class asio_front final : public front_port {
+class asio_front final : public proxy_port {
 public:
   asio_front(
     const front::config& config, const front::host& host, metrics_registry& metrics,
@@ -443,7 +443,7 @@ public:
       if (auto wrong = commons_.trusted.add(x))
         return wrong;
     if (!config.access_log.empty()) {
-      auto opened = front_log::open(config.access_log);
+      auto opened = log_writer::open(config.access_log);
       if (!opened)
         return opened.error();
       commons_.log = std::move(*opened);
@@ -560,7 +560,7 @@ private:
     }
     if (!certificates_) {
       const auto& config = commons_.config;
-      auto opened = front_certificates::open(
+      auto opened = certificate_files::open(
         config.certificates, config.certificates_interval, commons_.host.log);
       if (!opened)
         return opened.error();
@@ -659,22 +659,22 @@ private:
 
   actors::port_budget no_budget_{{.limit = std::size_t{1} << 30}, std::size_t{1} << 40};
   std::optional<actors::client_quota> quota_;
-  std::unique_ptr<front_certificates> certificates_;
+  std::unique_ptr<certificate_files> certificates_;
   std::vector<std::unique_ptr<proxy_thread>> threads_;
-  front_departure departure_{*commons_.host.clock};
+  port_drainer departure_{*commons_.host.clock};
   std::list<open_address> addresses_;
 };
 
 } // namespace
 
-expected<std::unique_ptr<front_port>> front_port::open(
+expected<std::unique_ptr<proxy_port>> proxy_port::open(
   const front::config& config, checked_rules_ptr rules, const front::host& host,
   metrics_registry& metrics, std::uint64_t seed, front::callbacks callbacks) {
   auto port
     = std::make_unique<asio_front>(config, host, metrics, seed, std::move(callbacks));
   if (auto why = port->start(std::move(rules)))
     return why;
-  return std::unique_ptr<front_port>{std::move(port)};
+  return std::unique_ptr<proxy_port>{std::move(port)};
 }
 
 } // namespace troupe::router::front

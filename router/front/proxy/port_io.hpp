@@ -46,7 +46,7 @@ struct callbacks {
   std::function<void(const std::string& host, const std::string& failure)> name_failed{};
 
   /// A route leads to a service.
-  front_caller call{};
+  service_caller call{};
 
   /// Outlives the port. Null: the port reads `config::certificates` itself.
   site_certificates* certificates = nullptr;
@@ -56,22 +56,22 @@ struct callbacks {
   std::function<bool()> is_held{}; ///< See `port_server::start`.
 };
 
-class front_port {
+class proxy_port {
 public:
   /// Listens until the port is destroyed, which closes all connections. Fails with
   /// ec::in_use, ec::system or ec::invalid_config, naming the remedy.
   /// @param seed for the choice of servers.
   /// @pre `config` is valid, and `callbacks` has `call` if a route has a service.
-  [[nodiscard]] static expected<std::unique_ptr<front_port>> open(
+  [[nodiscard]] static expected<std::unique_ptr<proxy_port>> open(
     const front::config& config, checked_rules_ptr rules, const front::host& host,
     metrics_registry& metrics, std::uint64_t seed, front::callbacks callbacks = {});
 
-  front_port() = default;
-  front_port(const front_port&) = delete;
-  front_port& operator=(const front_port&) = delete;
+  proxy_port() = default;
+  proxy_port(const proxy_port&) = delete;
+  proxy_port& operator=(const proxy_port&) = delete;
 
   /// @pre not called on one of its loops.
-  virtual ~front_port() = default;
+  virtual ~proxy_port() = default;
 
   /// Runs `check_rules` on the first loop, and calls `done` there, unless the port is destroyed
   /// before. Any thread may call this.

@@ -47,7 +47,7 @@ protected:
 
 /// The client, as the exchanges for servers, files and services see it. The front may answer a
 /// request with several of them in turn.
-class front_client : public http_client {
+class downstream : public http_client {
 public:
   [[nodiscard]] virtual const request& about() const = 0;
 
@@ -69,7 +69,7 @@ public:
   }
 
 protected:
-  ~front_client() = default;
+  ~downstream() = default;
 };
 
 } // namespace troupe::router::front

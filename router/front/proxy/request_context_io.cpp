@@ -18,7 +18,7 @@ namespace {
 
 request_info info_of(
   const request_head& head, const request& about, const http_client& client,
-  const visit_origin& origin) {
+  const request_origin& origin) {
   const auto said
     = origin.names_scheme ? head.find("x-forwarded-proto") : std::string_view{};
   return {
@@ -32,8 +32,8 @@ request_info info_of(
 } // namespace
 
 request_context::request_context(
-  visit_tools& tools, front::request request, const request_head& head,
-  http_client& client, const visit_origin& origin)
+  request_tools& tools, front::request request, const request_head& head,
+  http_client& client, const request_origin& origin)
     : tools_{tools}, about_{std::move(request)}, client_{client}, head_{head},
       walk_{
         about_.plan->rules(), about_.plan->finder(),
@@ -357,7 +357,7 @@ void request_context::find_file() {
     append_field("Allow", "GET, HEAD", added_fields_);
     return fail({405});
   }
-  auto file = std::make_shared<front_file>();
+  auto file = std::make_shared<served_file>();
   file->candidates = walk_.candidates();
   file->indexes = route.index;
   file->has_variants = route.precompressed;
@@ -367,7 +367,7 @@ void request_context::find_file() {
 }
 
 void request_context::search(
-  std::shared_ptr<front_file> file, void (request_context::*after)()) {
+  std::shared_ptr<served_file> file, void (request_context::*after)()) {
   if (tools_.files.is_overloaded())
     return fail({503});
   file_ = file;
@@ -377,7 +377,7 @@ void request_context::search(
 }
 
 void request_context::take_file() {
-  using found = front_file::outcome;
+  using found = served_file::outcome;
   const auto& route = *walk_.route();
   const auto has_other_answer = route.answer_count() > 0;
   const auto is_folder = file_->found == found::lacks_slash
@@ -411,7 +411,7 @@ void request_context::take_file() {
 }
 
 void request_context::take_page_file() {
-  if (file_->found == front_file::outcome::file)
+  if (file_->found == served_file::outcome::file)
     return send_file();
   page_status_ = 0;
   answer(plain_answer(error_status_));
@@ -531,7 +531,7 @@ void request_context::show_page(unsigned status, const error_page& page) {
   error_status_ = status;
   if (page.file.empty())
     return enter(walk_.go_to_page(page.go_to, status));
-  auto file = std::make_shared<front_file>();
+  auto file = std::make_shared<served_file>();
   file->candidates = {{page.file, {}, file_candidate::kind::file}};
   search(std::move(file), &request_context::take_page_file);
 }
@@ -679,7 +679,7 @@ bool request_context::append_origin_key(std::string& key) const {
 }
 
 std::unique_ptr<http_exchange>
-request_context::ask_origin_for(front_client& other, const request_head& head) const {
+request_context::ask_origin_for(downstream& other, const request_head& head) const {
   if (walk_.route()->group.empty()) {
     auto result = std::make_unique<call_exchange>(
       tools_.caller, tools_.shared.call_bytes, tools_.loop, other);

@@ -28,10 +28,10 @@
 namespace troupe::router::front {
 
 /// What the visits of one loop share. Outlives them.
-struct visit_tools {
+struct request_tools {
   front::reporter& reporter;
   resources& shared;
-  const front_caller caller;
+  const service_caller caller;
   const actors::node_clock& clock;
   actors::event_loop& loop;
   worker files{loop, "troupe-files"};
@@ -40,7 +40,7 @@ struct visit_tools {
   std::unique_ptr<cache_of_loop> cache{}; ///< May be null.
 };
 
-struct visit_origin {
+struct request_origin {
   front::entrance entrance;
   bool from_proxy = false;   ///< What the sender says about its own client is true.
   bool names_scheme = false; ///< Its X-Forwarded-Proto counts for the routes.
@@ -49,8 +49,8 @@ struct visit_origin {
 class request_context final : public http_exchange, public cache_client {
 public:
   request_context(
-    visit_tools& tools, front::request request, const request_head& head,
-    http_client& client, const visit_origin& origin);
+    request_tools& tools, front::request request, const request_head& head,
+    http_client& client, const request_origin& origin);
   ~request_context() override;
 
   // Call one of them first.
@@ -92,7 +92,7 @@ public:
   [[nodiscard]] const route_walk& walk() const override { return walk_; }
   [[nodiscard]] bool append_origin_key(std::string& key) const override;
   [[nodiscard]] std::unique_ptr<http_exchange>
-  ask_origin_for(front_client& other, const request_head& head) const override;
+  ask_origin_for(downstream& other, const request_head& head) const override;
   void pass_cache(std::string status) override;
   void sends_stored_page() override { is_stream_ = true; }
 
@@ -121,7 +121,7 @@ private:
   void enter(const route_refusal& refusal);
   void check_password();
   void find_file();
-  void search(std::shared_ptr<front_file> file, void (request_context::*after)());
+  void search(std::shared_ptr<served_file> file, void (request_context::*after)());
   void take_file();
   void take_page_file();
   void send_file();
@@ -147,7 +147,7 @@ private:
   void take_verdict(const gate_verdict& x);
   void answer_for_room(const gate_verdict& x);
 
-  visit_tools& tools_;
+  request_tools& tools_;
   front::request about_; // Keeps the rules.
   front::report report_{about_};
   http_client& client_;
@@ -162,7 +162,7 @@ private:
   unsigned met_limits_ = 0;
   std::vector<std::shared_ptr<void>> held_; // For the limits: permits and timers.
   std::shared_ptr<bool> life_;              // Of the present wait for a worker.
-  std::shared_ptr<front_file> file_;
+  std::shared_ptr<served_file> file_;
 
   spool body_;
   std::uint64_t body_bytes_ = 0;
@@ -184,7 +184,7 @@ private:
   bool is_from_server_ = false;
   bool is_stream_ = false;   // Nothing must keep the body for a slow client.
   std::string cache_status_; // The line for the response of an origin.
-  front_output output_;
+  response_output output_;
 
   std::unique_ptr<http_exchange> exchange_; // Last, because it uses the others.
 };

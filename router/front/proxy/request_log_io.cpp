@@ -34,20 +34,20 @@ void append_to(const std::string& path, std::string_view text) {
 
 } // namespace
 
-expected<std::unique_ptr<front_log>> front_log::open(const std::string& path) {
+expected<std::unique_ptr<log_writer>> log_writer::open(const std::string& path) {
   const auto file = open_file(path);
   if (file < 0)
     return fail(
       ec::system,
       "cannot write " + path + " (front.access_log): " + std::strerror(errno));
   ::close(file);
-  return std::make_unique<front_log>(path);
+  return std::make_unique<log_writer>(path);
 }
 
-front_log::front_log(std::string path)
+log_writer::log_writer(std::string path)
     : path_{std::move(path)}, thread_{[this] { run(); }} {}
 
-front_log::~front_log() {
+log_writer::~log_writer() {
   {
     const auto lock = std::lock_guard{mutex_};
     ended_ = true;
@@ -56,7 +56,7 @@ front_log::~front_log() {
   thread_.join();
 }
 
-bool front_log::write(std::string& lines) {
+bool log_writer::write(std::string& lines) {
   auto fits = false;
   {
     const auto lock = std::lock_guard{mutex_};
@@ -71,7 +71,7 @@ bool front_log::write(std::string& lines) {
   return fits;
 }
 
-void front_log::run() {
+void log_writer::run() {
   pthread_setname_np(pthread_self(), "troupe-access");
   auto lines = std::string{};
   auto lock = std::unique_lock{mutex_};

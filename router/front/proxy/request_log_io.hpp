@@ -22,17 +22,18 @@ namespace troupe::router::front {
 /// delay requests.
 ///
 /// The file is opened again for each batch of lines, so log rotation can simply rename it.
-class front_log {
+class log_writer {
 public:
   /// Fails with ec::system if the file cannot be written.
-  [[nodiscard]] static expected<std::unique_ptr<front_log>> open(const std::string& path);
+  [[nodiscard]] static expected<std::unique_ptr<log_writer>>
+  open(const std::string& path);
 
-  explicit front_log(std::string path);
-  front_log(const front_log&) = delete;
-  front_log& operator=(const front_log&) = delete;
+  explicit log_writer(std::string path);
+  log_writer(const log_writer&) = delete;
+  log_writer& operator=(const log_writer&) = delete;
 
   /// Writes what is left.
-  ~front_log();
+  ~log_writer();
 
   /// Passes whole lines to the thread, and empties `lines`. Drops them if the disk is too
   /// slow. Returns false in that case. Any thread may call this.
@@ -53,7 +54,7 @@ class request_log final : public reporter {
 public:
   /// `log` may be null. `has_lines` asks for a call of `write_log`, soon.
   request_log(
-    metrics_registry& metrics, const actors::node_clock& clock, front_log* log,
+    metrics_registry& metrics, const actors::node_clock& clock, log_writer* log,
     std::function<void()> has_lines)
       : clock_{clock}, metrics_{metrics}, log_{log}, has_lines_{std::move(has_lines)} {}
 
@@ -67,7 +68,7 @@ private:
   front::metrics metrics_;
   access_clock times_;
   std::string lines_;
-  front_log* log_;
+  log_writer* log_;
   std::function<void()> has_lines_;
 };
 

@@ -19,7 +19,7 @@ namespace troupe::router::front {
 class prober {
 public:
   /// @pre `servers` outlives it.
-  explicit prober(front_servers& servers);
+  explicit prober(upstream& servers);
   ~prober();
 
   /// Starts the probes that are due, and ends those that take too long.
@@ -38,10 +38,9 @@ private:
 };
 
 /// The probes of one server.
-class prober::probe final : public front_server_user {
+class prober::probe final : public connection_user {
 public:
-  probe(front_servers& servers, std::size_t server)
-      : servers_{servers}, server_{server} {}
+  probe(upstream& servers, std::size_t server) : servers_{servers}, server_{server} {}
   ~probe() { stop(); }
 
   void sweep(time_point now) {
@@ -132,16 +131,16 @@ private:
       servers_.pool().probed(server_, passed, cause);
   }
 
-  front_servers& servers_;
+  upstream& servers_;
   std::size_t server_;
-  std::shared_ptr<front_connection> connection_; // Of the present probe, or null.
+  std::shared_ptr<server_connection> connection_; // Of the present probe, or null.
   std::string answer_;
   time_point next_{};
   time_point deadline_{};
   bool verifies_ = false; // What another front has found.
 };
 
-prober::prober(front_servers& servers) {
+prober::prober(upstream& servers) {
   for (std::size_t i = 0; i < servers.config().servers.size(); ++i)
     all_.push_back(std::make_unique<probe>(servers, i));
 }
@@ -188,11 +187,11 @@ std::string_view general_cause(server_failure x) {
 
 // -- one connection
 
-front_connection::front_connection(front_servers& all, std::size_t server)
+server_connection::server_connection(upstream& all, std::size_t server)
     : all_{all}, server_{server}, socket_{all.environment_.context},
       stream_{all.environment_.poller, *this} {}
 
-void front_connection::connect(front_server_user& user) {
+void server_connection::connect(connection_user& user) {
   user_ = &user;
   connecting_ = true;
   lease_ = actors::descriptor_lease{all_.environment_.poller.account()};
@@ -206,7 +205,7 @@ void front_connection::connect(front_server_user& user) {
     });
 }
 
-void front_connection::on_connect(boost::system::error_code failure) {
+void server_connection::on_connect(boost::system::error_code failure) {
   lease_ = {};
   if (user_ == nullptr)
     return close();
@@ -230,7 +229,7 @@ void front_connection::on_connect(boost::system::error_code failure) {
   shake_hands();
 }
 
-boost::system::error_code front_connection::open_stream() {
+boost::system::error_code server_connection::open_stream() {
   auto failure = boost::system::error_code{};
   if (all_.config().servers[server_].socket_path().empty()) {
     socket_.set_option(boost::asio::ip::tcp::no_delay{true}, failure);
@@ -249,7 +248,7 @@ boost::system::error_code front_connection::open_stream() {
   return failure;
 }
 
-void front_connection::shake_hands() {
+void server_connection::shake_hands() {
   const auto in = stream_.read();
   if (in.end == actors::socket_stream::ending::broken)
     return fail(server_failure::unreachable, failure_of_stream());
@@ -261,21 +260,21 @@ void front_connection::shake_hands() {
     stream_.await_input();
 }
 
-void front_connection::on_established() {
+void server_connection::on_established() {
   connecting_ = false;
   set_deadline();
   stream_.await_input();
   user_->connected();
 }
 
-void front_connection::use(front_server_user& user) {
+void server_connection::use(connection_user& user) {
   user_ = &user;
   has_sent_ = false;
   deadline_ = time_point::max();
   kept_until_ = time_point::max();
 }
 
-void front_connection::set_deadline() {
+void server_connection::set_deadline() {
   if (timeless_ || paused_)
     deadline_ = time_point::max();
   else if (unsent_bytes() > 0)
@@ -284,13 +283,13 @@ void front_connection::set_deadline() {
     deadline_is(asked_ ? all_.now() + all_.config().read_deadline : time_point::max());
 }
 
-void front_connection::deadline_is(time_point at) {
+void server_connection::deadline_is(time_point at) {
   deadline_ = at;
   if (at != time_point::max())
     all_.environment_.needs_sweeps();
 }
 
-bool front_connection::send(std::string_view text, bool last) {
+bool server_connection::send(std::string_view text, bool last) {
   const auto is_first = !std::exchange(has_sent_, true);
   if (write_failed_)
     return true;
@@ -304,7 +303,7 @@ bool front_connection::send(std::string_view text, bool last) {
 }
 
 // The failure also makes the socket readable, and the read reports the end.
-void front_connection::stop_writing() {
+void server_connection::stop_writing() {
   all_.note(server_, server_failure::broken, failure_of_stream());
   write_failed_ = true;
   asked_ = true;
@@ -312,7 +311,7 @@ void front_connection::stop_writing() {
   set_deadline();
 }
 
-void front_connection::output_moved() {
+void server_connection::output_moved() {
   if (user_ == nullptr)
     return;
   const auto self = shared_from_this(); // Its user may release it.
@@ -320,18 +319,18 @@ void front_connection::output_moved() {
   user_->request_moved();
 }
 
-void front_connection::output_failed() {
+void server_connection::output_failed() {
   if (user_ == nullptr)
     return close();
   stop_writing();
   output_moved();
 }
 
-void front_connection::broken() {
+void server_connection::broken() {
   fail(server_failure::no_descriptor, "this node needs the memory of the connection");
 }
 
-void front_connection::readable() {
+void server_connection::readable() {
   const auto self = shared_from_this(); // Its user may release it.
   if (user_ == nullptr) // Idle: the server closes it, or says what nobody has asked.
     return close();
@@ -358,7 +357,7 @@ void front_connection::readable() {
 }
 
 /// Call it directly after the read or write that has failed.
-std::string front_connection::failure_of_stream() const {
+std::string server_connection::failure_of_stream() const {
   const auto code = errno;
   auto result = ssl_ != nullptr ? tls_client::failure_of(ssl_) : std::string{};
   if (result.empty())
@@ -366,31 +365,31 @@ std::string front_connection::failure_of_stream() const {
   return result;
 }
 
-void front_connection::pause() {
+void server_connection::pause() {
   paused_ = true;
   set_deadline();
 }
 
-void front_connection::go_on() {
+void server_connection::go_on() {
   if (!std::exchange(paused_, false))
     return;
   set_deadline();
   stream_.await_input();
 }
 
-void front_connection::take_any_time() {
+void server_connection::take_any_time() {
   timeless_ = true;
   set_deadline();
 }
 
-void front_connection::keep_at_most(duration announced) {
+void server_connection::keep_at_most(duration announced) {
   // The upper bound keeps the sum in range.
   kept_until_
     = all_.now() - keep_alive_margin
       + std::clamp<duration>(announced, duration::zero(), std::chrono::hours{24});
 }
 
-void front_connection::release(bool keep) {
+void server_connection::release(bool keep) {
   user_ = nullptr;
   paused_ = false;
   const auto is_over = kept_until_ != time_point::max() && all_.now() >= kept_until_;
@@ -400,7 +399,7 @@ void front_connection::release(bool keep) {
   deadline_is(kept_until_);
 }
 
-void front_connection::check(time_point now) {
+void server_connection::check(time_point now) {
   if (now < deadline_)
     return;
   if (connecting_)
@@ -411,7 +410,7 @@ void front_connection::check(time_point now) {
     fail(server_failure::late, "it has sent nothing within read_deadline");
 }
 
-void front_connection::fail(server_failure why, std::string_view cause) {
+void server_connection::fail(server_failure why, std::string_view cause) {
   const auto self = shared_from_this();
   const auto all = all_.shared_from_this();
   auto* user = std::exchange(user_, nullptr);
@@ -424,7 +423,7 @@ void front_connection::fail(server_failure why, std::string_view cause) {
   all->is_own_fault_ = false;
 }
 
-void front_connection::close() {
+void server_connection::close() {
   const auto self = shared_from_this();
   user_ = nullptr;
   ssl_ = nullptr;
@@ -438,22 +437,21 @@ void front_connection::close() {
 
 // -- all servers
 
-front_servers::front_servers(
-  front::environment& environment, std::shared_ptr<server_pool> shared)
+upstream::upstream(front::environment& environment, std::shared_ptr<server_pool> shared)
     : environment_{environment}, pool_{std::move(shared)},
       servers_(config().servers.size()) {
   if (environment.probes)
     prober_ = std::make_unique<prober>(*this);
 }
 
-front_servers::~front_servers() = default;
+upstream::~upstream() = default;
 
-server_group::choice front_servers::pick(server_group::wish x) {
+server_group::choice upstream::pick(server_group::pick_options x) {
   x.now = now();
   return pool_->pick(x);
 }
 
-void front_servers::ended(server_request x, server_group::outcome how) {
+void upstream::ended(server_request x, server_group::outcome how) {
   auto cause = std::string_view{};
   if (how == server_group::outcome::failed && std::exchange(is_own_fault_, false))
     how = server_group::outcome::cancelled;
@@ -462,37 +460,37 @@ void front_servers::ended(server_request x, server_group::outcome how) {
   pool_->ended(std::move(x), how, cause);
 }
 
-void front_servers::note(std::size_t server, server_failure why, std::string_view cause) {
+void upstream::note(std::size_t server, server_failure why, std::string_view cause) {
   servers_[server].failure = why;
   servers_[server].cause = cause;
 }
 
-std::string_view front_servers::cause_of(std::size_t server, server_failure why) const {
+std::string_view upstream::cause_of(std::size_t server, server_failure why) const {
   const auto& x = servers_[server];
   return x.failure == why && !x.cause.empty() ? x.cause : general_cause(why);
 }
 
-void front_servers::log_failure(
+void upstream::log_failure(
   std::size_t server, server_failure why, std::string_view request) {
   if (servers_[server].failure != why)
     note(server, why, {});
   pool_->log_failure(server, cause_of(server, why), request);
 }
 
-void front_servers::suspect(std::string_view server) {
+void upstream::suspect(std::string_view server) {
   for (std::size_t i = 0; i < servers_.size(); ++i)
     if (prober_ && metrics_of(i).name == server && pool_->is_up(i))
       prober_->verify(i, now());
 }
 
-void front_servers::probe_soon(std::size_t server) {
+void upstream::probe_soon(std::size_t server) {
   if (prober_)
     prober_->probe_soon(server);
 }
 
 // -- requests that wait
 
-bool front_servers::wait(waiting_request& x, std::optional<std::size_t> bound) {
+bool upstream::wait(waiting_request& x, std::optional<std::size_t> bound) {
   if (!thread_)
     thread_ = pool_->join(environment_.context, weak_from_this());
   const auto ticket = pool_->wait(*thread_, bound);
@@ -503,7 +501,7 @@ bool front_servers::wait(waiting_request& x, std::optional<std::size_t> bound) {
   return true;
 }
 
-void front_servers::stop_waiting(const waiting_request& x) {
+void upstream::stop_waiting(const waiting_request& x) {
   const auto found = tickets_.find(&x);
   if (found == tickets_.end())
     return;
@@ -512,19 +510,19 @@ void front_servers::stop_waiting(const waiting_request& x) {
   pool_->stop_waiting(ticket);
 }
 
-void front_servers::add_waiter(std::uint64_t ticket, waiter x) {
+void upstream::add_waiter(std::uint64_t ticket, waiter x) {
   waiting_.emplace(ticket, x);
   tickets_.emplace(x.which, ticket);
 }
 
-front_servers::waiter front_servers::remove_waiter(std::uint64_t ticket) {
+upstream::waiter upstream::remove_waiter(std::uint64_t ticket) {
   const auto result = waiting_.extract(ticket).mapped();
   tickets_.erase(result.which);
   return result;
 }
 
 // A request leaves the list while it tries, because that may destroy it.
-void front_servers::take_turn(std::uint64_t ticket) {
+void upstream::take_turn(std::uint64_t ticket) {
   if (!waiting_.contains(ticket))
     return;
   const auto x = remove_waiter(ticket);
@@ -536,8 +534,8 @@ void front_servers::take_turn(std::uint64_t ticket) {
 
 // -- connections
 
-std::shared_ptr<front_connection>
-front_servers::take_idle(std::size_t server, front_server_user& user) {
+std::shared_ptr<server_connection>
+upstream::take_idle(std::size_t server, connection_user& user) {
   auto& idle = servers_[server].idle;
   while (!idle.empty()) {
     auto result = std::move(idle.back());
@@ -552,9 +550,9 @@ front_servers::take_idle(std::size_t server, front_server_user& user) {
   return nullptr;
 }
 
-std::shared_ptr<front_connection>
-front_servers::connect(std::size_t server, front_server_user& user) {
-  auto result = std::make_shared<front_connection>(*this, server);
+std::shared_ptr<server_connection>
+upstream::connect(std::size_t server, connection_user& user) {
+  auto result = std::make_shared<server_connection>(*this, server);
   open_.emplace(result.get(), result);
   result->connect(user);
   return result;
@@ -562,7 +560,7 @@ front_servers::connect(std::size_t server, front_server_user& user) {
 
 // A thread may keep its even share in any case. Otherwise the idle connections of a thread
 // without clients would make the others connect for each request.
-bool front_servers::keep(const std::shared_ptr<front_connection>& x) {
+bool upstream::keep(const std::shared_ptr<server_connection>& x) {
   auto& idle = servers_[x->server()].idle;
   const auto kept_max = config().kept_connections_max;
   if (x->is_private())
@@ -575,17 +573,17 @@ bool front_servers::keep(const std::shared_ptr<front_connection>& x) {
   return true;
 }
 
-void front_servers::remove(front_connection& x) {
+void upstream::remove(server_connection& x) {
   const auto is_x = [&](const auto& y) { return y.get() == &x; };
   if (std::erase_if(servers_[x.server()].idle, is_x) > 0)
     pool_->idle_removed(x.server());
   open_.erase(&x);
 }
 
-bool front_servers::sweep() {
+bool upstream::sweep() {
   const auto at = now();
   auto has_deadlines = false;
-  auto late = std::vector<std::shared_ptr<front_connection>>{};
+  auto late = std::vector<std::shared_ptr<server_connection>>{};
   for (const auto& [_, x] : open_) {
     has_deadlines = has_deadlines || x->deadline() != time_point::max();
     if (at >= x->deadline())
@@ -606,7 +604,7 @@ bool front_servers::sweep() {
   return has_deadlines || !waiting_.empty();
 }
 
-void front_servers::retire() {
+void upstream::retire() {
   retired_ = true;
   prober_.reset();
   for (const auto& [_, x] : std::unordered_map{open_})
@@ -614,7 +612,7 @@ void front_servers::retire() {
       x->close();
 }
 
-void front_servers::close() {
+void upstream::close() {
   retire();
   for (const auto& [_, x] : std::unordered_map{open_})
     x->close();

@@ -29,7 +29,7 @@
 
 namespace troupe::router::front {
 
-class front_servers;
+class upstream;
 
 /// Why a server does not answer a request.
 enum class server_failure : std::uint8_t {
@@ -41,11 +41,11 @@ enum class server_failure : std::uint8_t {
 };
 
 /// Receives the events of a connection while it uses it.
-class front_server_user {
+class connection_user {
 public:
-  front_server_user() = default;
-  front_server_user(const front_server_user&) = delete;
-  front_server_user& operator=(const front_server_user&) = delete;
+  connection_user() = default;
+  connection_user(const connection_user&) = delete;
+  connection_user& operator=(const connection_user&) = delete;
 
   virtual void connected() = 0;
   virtual void received(std::string_view bytes) = 0;
@@ -59,15 +59,15 @@ public:
   virtual void server_failed(server_failure why) = 0;
 
 protected:
-  ~front_server_user() = default;
+  ~connection_user() = default;
 };
 
-class front_connection final : public actors::socket_stream_owner,
-                               public std::enable_shared_from_this<front_connection> {
+class server_connection final : public actors::socket_stream_owner,
+                                public std::enable_shared_from_this<server_connection> {
 public:
-  front_connection(front_servers& all, std::size_t server);
+  server_connection(upstream& all, std::size_t server);
 
-  void connect(front_server_user& user);
+  void connect(connection_user& user);
 
   /// Sends a part of the request. `last`: the request is complete, so the server has to
   /// answer in time.
@@ -98,8 +98,8 @@ public:
   void release(bool keep);
 
   [[nodiscard]] std::size_t server() const { return server_; }
-  [[nodiscard]] const front_servers& group() const { return all_; }
-  [[nodiscard]] bool is_open_to(const front_servers& x) const {
+  [[nodiscard]] const upstream& group() const { return all_; }
+  [[nodiscard]] bool is_open_to(const upstream& x) const {
     return &x == &all_ && stream_.is_open();
   }
   [[nodiscard]] bool is_idle() const { return is_used_ && user_ == nullptr; }
@@ -111,7 +111,7 @@ public:
   [[nodiscard]] bool is_alive() const { return stream_.is_alive(); }
 
   // For those that keep it:
-  void use(front_server_user& user);
+  void use(connection_user& user);
   [[nodiscard]] time_point deadline() const { return deadline_; }
   void check(time_point now);
   void close();
@@ -131,12 +131,12 @@ private:
   void set_deadline();
   void deadline_is(time_point at);
 
-  front_servers& all_;
+  upstream& all_;
   std::size_t server_;
   boost::asio::generic::stream_protocol::socket socket_; // Until it is connected.
   actors::socket_stream stream_;
   SSL* ssl_ = nullptr; // Belongs to the stream.
-  front_server_user* user_ = nullptr;
+  connection_user* user_ = nullptr;
   time_point deadline_ = time_point::max();
   time_point kept_until_ = time_point::max();
   bool is_used_ = false;
@@ -161,7 +161,7 @@ struct environment {
   std::size_t thread_count = 1;
   bool probes = true; ///< Only one thread does.
 
-  /// Asks for calls of `front_servers::sweep`, until that returns false.
+  /// Asks for calls of `upstream::sweep`, until that returns false.
   std::function<void()> start_sweeping{};
   bool is_sweeping = false;
 
@@ -173,14 +173,13 @@ struct environment {
   }
 };
 
-class front_servers final : public pool_member,
-                            public std::enable_shared_from_this<front_servers> {
+class upstream final : public pool_member, public std::enable_shared_from_this<upstream> {
 public:
-  front_servers(front::environment& environment, std::shared_ptr<server_pool> shared);
-  ~front_servers();
+  upstream(front::environment& environment, std::shared_ptr<server_pool> shared);
+  ~upstream();
 
   /// Chooses a server. Returns `refusal::busy` if the request has to wait (`wait`).
-  [[nodiscard]] server_group::choice pick(server_group::wish x);
+  [[nodiscard]] server_group::choice pick(server_group::pick_options x);
 
   /// Lets a request wait until a server has room. Returns false if too many wait already.
   [[nodiscard]] bool wait(waiting_request& x, std::optional<std::size_t> bound);
@@ -202,8 +201,8 @@ public:
   void probe_soon(std::size_t server);
 
   /// Returns an idle connection, or null.
-  [[nodiscard]] std::shared_ptr<front_connection>
-  take_idle(std::size_t server, front_server_user& user);
+  [[nodiscard]] std::shared_ptr<server_connection>
+  take_idle(std::size_t server, connection_user& user);
 
   /// Whether the node has a descriptor for `connect`.
   [[nodiscard]] bool may_connect() const {
@@ -212,8 +211,8 @@ public:
   }
 
   /// Connects to the server. `user` hears of the outcome.
-  [[nodiscard]] std::shared_ptr<front_connection>
-  connect(std::size_t server, front_server_user& user);
+  [[nodiscard]] std::shared_ptr<server_connection>
+  connect(std::size_t server, connection_user& user);
 
   /// Ends what takes too long. Returns whether anything is left that has a deadline.
   bool sweep();
@@ -222,7 +221,7 @@ public:
   void retire();
   void close();
 
-  [[nodiscard]] const front_group& config() const { return pool_->config(); }
+  [[nodiscard]] const group_config& config() const { return pool_->config(); }
   [[nodiscard]] const sticky_clients& sticky() const { return pool_->sticky(); }
   [[nodiscard]] server_pool& pool() const { return *pool_; }
   [[nodiscard]] server_metrics& metrics_of(std::size_t server) {
@@ -231,11 +230,11 @@ public:
   [[nodiscard]] time_point now() const { return environment_.clock.now(); }
 
 private:
-  friend class front_connection;
+  friend class server_connection;
 
   /// What this thread has of one server.
   struct server_share {
-    std::vector<std::shared_ptr<front_connection>> idle{};
+    std::vector<std::shared_ptr<server_connection>> idle{};
     tls_resumption resumption{};
     server_failure failure = server_failure::unreachable; // The latest one.
     std::string cause{};                                  // Of that.
@@ -250,8 +249,8 @@ private:
   void add_waiter(std::uint64_t ticket, waiter x);
   waiter remove_waiter(std::uint64_t ticket);
   void note(std::size_t server, server_failure why, std::string_view cause);
-  [[nodiscard]] bool keep(const std::shared_ptr<front_connection>& x);
-  void remove(front_connection& x);
+  [[nodiscard]] bool keep(const std::shared_ptr<server_connection>& x);
+  void remove(server_connection& x);
 
   front::environment& environment_;
   std::shared_ptr<server_pool> pool_;
@@ -260,7 +259,7 @@ private:
   std::map<std::uint64_t, waiter> waiting_; // By ticket.
   std::unordered_map<const waiting_request*, std::uint64_t> tickets_;
   std::vector<server_share> servers_;
-  std::unordered_map<const front_connection*, std::shared_ptr<front_connection>> open_;
+  std::unordered_map<const server_connection*, std::shared_ptr<server_connection>> open_;
   std::unique_ptr<prober> prober_; // Null when retired, and on most threads.
   bool retired_ = false;
   bool is_own_fault_ = false; // While a user hears of `server_failure::no_descriptor`.

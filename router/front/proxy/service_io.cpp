@@ -94,12 +94,12 @@ std::optional<trace_parent> trace_of(const request_head& x) {
 
 } // namespace
 
-void front_service::use(const front::config& config) {
+void proxy_service::use(const front::config& config) {
   config_ = &config;
   real_ip_ = {lower_case(config.real_ip_field), config.real_ip_recursive};
 }
 
-std::unique_ptr<http_exchange> front_service::begin(
+std::unique_ptr<http_exchange> proxy_service::begin(
   const request_head& head, http_client& client, front::entrance entrance) {
   const auto from_proxy = trusted_.contains(client.address());
   const auto trace = trace_of(head);
@@ -115,7 +115,7 @@ std::unique_ptr<http_exchange> front_service::begin(
       .trace = trace ? *trace : begin_trace(),
       .begins_trace = !trace},
     head, client,
-    visit_origin{entrance, from_proxy, from_proxy && config_->trust_forwarded_proto});
+    request_origin{entrance, from_proxy, from_proxy && config_->trust_forwarded_proto});
   if (const auto status = status_of_unfit(head, *config_)) {
     result->start_with(plain_answer(status));
     return result;
@@ -131,7 +131,7 @@ std::unique_ptr<http_exchange> front_service::begin(
   return result;
 }
 
-void front_service::rejected(
+void proxy_service::rejected(
   std::string_view client, unsigned status, std::string_view first_line) {
   const auto request = front::request{
     .plan = plan,
@@ -141,7 +141,7 @@ void front_service::rejected(
   tools_.reporter.ended({request, {.status = status}});
 }
 
-trace_parent front_service::begin_trace() {
+trace_parent proxy_service::begin_trace() {
   // 0 is not valid.
   return {random_.draw_uuid(), random_() | 1, random_.chance(config_->recorded_ratio)};
 }

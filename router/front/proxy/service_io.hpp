@@ -17,12 +17,12 @@
 
 namespace troupe::router::front {
 
-class front_service final : public http_service {
+class proxy_service final : public http_service {
 public:
   /// @pre the references outlive it.
-  front_service(
+  proxy_service(
     front::reporter& reporter, resources& shared, const network_set& trusted,
-    front_caller caller, const actors::node_clock& clock, actors::event_loop& loop,
+    service_caller caller, const actors::node_clock& clock, actors::event_loop& loop,
     random_source random)
       : tools_{reporter, shared, std::move(caller), clock, loop}, trusted_{trusted},
         random_{random} {}
@@ -58,7 +58,7 @@ public:
 private:
   [[nodiscard]] trace_parent begin_trace();
 
-  visit_tools tools_;
+  request_tools tools_;
   const network_set& trusted_;
   const front::config* config_ = nullptr;
   address_source real_ip_;

@@ -29,7 +29,7 @@ bool trust_authorities(SSL_CTX* context, const std::string& pem) {
 
 /// Returns null if the authorities cannot be used.
 std::shared_ptr<SSL_CTX>
-make_client_context(const front_group& group, const std::string& pem) {
+make_client_context(const group_config& group, const std::string& pem) {
   auto result = std::shared_ptr<SSL_CTX>{SSL_CTX_new(TLS_client_method()), SSL_CTX_free};
   auto* x = result.get();
   SSL_CTX_set_min_proto_version(x, TLS1_2_VERSION);
@@ -49,7 +49,7 @@ make_client_context(const front_group& group, const std::string& pem) {
 
 } // namespace
 
-expected<std::shared_ptr<const tls_client>> tls_client::of(const front_group& group) {
+expected<std::shared_ptr<const tls_client>> tls_client::of(const group_config& group) {
   const auto has_file = group.tls_verify && !group.tls_ca.empty();
   auto pem
     = has_file

@@ -21,7 +21,7 @@ public:
   /// Reads `tls_ca`. While an object is in use, the same authorities give the same object.
   /// Thread-safe. Fails with ec::invalid_config, naming the file.
   [[nodiscard]] static expected<std::shared_ptr<const tls_client>>
-  of(const front_group& group);
+  of(const group_config& group);
 
   /// For `socket_stream::encrypt_as_client`. `host` is a name, an IP address, or empty if the
   /// group does not verify. Returns null if OpenSSL refuses.

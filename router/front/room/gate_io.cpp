@@ -10,7 +10,7 @@
 namespace troupe::router::front {
 
 shared_room::shared_room(
-  std::string name, room_machine desk, const actors::node_clock& clock,
+  std::string name, room_machine machine, const actors::node_clock& clock,
   metrics_registry& metrics)
     : name_{std::move(name)}, cookie_{cookie_of_room(name_)}, clock_{clock},
       waiting_{metrics.own_gauge(
@@ -24,7 +24,7 @@ shared_room::shared_room(
       waits_{metrics.make_counter(
         "troupe_router_front_room_waits_total",
         "Responses with the status 503 that tell a visitor to wait for a turn.")},
-      desk_{std::move(desk)} {
+      machine_{std::move(machine)} {
   constexpr auto outcomes
     = std::array{"passed", "admitted", "waiting", "early", "unavailable"};
   for (std::size_t i = 0; i < outcomes.size(); ++i)
@@ -35,7 +35,7 @@ shared_room::shared_room(
 
 void shared_room::rule_is(const room_rule& x) {
   const auto lock = std::lock_guard{mutex_};
-  desk_.rule_is(x);
+  machine_.rule_is(x);
 }
 
 gate_verdict shared_room::verdict_of(const room_decision& x, const room_client& client) {
@@ -57,11 +57,11 @@ std::optional<gate_verdict> shared_room::check(const gate_request& x, bool can_h
   auto lock = std::unique_lock{mutex_};
   if (has_ended_)
     return gate_verdict{};
-  const auto session = session_of(head, desk_.rule().session_cookie);
+  const auto session = session_of(head, machine_.rule().session_cookie);
   const auto visitor = room_visitor{cookie_of(head, cookie_), session};
   const auto at = moment();
-  const auto decision = desk_.decide(visitor, at);
-  if (const auto id = !decision && can_hold ? desk_.hold(visitor, at) : std::nullopt) {
+  const auto decision = machine_.decide(visitor, at);
+  if (const auto id = !decision && can_hold ? machine_.hold(visitor, at) : std::nullopt) {
     held_.emplace(*id, waiting_client{client, x.wait()});
     return std::nullopt;
   }
@@ -74,8 +74,8 @@ room_machine::output shared_room::take(const event& x) {
   if (has_ended_)
     return {};
   const auto at = moment();
-  auto result = x(desk_, at);
-  if (const auto* line = desk_.line(at.now)) {
+  auto result = x(machine_, at);
+  if (const auto* line = machine_.line(at.now)) {
     waiting_->set(static_cast<double>(line->waiting()));
     active_->set(static_cast<double>(line->active()));
   }
@@ -102,10 +102,10 @@ void shared_room::end() {
 room_status shared_room::status() {
   const auto lock = std::lock_guard{mutex_};
   const auto now = clock_.now();
-  auto result = room_status{desk_.rule()};
-  if (const auto* line = desk_.line(now))
+  auto result = room_status{machine_.rule()};
+  if (const auto* line = machine_.line(now))
     result.line = *line;
-  if (const auto heard = desk_.heard_at())
+  if (const auto heard = machine_.heard_at())
     result.age = now - *heard;
   return result;
 }

@@ -29,13 +29,13 @@ struct room_status {
   std::optional<duration> age{}; ///< Since the storage has answered.
 };
 
-/// A desk, and the requests that wait for it.
+/// A machine, and the requests that wait for it.
 class shared_room {
 public:
   using event = std::function<room_machine::output(room_machine&, const room_moment&)>;
 
   shared_room(
-    std::string name, room_machine desk, const actors::node_clock& clock,
+    std::string name, room_machine machine, const actors::node_clock& clock,
     metrics_registry& metrics);
 
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -44,7 +44,7 @@ public:
   /// Returns nothing if it holds the request.
   [[nodiscard]] std::optional<gate_verdict> check(const gate_request& x, bool can_hold);
 
-  /// Passes an event to the desk, and answers requests. Returns the rest of the output.
+  /// Passes an event to the machine, and answers requests. Returns the rest of the output.
   [[nodiscard]] room_machine::output take(const event& x);
 
   /// The rules have the room no more: lets the held requests go on, and ignores later events.
@@ -71,7 +71,7 @@ private:
   counter& waits_; // Outlives the room, because the monitor subtracts it from the errors.
 
   std::mutex mutex_; // Guards the rest.
-  room_machine desk_;
+  room_machine machine_;
   std::map<std::uint64_t, waiting_client> held_;
   bool has_ended_ = false;
 };

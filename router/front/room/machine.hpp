@@ -99,7 +99,7 @@ public:
   [[nodiscard]] output seen(std::uint64_t version, room_line x, const room_moment& at);
   [[nodiscard]] output written(std::uint64_t version, const room_moment& at);
 
-  /// Takes a record of any age. Until `seen`, the desk accepts passes by it, but calls nobody.
+  /// Takes a record of any age. Until `seen`, the machine accepts passes by it, but calls nobody.
   [[nodiscard]] output
   recalled(room_line x, const sip_key& cluster_key, const room_moment& at);
 

@@ -41,7 +41,7 @@ using room_manager = caf::typed_actor<
 /// All that it points to outlives the actor.
 struct room_manager_environment {
   const actors::actor_context* context = nullptr;
-  room_gate* desks = nullptr;
+  room_gate* rooms = nullptr;
   const cluster::tls_keys* keys = nullptr; ///< Null: the cluster has no key.
   data_client_actor data;
 };
@@ -98,16 +98,16 @@ std::string catalog_key_of(const shared_room& x) { return room_entry_prefix + x.
 
 } // namespace
 
-// The answers that the desks wait for would have gone to the former actor.
+// The answers that the rooms wait for would have gone to the former actor.
 void room_manager_state::take_over() {
-  for (const auto& room : in_.desks->all())
+  for (const auto& room : in_.rooms->all())
     perform(room, [](room_machine& x, const room_moment& at) {
       return x.is_busy() ? x.failed(at) : room_machine::output{};
     });
 }
 
 void room_manager_state::tick_all() {
-  for (const auto& room : in_.desks->woken())
+  for (const auto& room : in_.rooms->woken())
     perform(room, &room_machine::tick);
 }
 
@@ -140,9 +140,10 @@ sip_key room_manager_state::cluster_key() const {
 void room_manager_state::recall(const room_ptr& room) {
   catalog().from_any_replica().get(catalog_key_of(*room), [this, room](const auto& x) {
     if (const auto line = x ? decode_line(x->value) : std::nullopt)
-      perform(room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
-        return desk.recalled(*line, key, at);
-      });
+      perform(
+        room, [&, key = cluster_key()](room_machine& machine, const room_moment& at) {
+          return machine.recalled(*line, key, at);
+        });
   });
 }
 
@@ -159,9 +160,9 @@ void room_manager_state::read(const room_ptr& room) {
         room->name());
     if (!line)
       line = room_line{.secret = storage::unpredictable_bytes(room_secret_bytes)};
-    perform(room, [&, key = cluster_key()](room_machine& desk, const room_moment& at) {
-      desk.cluster_key_is(key);
-      return desk.seen(entry->version, *line, at);
+    perform(room, [&, key = cluster_key()](room_machine& machine, const room_moment& at) {
+      machine.cluster_key_is(key);
+      return machine.seen(entry->version, *line, at);
     });
   });
 }
@@ -169,12 +170,12 @@ void room_manager_state::read(const room_ptr& room) {
 void room_manager_state::write(const room_ptr& room, const room_machine::write& x) {
   const auto put = put_at_version(catalog_key_of(*room), encode_line(x.line), x.expected);
   catalog().write(room_entry_prefix, put, [this, room](const catalog_written& y) {
-    perform(room, [&](room_machine& desk, const room_moment& at) {
+    perform(room, [&](room_machine& machine, const room_moment& at) {
       if (!y.status || y.status == storage::catalog_status::refused)
-        return desk.failed(at);
+        return machine.failed(at);
       // The answer to a repeated write has no position. The next read brings the version.
-      return y.status == storage::catalog_status::ok ? desk.written(y.version, at)
-                                                     : desk.lost(at);
+      return y.status == storage::catalog_status::ok ? machine.written(y.version, at)
+                                                     : machine.lost(at);
     });
   });
 }
@@ -240,8 +241,8 @@ void room_manager_state::write_claims(
 
 void room_manager_state::end_claim(
   const room_ptr& room, const room_claim& x, claim_result result) {
-  perform(room, [&](room_machine& desk, const room_moment& at) {
-    return desk.claimed(x.request, result, at);
+  perform(room, [&](room_machine& machine, const room_moment& at) {
+    return machine.claimed(x.request, result, at);
   });
 }
 
@@ -265,24 +266,24 @@ void prepare_rooms(parts::environment& in) {
   // Simulated nodes have no ports.
   if (in.loops == nullptr || !in.config_of<config>().is_on())
     return;
-  auto* desks = in.make<room_gate>(
+  auto* rooms = in.make<room_gate>(
     *in.context.clock, *in.context.metrics, in.random.fork(), [locator = in.locator] {
-      if (const auto keeper = locator->get<room_manager>())
-        caf::anon_send(keeper, caf::flush_atom_v);
+      if (const auto manager = locator->get<room_manager>())
+        caf::anon_send(manager, caf::flush_atom_v);
     });
-  in.locator->put(desks);
-  in.get<gates*>()->room = desks;
+  in.locator->put(rooms);
+  in.get<gates*>()->room = rooms;
 }
 
 std::vector<actors::child_spec> room_children(parts::environment& in) {
-  auto* desks = in.get<room_gate*>();
-  if (desks == nullptr)
+  auto* rooms = in.get<room_gate*>();
+  if (rooms == nullptr)
     return {};
-  return {in.child("front-rooms", [&in, desks] {
+  return {in.child("front-rooms", [&in, rooms] {
     auto actor = in.engine->spawn(
       make_room_manager,
       room_manager_environment{
-        &in.context, desks, in.get<cluster::tls_keys*>(), in.get<data_client_actor>()});
+        &in.context, rooms, in.get<cluster::tls_keys*>(), in.get<data_client_actor>()});
     in.locator->put(actor); // Before the first flush, so that no wake-up is lost.
     caf::anon_send(actor, caf::flush_atom_v);
     return actor;
@@ -312,8 +313,8 @@ void describe_room(const room_status& x, wall_point wall, room::v1::Room& to) {
 void list_rooms(
   const parts::rpc_context& in, const RoomsQuery&, const parts::answer<RoomsQuery>& to) {
   auto reply = RoomsQuery::Reply{};
-  if (const auto* desks = in.get<room_gate*>())
-    for (const auto& each : desks->all()) {
+  if (const auto* rooms = in.get<room_gate*>())
+    for (const auto& each : rooms->all()) {
       auto& row = *reply.add_rooms();
       row.set_room(each->name());
       describe_room(each->status(), in.node->context.clock->wall_time(), row);

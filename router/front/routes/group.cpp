@@ -33,21 +33,21 @@ config_key with_names_of_calls(config_key key) {
 
 } // namespace
 
-std::string_view to_string(front_strategy x) {
+std::string_view to_string(group_strategy x) {
   switch (x) {
-    case front_strategy::round_robin:
+    case group_strategy::round_robin:
       return "round_robin";
-    case front_strategy::random:
+    case group_strategy::random:
       return "random";
-    case front_strategy::least_connections:
+    case group_strategy::least_connections:
       return "least_connections";
-    case front_strategy::weighted_least_connections:
+    case group_strategy::weighted_least_connections:
       return "weighted_least_connections";
-    case front_strategy::fair:
+    case group_strategy::fair:
       return "fair";
-    case front_strategy::two_choices:
+    case group_strategy::two_choices:
       return "two_choices";
-    case front_strategy::hash:
+    case group_strategy::hash:
       return "hash";
   }
   return "?";
@@ -77,21 +77,21 @@ std::string_view to_string(probe_kind x) {
   return "?";
 }
 
-std::string_view front_server::socket_path() const {
+std::string_view server_config::socket_path() const {
   const auto host = std::string_view{address.host};
   const auto is_socket = address.port == 0 && host.starts_with(unix_socket_prefix);
   return is_socket ? host.substr(unix_socket_prefix.size()) : std::string_view{};
 }
 
-std::string front_server::name() const {
+std::string server_config::name() const {
   if (!socket_path().empty())
     return address.host;
   return shares_name ? to_string(address) + "/" + ip : to_string(address);
 }
 
-const std::vector<config_key>& front_group::keys() {
-  using c = front_group;
-  using strategy = front_strategy;
+const std::vector<config_key>& group_config::keys() {
+  using c = group_config;
+  using strategy = group_strategy;
   constexpr auto key = config_section<c>{"group"};
   static const auto result = std::vector{
     in_any_case(with_names_of_calls(key.choice(
@@ -150,8 +150,8 @@ const std::vector<config_key>& front_group::keys() {
   return result;
 }
 
-const std::vector<config_key>& front_group::server_keys() {
-  using c = front_server;
+const std::vector<config_key>& group_config::server_keys() {
+  using c = server_config;
   constexpr auto key = config_section<c>{"server"};
   static const auto result = std::vector{
     key("weight", &c::weight, {1, 100'000}, "Its share of the requests."),

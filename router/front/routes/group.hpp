@@ -16,7 +16,7 @@
 namespace troupe::router::front {
 
 /// How a group chooses a server. All respect the weights.
-enum class front_strategy : std::uint8_t {
+enum class group_strategy : std::uint8_t {
   round_robin,
   random,
   least_connections,          ///< The fewest requests in progress.
@@ -26,7 +26,7 @@ enum class front_strategy : std::uint8_t {
   hash,                       ///< Always the same server for a part of the request.
 };
 
-[[nodiscard]] std::string_view to_string(front_strategy x);
+[[nodiscard]] std::string_view to_string(group_strategy x);
 
 enum class server_state : std::uint8_t {
   ready,
@@ -43,7 +43,7 @@ enum class probe_kind : std::uint8_t { none, tcp, http };
 /// The host of a server's address begins so if the server has a Unix socket. Its port is 0.
 inline constexpr auto unix_socket_prefix = std::string_view{"unix:"};
 
-struct front_server {
+struct server_config {
   actors::address address;
   std::uint32_t weight = 1;    ///< At least 1.
   std::uint32_t max_fails = 1; ///< 0: failed requests do not matter.
@@ -67,17 +67,17 @@ struct front_server {
   /// For people, metrics and cookies: "app:80", or "app:80/10.0.0.1" if it shares its name.
   [[nodiscard]] std::string name() const;
 
-  friend bool operator==(const front_server&, const front_server&) = default;
+  friend bool operator==(const server_config&, const server_config&) = default;
 };
 
-struct front_group {
-  front_strategy strategy = front_strategy::round_robin;
+struct group_config {
+  group_strategy strategy = group_strategy::round_robin;
   request_key hash_key{};
-  std::vector<front_server> servers;
+  std::vector<server_config> servers;
 
   /// What servers get that register themselves (registration.hpp), with an empty address.
   /// None: the group accepts none.
-  std::optional<front_server> registered{};
+  std::optional<server_config> registered{};
 
   /// The name of the cookie that binds clients to their server. Empty: no cookie.
   std::string sticky_cookie;
@@ -111,7 +111,7 @@ struct front_group {
   std::uint32_t tls_verify_depth = 100;
   std::string tls_ca{}; ///< A PEM file. Empty: the authorities of the system.
 
-  friend bool operator==(const front_group&, const front_group&) = default;
+  friend bool operator==(const group_config&, const group_config&) = default;
 
   /// What a file of rules can set here, and for each server beside its address.
   [[nodiscard]] static const std::vector<config_key>& keys();

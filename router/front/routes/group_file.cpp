@@ -39,7 +39,7 @@ actors::address read_socket_address(const toml_entry& x, std::string_view path) 
 }
 
 actors::address read_server_address(
-  const toml_entry& x, const front_group& group, std::vector<std::string>& doubts) {
+  const toml_entry& x, const group_config& group, std::vector<std::string>& doubts) {
   const auto written = x.text();
   const auto text = std::string{trimmed(written)};
   if (text.empty())
@@ -67,16 +67,17 @@ actors::address read_server_address(
   return *result;
 }
 
-front_server read_server_settings(const toml_entry& x) {
+server_config read_server_settings(const toml_entry& x) {
   const auto is_address = [](const toml_entry& y) { return y.key() == "address"; };
-  return read_table<front_server>(x, front_group::server_keys(), {"address"}, is_address);
+  return read_table<server_config>(
+    x, group_config::server_keys(), {"address"}, is_address);
 }
 
-front_server read_server(
-  const toml_entry& x, const front_group& group, std::vector<std::string>& doubts) {
+server_config read_server(
+  const toml_entry& x, const group_config& group, std::vector<std::string>& doubts) {
   if (!x.is_text() && !x.is_table())
     x.reject(R"(write a server as "host:80" or as {address = "host:80"})");
-  auto result = x.is_text() ? front_server{} : read_server_settings(x);
+  auto result = x.is_text() ? server_config{} : read_server_settings(x);
   const auto address = x.is_text() ? std::optional{x} : x.find("address");
   if (!address)
     x.reject("a server needs an address");
@@ -88,7 +89,7 @@ front_server read_server(
 }
 
 /// What all servers get that register themselves.
-front_server read_registered(const toml_entry& x) {
+server_config read_registered(const toml_entry& x) {
   auto result = read_server_settings(x);
   if (const auto address = x.find("address"); address && !address->text().empty())
     x.reject("registered servers tell their addresses themselves");
@@ -97,7 +98,7 @@ front_server read_registered(const toml_entry& x) {
 }
 
 void doubt_group(
-  const toml_entry& x, const front_group& group, std::vector<std::string>& doubts) {
+  const toml_entry& x, const group_config& group, std::vector<std::string>& doubts) {
   using namespace std::chrono_literals;
   // Only what the file says can be doubted.
   const auto expect = [&](std::string_view key, bool good, std::string_view sentence) {
@@ -135,9 +136,9 @@ void doubt_group(
 
 } // namespace
 
-front_group read_group(const toml_entry& x, std::vector<std::string>& doubts) {
-  auto result = read_table<front_group>(
-    x, front_group::keys(), {"servers", "registered"},
+group_config read_group(const toml_entry& x, std::vector<std::string>& doubts) {
+  auto result = read_table<group_config>(
+    x, group_config::keys(), {"servers", "registered"},
     [](const toml_entry& y) { return y.key() == "servers" || y.key() == "registered"; });
   x.check(
     "tls_name",

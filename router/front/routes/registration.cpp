@@ -31,7 +31,7 @@ add_registered(const std::set<registration>& all, front::rules& rules) {
       continue;
     }
     auto& servers = found->second.servers;
-    if (std::ranges::find(servers, x.server, &front_server::address) != servers.end())
+    if (std::ranges::find(servers, x.server, &server_config::address) != servers.end())
       continue;
     auto& added = servers.emplace_back(*found->second.registered);
     added.address = x.server;

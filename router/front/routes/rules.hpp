@@ -24,7 +24,7 @@ struct real_ip_table {
 };
 
 struct rules {
-  std::map<std::string, front_group> groups;
+  std::map<std::string, group_config> groups;
   std::vector<site> sites;
   std::vector<route> routes;
 

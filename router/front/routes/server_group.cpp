@@ -79,21 +79,21 @@ namespace {
 // The balancers of services expect weights around 100.
 constexpr std::uint32_t weight_unit = 100;
 
-balancer balancer_of(front_strategy x) {
+balancer balancer_of(group_strategy x) {
   switch (x) {
-    case front_strategy::round_robin:
+    case group_strategy::round_robin:
       return pick_round_robin;
-    case front_strategy::random:
+    case group_strategy::random:
       return pick_random;
-    case front_strategy::least_connections:
+    case group_strategy::least_connections:
       return pick_least_active;
-    case front_strategy::weighted_least_connections:
+    case group_strategy::weighted_least_connections:
       return pick_weighted_least_conn;
-    case front_strategy::fair:
+    case group_strategy::fair:
       return pick_shortest_response;
-    case front_strategy::two_choices:
+    case group_strategy::two_choices:
       return pick_p2c;
-    case front_strategy::hash:
+    case group_strategy::hash:
       return pick_consistent_hash;
   }
   return pick_round_robin;
@@ -121,7 +121,7 @@ bool contains(std::span<const std::size_t> all, std::size_t x) {
 } // namespace
 
 server_group::server_group(
-  const front_group& config, std::uint64_t seed, const server_group* former,
+  const group_config& config, std::uint64_t seed, const server_group* former,
   time_point now)
     : how_{balancer_of(config.strategy)}, random_{seed},
       loads_{std::make_shared<target_group>(balancing(), no_ejections())},
@@ -136,7 +136,7 @@ server_group::server_group(
 }
 
 std::vector<server_group::member> server_group::make_members(
-  const front_group& config, const server_group* former, time_point now) const {
+  const group_config& config, const server_group* former, time_point now) const {
   auto result = std::vector<member>{};
   for (const auto& x : config.servers) {
     auto& added = result.emplace_back(member{x, server_health{x, config}, nullptr});
@@ -173,7 +173,7 @@ std::vector<target> server_group::make_targets() const {
 
 // -- choice
 
-server_group::choice server_group::pick(const wish& x) {
+server_group::choice server_group::pick(const pick_options& x) {
   if (x.bound && !contains(x.tried, *x.bound)) {
     const auto& own = members_[*x.bound];
     if (own.health.is_up() && own.config.state != server_state::maint)
@@ -215,7 +215,7 @@ bool server_group::has_room(std::optional<std::size_t> bound) const {
 }
 
 /// Returns a server that is down and should be tried with this request.
-std::optional<std::size_t> server_group::due_trial(const wish& x) {
+std::optional<std::size_t> server_group::due_trial(const pick_options& x) {
   auto result = std::optional<std::size_t>{};
   next_trial_ = time_point::max();
   const auto needs_backups = std::ranges::none_of(members_, [](const member& y) {
@@ -237,7 +237,7 @@ std::optional<std::size_t> server_group::due_trial(const wish& x) {
 }
 
 /// @param use_all Also servers that are down.
-std::optional<std::size_t> server_group::balance(const wish& x, bool use_all) {
+std::optional<std::size_t> server_group::balance(const pick_options& x, bool use_all) {
   auto excluded = std::vector<std::shared_ptr<target_load>>{}; // Is mostly empty.
   for (const auto i : x.tried)
     excluded.push_back(members_[i].load);
@@ -315,7 +315,7 @@ void server_group::health_changed(member& x, time_point now) {
   refresh(x);
 }
 
-sticky_clients::sticky_clients(const front_group& config)
+sticky_clients::sticky_clients(const group_config& config)
     : cookie_{config.sticky_cookie}, attributes_{"; Path=/; HttpOnly; SameSite=Lax"} {
   if (!enabled())
     return;

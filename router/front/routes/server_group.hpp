@@ -36,7 +36,7 @@ namespace troupe::router::front {
 /// Does no I/O and is not thread-safe.
 class server_health {
 public:
-  server_health(const front_server& server, const front_group& group)
+  server_health(const server_config& server, const group_config& group)
       : max_fails_{server.fail_timeout.count() > 0 ? server.max_fails : 0},
         fail_timeout_{server.fail_timeout}, probe_fails_{group.probe_fails},
         probe_passes_{group.probe_passes}, is_probed_{group.probe != probe_kind::none} {}
@@ -92,12 +92,12 @@ public:
   /// `former` is the same group in the previous configuration, or null. Servers that it
   /// has too keep their health and their load.
   server_group(
-    const front_group& config, std::uint64_t seed, const server_group* former,
+    const group_config& config, std::uint64_t seed, const server_group* former,
     time_point now);
 
-  struct wish {
+  struct pick_options {
     time_point now{};
-    std::uint64_t key = 0; ///< For `front_strategy::hash`: `hash_of` the key.
+    std::uint64_t key = 0; ///< For `group_strategy::hash`: `hash_of` the key.
     std::optional<std::size_t> bound{};   ///< The server of this client.
     std::span<const std::size_t> tried{}; ///< They have failed with this request.
     bool has_turn = false;                ///< It has waited in the queue.
@@ -114,7 +114,7 @@ public:
     server_request request{};
   };
 
-  [[nodiscard]] choice pick(const wish& x);
+  [[nodiscard]] choice pick(const pick_options& x);
 
   /// Whether a request that was refused as `busy` can have a server now.
   /// `bound` is as in its wish.
@@ -152,7 +152,7 @@ public:
 
 private:
   struct member {
-    front_server config;
+    server_config config;
     server_health health;
     std::shared_ptr<target_load> load;
 
@@ -162,10 +162,10 @@ private:
   };
 
   [[nodiscard]] std::vector<member> make_members(
-    const front_group& config, const server_group* former, time_point now) const;
+    const group_config& config, const server_group* former, time_point now) const;
   [[nodiscard]] std::vector<target> make_targets() const;
-  [[nodiscard]] std::optional<std::size_t> due_trial(const wish& x);
-  [[nodiscard]] std::optional<std::size_t> balance(const wish& x, bool use_all);
+  [[nodiscard]] std::optional<std::size_t> due_trial(const pick_options& x);
+  [[nodiscard]] std::optional<std::size_t> balance(const pick_options& x, bool use_all);
   [[nodiscard]] choice take(std::size_t server, time_point now);
   void health_changed(member& x, time_point now);
 
@@ -191,7 +191,7 @@ private:
 /// learn nothing about the network behind the front.
 class sticky_clients {
 public:
-  explicit sticky_clients(const front_group& config);
+  explicit sticky_clients(const group_config& config);
 
   /// Returns the server that the client of `x` is bound to.
   [[nodiscard]] std::optional<std::size_t> server_of(const request_head& x) const;

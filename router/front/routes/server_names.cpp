@@ -15,7 +15,7 @@ constexpr auto early_lookup_interval = duration{std::chrono::seconds{2}};
 
 } // namespace
 
-void server_names::groups_are(const std::map<std::string, front_group>& groups) {
+void server_names::groups_are(const std::map<std::string, group_config>& groups) {
   auto next = std::map<std::string, entry>{};
   for (const auto& [_, group] : groups)
     for (const auto& server : group.servers) {
@@ -74,7 +74,7 @@ void server_names::failed(const std::string& host) {
     found->has_failed = true;
 }
 
-front_group server_names::resolved(front_group group) const {
+group_config server_names::resolved(group_config group) const {
   const auto written = std::exchange(group.servers, {});
   for (auto server : written) {
     const auto found = all_.find(server.address.host);

@@ -31,7 +31,7 @@ public:
   static constexpr std::size_t lookups_max = 64;
 
   /// Takes the names of these groups, and forgets all others.
-  void groups_are(const std::map<std::string, front_group>& groups);
+  void groups_are(const std::map<std::string, group_config>& groups);
 
   /// Returns the names to look up now. None is returned again before `answered`.
   [[nodiscard]] std::vector<std::string> take_due(time_point now);
@@ -44,7 +44,7 @@ public:
 
   /// Returns the group with one server for each address. A server whose name has none is
   /// unusable.
-  [[nodiscard]] front_group resolved(front_group group) const;
+  [[nodiscard]] group_config resolved(group_config group) const;
 
   /// The names whose latest look-up has failed, each with the reason.
   [[nodiscard]] std::map<std::string, std::string> failures() const;

@@ -134,7 +134,7 @@ std::string tag_of(const file_info& x) {
 /// Whether the client wants only another version of the file. A date that is not valid is
 /// ignored, here and below.
 bool is_other_version(
-  const file_wish& x, std::string_view tag, std::chrono::seconds changed) {
+  const file_request& x, std::string_view tag, std::chrono::seconds changed) {
   if (!x.needed_tags.empty())
     return !lists_tag(x.needed_tags, tag, tag_comparison::strong);
   const auto date = parse_http_date(x.needed_date);
@@ -142,7 +142,7 @@ bool is_other_version(
 }
 
 /// Whether the client has this version of the file.
-bool is_known(const file_wish& x, std::string_view tag, std::chrono::seconds changed) {
+bool is_known(const file_request& x, std::string_view tag, std::chrono::seconds changed) {
   if (!x.known_tags.empty())
     return lists_tag(x.known_tags, tag, tag_comparison::weak);
   const auto date = parse_http_date(x.known_date);
@@ -206,14 +206,14 @@ std::string content_range(const byte_range& x, std::uint64_t size) {
                      : fmt::format("bytes */{}", size);
 }
 
-file_wish::file_wish(const request_head& x)
+file_request::file_request(const request_head& x)
     : is_head{x.method == "HEAD"}, known_tags{joined_values(x, "if-none-match")},
       known_date{joined_values(x, "if-modified-since")},
       condition{joined_values(x, "if-range")}, range{joined_values(x, "range")},
       needed_tags{joined_values(x, "if-match")}, needed_date{joined_values(
                                                    x, "if-unmodified-since")} {}
 
-file_answer answer_with_file(const file_wish& x, const file_info& file) {
+file_answer answer_with_file(const file_request& x, const file_info& file) {
   const auto tag = tag_of(file);
   const auto changed
     = std::chrono::floor<std::chrono::seconds>(file.changed.time_since_epoch());

@@ -37,9 +37,9 @@ enum class tag_comparison : std::uint8_t { strong, weak };
 lists_tag(std::string_view list, std::string_view tag, tag_comparison how);
 
 /// What matters of the request. Outlives its head.
-struct file_wish {
-  file_wish() = default;
-  explicit file_wish(const request_head& x);
+struct file_request {
+  file_request() = default;
+  explicit file_request(const request_head& x);
 
   bool is_head = false;
   std::string known_tags;  ///< Of the fields If-None-Match, ...
@@ -64,7 +64,7 @@ struct file_answer {
   std::string fields;      ///< All that the response needs, whole lines.
 };
 
-[[nodiscard]] file_answer answer_with_file(const file_wish& x, const file_info& file);
+[[nodiscard]] file_answer answer_with_file(const file_request& x, const file_info& file);
 
 /// "text/html" for "index.html", in any letter case. Knows all endings that nginx knows.
 [[nodiscard]] std::string_view type_of_file(std::string_view path);

@@ -104,7 +104,7 @@ void check_inherited(
 // Reads a table [groups.NAME] of the routes file.
 
 /// Rejects a mistake, as `toml_entry` does. Appends to `doubts` (`rules::doubts`).
-[[nodiscard]] front_group
+[[nodiscard]] group_config
 read_group(const toml_entry& x, std::vector<std::string>& doubts);
 
 // Reads the tables [maps.NAME] of the routes file.

@@ -11,7 +11,7 @@ class tls_certificates;
 namespace troupe::router::front {
 
 /// The ciphers of TLS 1.2 that `make_tls_context` offers.
-inline constexpr auto front_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
+inline constexpr auto offered_ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20";
 
 /// The names of the ciphers with certificates that `list` allows in TLS 1.2. Empty if it is not
 /// valid.

@@ -238,13 +238,13 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(http_port_fixture, "http_port: an answer to nobody is dropped") {
   auto responder = http_responder{};
   auto asked = std::promise<void>{};
-  auto keeper = http_handler_service{
+  auto manager = http_handler_service{
     loops.of_node(), body_bytes_max, [&](const http_request&, http_responder respond) {
       responder = std::move(respond);
       asked.set_value();
     }};
   auto opened = http_port::open(
-    {"127.0.0.1", 0}, "http.listen", {}, {&loops.of_node(), &clock, {}}, keeper);
+    {"127.0.0.1", 0}, "http.listen", {}, {&loops.of_node(), &clock, {}}, manager);
   REQUIRE(opened);
   const auto peer = tcp_peer::connected_to((*opened)->where().port);
   REQUIRE(peer.send(get("/")));

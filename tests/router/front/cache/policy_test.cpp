@@ -113,7 +113,7 @@ TEST_CASE(
 TEST_CASE("cache policy: a request that may name a user does not use the cache") {
   const auto obstacle = [](const std::string& fields, bool with_cookies = false) {
     const auto rule = cache_rule{.with_cookies = with_cookies};
-    return std::string{wish_of(request_with{fields}.head, rule, "at").obstacle};
+    return std::string{cache_request_of(request_with{fields}.head, rule, "at").obstacle};
   };
   CHECK(obstacle("Cookie: at=1; troupe-room-sale=2").empty());
   CHECK(obstacle("Cookie: at=1\r\nCookie: at2=1") == "cookie");
@@ -123,7 +123,7 @@ TEST_CASE("cache policy: a request that may name a user does not use the cache")
   CHECK(obstacle("Cache-Control: no-store") == "request");
   CHECK(obstacle("Content-Length: 1") == "request");
   CHECK(obstacle("Connection: accept") == "request");
-  CHECK(wish_of(request_with{"A: b", "POST"}.head, {}, "").obstacle == "method");
+  CHECK(cache_request_of(request_with{"A: b", "POST"}.head, {}, "").obstacle == "method");
 }
 
 TEST_CASE("cache policy: fields that may be credentials are part of the key") {
@@ -170,7 +170,7 @@ TEST_CASE("cache policy: conditions and ranges are answered from the page") {
     const auto request = request_with{fields};
     auto lines = std::string{};
     const auto part
-      = part_for({}, page, request.head, wish_of(request.head, {}, ""), lines);
+      = part_for({}, page, request.head, cache_request_of(request.head, {}, ""), lines);
     CHECK(part.status == status);
     CHECK(text.substr(part.body.first, part.body.bytes) == body);
   }

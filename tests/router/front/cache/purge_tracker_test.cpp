@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Fronts with real stores and desks, a catalog, and a server whose pages have ascending versions.
+/// Fronts with real stores and trackers, a catalog, and a server whose pages have ascending versions.
 class purging_cluster {
 public:
   purging_cluster(std::uint64_t seed, double loss) : random_{seed}, loss_{loss} {
@@ -45,7 +45,7 @@ public:
     fronts_.at(i) = std::make_shared<front>(std::to_string(i), rate);
     const auto x = fronts_.at(i);
     x->without_catalog_until = without_catalog_until;
-    perform(x, x->desk.use_cache(true, clock_of(*x)));
+    perform(x, x->tracker.use_cache(true, clock_of(*x)));
   }
 
   void kill(std::size_t i) {
@@ -84,7 +84,7 @@ public:
             purged_.at(page) = std::max(purged_.at(page), version);
             purge_times.push_back(now_ - began);
           };
-      perform(x, x->desk.purge(request(done), labels, clock_of(*x)));
+      perform(x, x->tracker.purge(request(done), labels, clock_of(*x)));
     });
   }
 
@@ -106,8 +106,8 @@ public:
 
 private:
   struct front {
-    front(const std::string& name, double clock_rate) : desk{name}, rate{clock_rate} {}
-    purge_tracker desk;
+    front(const std::string& name, double clock_rate) : tracker{name}, rate{clock_rate} {}
+    purge_tracker tracker;
     page_store store{1 << 20};
     double rate;
     bool is_dead = false;
@@ -144,7 +144,7 @@ private:
   /// `execute` runs at the catalog, and returns what the front does with the answer.
   void ask_catalog(const front_ptr& x, const std::function<task()>& execute) {
     const auto fail = [this, x] {
-      at_front(x, 750ms, [this, x] { perform(x, x->desk.failed(clock_of(*x))); });
+      at_front(x, 750ms, [this, x] { perform(x, x->tracker.failed(clock_of(*x))); });
     };
     if (now_ < x->without_catalog_until || random_.chance(loss_))
       return fail();
@@ -163,16 +163,17 @@ private:
         at_front(to, delay(), what);
   }
 
-  void ask_peer(const front_ptr& x, const purge_tracker::question& question) {
-    const auto peer = fronts_.at(std::stoul(question.node));
-    const auto done = [this, x, peer, question](const purge_tracker::ending& y) {
+  void
+  ask_peer(const front_ptr& x, const purge_tracker::confirm_request& confirm_request) {
+    const auto peer = fronts_.at(std::stoul(confirm_request.node));
+    const auto done = [this, x, peer, confirm_request](const purge_tracker::ending& y) {
       if (!y.has_failed)
-        send(peer, x, [this, x, question] {
-          perform(x, x->desk.confirmed(question, clock_of(*x)));
+        send(peer, x, [this, x, confirm_request] {
+          perform(x, x->tracker.confirmed(confirm_request, clock_of(*x)));
         });
     };
-    send(x, peer, [this, peer, done, number = question.number] {
-      perform(peer, peer->desk.confirm(request(done), number, clock_of(*peer)));
+    send(x, peer, [this, peer, done, number = confirm_request.number] {
+      perform(peer, peer->tracker.confirm(request(done), number, clock_of(*peer)));
     });
   }
 
@@ -184,19 +185,19 @@ private:
     if (out.put)
       ask_catalog(x, [this, x, put = *out.put]() -> task {
         if (put.expected != version_)
-          return [this, x] { perform(x, x->desk.failed(clock_of(*x))); };
+          return [this, x] { perform(x, x->tracker.failed(clock_of(*x))); };
         record = decode_purges(encode_purges(put.record)).value();
         ++version_;
-        return [this, x] { perform(x, x->desk.written(clock_of(*x))); };
+        return [this, x] { perform(x, x->tracker.written(clock_of(*x))); };
       });
     if (out.read)
       ask_catalog(x, [this, x]() -> task {
         return [this, x, version = version_, seen = record] {
-          perform(x, x->desk.seen(version, seen, clock_of(*x)));
+          perform(x, x->tracker.seen(version, seen, clock_of(*x)));
         };
       });
-    for (const auto& question : out.questions)
-      ask_peer(x, question);
+    for (const auto& confirm_request : out.confirm_requests)
+      ask_peer(x, confirm_request);
     for (const auto& ending : out.endings)
       requests_.at(ending.request - 1)(ending);
     if (out.wake_at < x->alarm) {
@@ -205,7 +206,7 @@ private:
         if (x->alarm != alarm)
           return;
         x->alarm = time_point::max();
-        perform(x, x->desk.tick(clock_of(*x)));
+        perform(x, x->tracker.tick(clock_of(*x)));
       });
     }
   }
@@ -254,7 +255,7 @@ private:
   std::vector<std::size_t> purged_{0, 0, 0}; // No page may have an earlier version.
 };
 
-TEST_CASE("purge_desk: after a purge has returned, no node serves the old page") {
+TEST_CASE("purge_tracker: after a purge has returned, no node serves the old page") {
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
     INFO("seed ", seed);
     auto cluster = purging_cluster{seed, static_cast<double>(seed % 3) * 0.05};
@@ -275,7 +276,7 @@ TEST_CASE("purge_desk: after a purge has returned, no node serves the old page")
 }
 
 TEST_CASE(
-  "purge_desk: a purge waits for the lease of a dead node, and later ones do not") {
+  "purge_tracker: a purge waits for the lease of a dead node, and later ones do not") {
   auto cluster = purging_cluster{1, 0};
   const auto time_of_purge = [&] {
     cluster.change_page(0);
@@ -292,21 +293,22 @@ TEST_CASE(
   CHECK(time_of_purge() < 50ms);
 }
 
-TEST_CASE("purge_desk: a purge fails while the catalog is silent, and is written later") {
-  auto desk = purge_tracker{"a"};
+TEST_CASE(
+  "purge_tracker: a purge fails while the catalog is silent, and is written later") {
+  auto tracker = purge_tracker{"a"};
   const auto t0 = time_point{};
-  CHECK(desk.tick(t0).wake_at == time_point::max());
-  CHECK(desk.purge(1, {"all"}, t0).read);
+  CHECK(tracker.tick(t0).wake_at == time_point::max());
+  CHECK(tracker.purge(1, {"all"}, t0).read);
   const auto late = t0 + purge_tracker::timeout;
-  CHECK(desk.tick(late).endings.at(0).has_failed);
-  CHECK(desk.seen(0, {}, late).put.value().record == purge_record{1, {"all"}, {}});
+  CHECK(tracker.tick(late).endings.at(0).has_failed);
+  CHECK(tracker.seen(0, {}, late).put.value().record == purge_record{1, {"all"}, {}});
 }
 
 TEST_CASE(
-  "purge_desk: a front that has missed labels, or sees fewer, empties its cache") {
-  auto desk = purge_tracker{"a"};
+  "purge_tracker: a front that has missed labels, or sees fewer, empties its cache") {
+  auto tracker = purge_tracker{"a"};
   const auto removed = [&](std::uint64_t last) {
-    return desk.seen(1, {last, {"x", "y"}, {}}, time_point{}).remove;
+    return tracker.seen(1, {last, {"x", "y"}, {}}, time_point{}).remove;
   };
   using labels = std::vector<std::string>;
   CHECK(removed(5) == labels{"all"});

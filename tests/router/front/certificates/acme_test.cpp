@@ -443,7 +443,7 @@ TEST_CASE_FIXTURE(model_node, "orderer: a useless outcome causes no loop of orde
 TEST_CASE_FIXTURE(model_node, "orderer: no order begins before its pause is stored") {
   refused_key = "front/tls/auto/a.test";
   step();
-  CHECK(first.trouble());
+  CHECK(first.last_error());
   CHECK(ca.asked.empty());
   refused_key.clear();
   before_request
@@ -460,14 +460,14 @@ TEST_CASE_FIXTURE(
   };
   for (; elapsed < 10min; elapsed += 10s) {
     step();
-    CHECK(first.trouble());
+    CHECK(first.last_error());
     step(second);
   }
   CHECK(record().chain.empty());
   value_bytes_max = SIZE_MAX;
   elapsed += 30s;
   step();
-  CHECK_FALSE(first.trouble());
+  CHECK_FALSE(first.last_error());
   CHECK_FALSE(record().chain.empty());
   CHECK(record().failures == 0);
   CHECK(orders == 1);
@@ -486,7 +486,7 @@ TEST_CASE_FIXTURE(
   REQUIRE_FALSE(newer.chain.empty());
   step();
   CHECK(record() == newer);
-  CHECK_FALSE(first.trouble());
+  CHECK_FALSE(first.last_error());
 }
 
 TEST_CASE_FIXTURE(
@@ -508,7 +508,7 @@ TEST_CASE_FIXTURE(
 TEST_CASE_FIXTURE(model_node, "orderer: nothing is ordered that has no room") {
   entries["front/tls/added/x"].value.resize(tls_entries_bytes_max - 100);
   step();
-  CHECK(first.trouble() == ec::too_large);
+  CHECK(first.last_error() == ec::too_large);
   CHECK(ca.asked.empty());
 }
 

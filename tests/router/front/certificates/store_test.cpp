@@ -29,23 +29,23 @@ known_for(const char* host, certificate_source source, std::int64_t ends = today
   return {source, host, actors::certificate_summary{{host}, today - 89 * day, ends}};
 }
 
-struct shelf_fixture {
+struct store_fixture {
   std::string write(const std::string& name, const std::string& text) {
     auto path = folder.path() + "/" + name;
     std::ofstream{path, std::ios::binary} << text;
     return path;
   }
 
-  [[nodiscard]] std::vector<parts::alert> troubles() const {
-    return certificate_troubles(shelf.all(), {"n1", {}, std::chrono::days{14}, today});
+  [[nodiscard]] std::vector<parts::alert> alerts() const {
+    return certificate_alerts(store.all(), {"n1", {}, std::chrono::days{14}, today});
   }
 
   [[nodiscard]] actors::tls_offer offer() const {
-    return shelf.offer(choose_certificates(shelf.all(), sites, today));
+    return store.offer(choose_certificates(store.all(), sites, today));
   }
 
   test::temporary_directory folder;
-  certificate_shelf shelf;
+  certificate_store store;
   std::vector<front::site> sites;
 };
 
@@ -152,7 +152,7 @@ TEST_CASE(
 }
 
 TEST_CASE_FIXTURE(
-  shelf_fixture, "PEM: the monitor knows the end of each form that is served") {
+  store_fixture, "PEM: the monitor knows the end of each form that is served") {
   const auto a = made_certificate{"a.test"};
   const auto whole = a.chain + a.key;
   for (const auto& text :
@@ -192,49 +192,49 @@ TEST_CASE("certificate choice: the fallback is the first file, or the default si
   CHECK(choose_certificates(all, sites, today).fallback == 2U);
 }
 
-TEST_CASE_FIXTURE(shelf_fixture, "certificate shelf: a wrong file harms no other site") {
+TEST_CASE_FIXTURE(store_fixture, "certificate store: a wrong file harms no other site") {
   const auto a = made_certificate{"a.test"};
   const auto b = made_certificate{"b.test"};
   sites = {
     {.hosts = {"a.test"}, .tls = {false, write("a.crt", a.chain), write("a.key", a.key)}},
     {.hosts = {"b.test"}, .tls = {false, folder.path() + "/b.pem"}}};
-  CHECK(shelf.read_files({}, sites));
-  CHECK_FALSE(shelf.read_files({}, sites));
+  CHECK(store.read_files({}, sites));
+  CHECK_FALSE(store.read_files({}, sites));
   CHECK(offer().by_host.size() == 1);
-  REQUIRE(troubles().size() == 1);
-  CHECK(troubles()[0].is_critical);
-  CHECK(troubles()[0].text.find("b.pem: No such file") != std::string::npos);
+  REQUIRE(alerts().size() == 1);
+  CHECK(alerts()[0].is_critical);
+  CHECK(alerts()[0].text.find("b.pem: No such file") != std::string::npos);
   write("b.pem", b.chain + b.key);
-  CHECK(shelf.read_files({}, sites));
+  CHECK(store.read_files({}, sites));
   CHECK(offer().by_host.size() == 2);
-  CHECK(troubles().empty());
+  CHECK(alerts().empty());
   sites.pop_back();
-  CHECK(shelf.read_files({}, sites));
+  CHECK(store.read_files({}, sites));
   CHECK(offer().by_host.size() == 1);
 }
 
 TEST_CASE_FIXTURE(
-  shelf_fixture, "certificate shelf: half of a renewal keeps the former one") {
+  store_fixture, "certificate store: half of a renewal keeps the former one") {
   const auto former = made_certificate{"a.test"};
   const auto next = made_certificate{"a.test"};
   write("fullchain.pem", former.chain);
   write("privkey.pem", former.key);
-  shelf.read_files({folder.path()}, {});
+  store.read_files({folder.path()}, {});
   const auto before = offer().fallback;
   REQUIRE(before);
   write("fullchain.pem", next.chain);
-  shelf.read_files({folder.path()}, {});
+  store.read_files({folder.path()}, {});
   CHECK(offer().fallback == before);
-  REQUIRE(troubles().size() == 1);
-  CHECK_FALSE(troubles()[0].is_critical);
+  REQUIRE(alerts().size() == 1);
+  CHECK_FALSE(alerts()[0].is_critical);
   write("privkey.pem", next.key);
-  shelf.read_files({folder.path()}, {});
+  store.read_files({folder.path()}, {});
   CHECK(offer().fallback != before);
-  CHECK(troubles().empty());
+  CHECK(alerts().empty());
 }
 
 TEST_CASE_FIXTURE(
-  shelf_fixture, "certificate shelf: an entry needs the key that has sealed it") {
+  store_fixture, "certificate store: an entry needs the key that has sealed it") {
   const auto made = made_certificate{"a.test"};
   const auto identity = actors::identities_in({{"a", made.chain + made.key}})->front();
   const auto key = certificate_key(added_prefix, "a.test");
@@ -247,30 +247,30 @@ TEST_CASE_FIXTURE(
       = certificate_record{"a.test", identity.chain, seals.seal(key, identity.key)};
     return tls_entries{{key, {key, encode_record(record), version}}};
   };
-  CHECK(shelf.read_entries(sealed_by(next, 1), ours));
+  CHECK(store.read_entries(sealed_by(next, 1), ours));
   CHECK(offer().by_host.empty());
-  REQUIRE(troubles().size() == 1);
-  CHECK(troubles()[0].condition == "site_certificate_unusable");
-  CHECK(shelf.read_entries(sealed_by(ours, 2), ours));
-  CHECK_FALSE(shelf.read_entries(sealed_by(ours, 2), ours));
-  CHECK(troubles().empty());
-  shelf.read_entries(sealed_by(next, 3), ours);
+  REQUIRE(alerts().size() == 1);
+  CHECK(alerts()[0].condition == "site_certificate_unusable");
+  CHECK(store.read_entries(sealed_by(ours, 2), ours));
+  CHECK_FALSE(store.read_entries(sealed_by(ours, 2), ours));
+  CHECK(alerts().empty());
+  store.read_entries(sealed_by(next, 3), ours);
   CHECK(offer().by_host.contains("a.test"));
-  shelf.read_entries({{key, {key, "\xFF", 4}}}, ours);
+  store.read_entries({{key, {key, "\xFF", 4}}}, ours);
   CHECK(offer().by_host.empty());
-  CHECK(troubles().size() == 1);
-  CHECK(shelf.read_entries({}, ours));
-  CHECK(shelf.all().empty());
+  CHECK(alerts().size() == 1);
+  CHECK(store.read_entries({}, ours));
+  CHECK(store.all().empty());
 }
 
 TEST_CASE(
   "certificate alerts: they come before the end, and for ACME after the renewal was due") {
-  const auto alerts_for =
-    [](certificate_source source, std::int64_t life, std::int64_t left) {
-      auto x = known_for("a.test", source, today + left);
-      x.summary->begins = today + left - life;
-      return certificate_troubles({x}, {"n1", {"a.test"}, std::chrono::days{14}, today});
-    };
+  const auto alerts_for
+    = [](certificate_source source, std::int64_t life, std::int64_t left) {
+        auto x = known_for("a.test", source, today + left);
+        x.summary->begins = today + left - life;
+        return certificate_alerts({x}, {"n1", {"a.test"}, std::chrono::days{14}, today});
+      };
   CHECK(alerts_for(certificate_source::added, 90 * day, 15 * day).empty());
   const auto soon = alerts_for(certificate_source::added, 90 * day, 13 * day);
   REQUIRE(soon.size() == 1);

@@ -80,11 +80,11 @@ TEST_CASE("limit key: the addresses of a network of IPv6 count together") {
 struct two_gates {
   two_gates() {
     const auto cluster = cluster_id{uuid{0, 9}};
-    gate.join(own_id, cluster, [this](const limits_errand& x) {
+    gate.join(own_id, cluster, [this](const limits_output& x) {
       questions.insert(questions.end(), x.questions.begin(), x.questions.end());
       wake_at = std::min(wake_at, x.wake_at);
     });
-    other.join(other_id, cluster, [](const limits_errand&) {});
+    other.join(other_id, cluster, [](const limits_output&) {});
     use("5/min");
     for (auto* x : {&gate, &other})
       x->fronts_are({{"user", {own_id, other_id}}, {"host", {own_id, other_id}}});
@@ -137,7 +137,7 @@ struct two_gates {
   limits_gate gate{[this] { return now; }, metrics};
   limits_gate other{[this] { return now; }, other_metrics};
   front::rules rules;
-  std::vector<std::pair<node_id, token_question>> questions;
+  std::vector<std::pair<node_id, token_request>> questions;
   time_point wake_at = time_point::max();
   std::vector<gate_verdict> verdicts;
 };
@@ -208,7 +208,7 @@ TEST_CASE_FIXTURE(
   constexpr auto thread_count = 3;
   constexpr auto request_count = 2'000;
   gate.join(
-    own_id, cluster_id{uuid{0, 9}}, [](const limits_errand&) {}); // Nobody answers.
+    own_id, cluster_id{uuid{0, 9}}, [](const limits_output&) {}); // Nobody answers.
   const auto first_rules = rules;
   auto verdict_count = std::atomic<int>{0};
   auto running_count = std::atomic<int>{thread_count};

@@ -22,12 +22,12 @@ bool crosses_a_link(const T& x) {
 }
 
 TEST_CASE("limits on the wire: questions and answers arrive as they were sent") {
-  CHECK(crosses_a_link(token_question{"buy", ~limit_key{0}, 2, 3, 4}));
+  CHECK(crosses_a_link(token_request{"buy", ~limit_key{0}, 2, 3, 4}));
   CHECK(crosses_a_link(token_answer{"buy", 1, 2, 3, -48s}));
 }
 
 TEST_CASE("limits on the wire: a missing name and a huge time are rejected") {
-  CHECK_FALSE(crosses_a_link(token_question{}));
+  CHECK_FALSE(crosses_a_link(token_request{}));
   CHECK_FALSE(crosses_a_link(token_answer{}));
   CHECK_FALSE(crosses_a_link(token_answer{"buy", 1, 2, 3, duration::max()}));
   CHECK_FALSE(crosses_a_link(token_answer{"buy", 1, 2, 3, duration::min()}));

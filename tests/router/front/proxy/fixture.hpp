@@ -108,7 +108,7 @@ public:
     REQUIRE(checked);
     listening.reset();
     auto opened
-      = front_port::open(config, std::move(*checked), host(), metrics, 1, callbacks);
+      = proxy_port::open(config, std::move(*checked), host(), metrics, 1, callbacks);
     REQUIRE(opened);
     listening = std::move(*opened);
   }
@@ -171,7 +171,7 @@ public:
   }();
   front::callbacks callbacks;
   std::vector<std::unique_ptr<running_server>> servers;
-  std::unique_ptr<front_port> listening;
+  std::unique_ptr<proxy_port> listening;
 };
 
 } // namespace troupe::router

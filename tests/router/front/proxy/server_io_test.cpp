@@ -21,12 +21,12 @@ public:
 };
 
 /// Uses one server as an exchange does, on the thread of the test.
-class server_user : public front_server_user {
+class server_user : public connection_user {
 public:
   server_user() {
-    auto config = front_group{};
+    auto config = group_config{};
     config.servers.push_back({.address = {"127.0.0.1", peer.port()}, .ip = "127.0.0.1"});
-    group = std::make_shared<front_servers>(
+    group = std::make_shared<upstream>(
       thread, std::make_shared<server_pool>(pools, "a", config, nullptr, 1, nullptr));
   }
   virtual ~server_user() {
@@ -74,8 +74,8 @@ public:
   pool_environment pools{clock, metrics, {&sink, "n1", "front"}, {}};
   front::environment thread{
     .context = context, .clock = clock, .metrics = metrics, .is_sweeping = true};
-  std::shared_ptr<front_servers> group;
-  std::shared_ptr<front_connection> connection;
+  std::shared_ptr<upstream> group;
+  std::shared_ptr<server_connection> connection;
   server_request asked;
   bool is_connected = false;
   std::string input;

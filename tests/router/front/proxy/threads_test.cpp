@@ -39,7 +39,7 @@ TEST_CASE_FIXTURE(four_threads, "front threads: each of them serves clients") {
 
 TEST_CASE_FIXTURE(four_threads, "front threads: a second front cannot share the port") {
   open();
-  const auto second = front_port::open(
+  const auto second = proxy_port::open(
     {.listen = listening->where()}, *check_rules(rules), host(), metrics, 1);
   REQUIRE_FALSE(second);
   CHECK(code_of(second.error()) == ec::in_use);

@@ -1,4 +1,4 @@
-// A crowd at three desks, in virtual time. The storage is one register, which is slow, loses
+// A crowd at three machines, in virtual time. The storage is one register, which is slow, loses
 // answers, and stalls during an election. The clocks of the nodes differ.
 #include "router/front/room/machine.hpp"
 
@@ -29,7 +29,7 @@ constexpr auto crowd_opens = duration{15s};
 constexpr auto crowd_wall = wall_point{1000h};
 
 struct crowd_node {
-  std::optional<room_machine> desk{};
+  std::optional<room_machine> machine{};
   std::uint64_t life = 0;
   duration boot{};
   duration skew{}; // Of the wall clock.
@@ -74,7 +74,7 @@ public:
     auto& node = nodes_.at(random_.below(3));
     const auto election = random_.between(1s, 2500ms);
     after(time, [this, &node, election] {
-      node.desk.reset();
+      node.machine.reset();
       ++node.life;
       stalled_until_ = now_ + election;
       for (const auto& x : std::exchange(node.held, {}))
@@ -127,7 +127,7 @@ private:
   }
 
   void start(crowd_node& x) {
-    x.desk.emplace(rule_, random_.fork());
+    x.machine.emplace(rule_, random_.fork());
     x.boot = random_.between(0s, 100h);
     x.skew = random_.between(0ms, 600ms) - 300ms;
     if (first_call_) // No wall clock matters to a line that moves.
@@ -150,7 +150,7 @@ private:
         return;
       if (node.paused_until > now_)
         return tell(node, life, node.paused_until - now_, x);
-      perform(node, x(*node.desk, moment_of(node)));
+      perform(node, x(*node.machine, moment_of(node)));
     });
   }
 
@@ -205,13 +205,13 @@ private:
 
   void visit(std::size_t i) {
     auto& node = nodes_.at(random_.below(3));
-    if (!node.desk || node.paused_until > now_)
+    if (!node.machine || node.paused_until > now_)
       return after(20ms, [this, i] { visit(i); });
     const auto visitor = room_visitor{visitors[i].ticket};
-    if (const auto decision = node.desk->decide(visitor, moment_of(node)))
+    if (const auto decision = node.machine->decide(visitor, moment_of(node)))
       return take(i, *decision);
-    node.held[*node.desk->hold(visitor, moment_of(node))] = i;
-    perform(node, node.desk->tick(moment_of(node)));
+    node.held[*node.machine->hold(visitor, moment_of(node))] = i;
+    perform(node, node.machine->tick(moment_of(node)));
   }
 
   void take(std::size_t i, const room_decision& x) {
@@ -286,7 +286,8 @@ void check_turns(const crowd_world& world, const std::vector<duration>& faults) 
   CHECK(latest_in_fault / 1ms <= 5'000);
 }
 
-TEST_CASE("room_desk: 20,000 visitors are admitted in order and in time, under faults") {
+TEST_CASE(
+  "room_machine: 20,000 visitors are admitted in order and in time, under faults") {
   for (auto seed = std::uint64_t{1}; seed <= crowd_seed_count(); ++seed) {
     CAPTURE(seed);
     auto world = crowd_world{seed, 20'000, false};
@@ -307,7 +308,7 @@ TEST_CASE("room_desk: 20,000 visitors are admitted in order and in time, under f
   }
 }
 
-TEST_CASE("room_desk: all nodes agree on the draw, also if one dies at the opening") {
+TEST_CASE("room_machine: all nodes agree on the draw, also if one dies at the opening") {
   for (auto seed = std::uint64_t{1}; seed <= crowd_seed_count(); ++seed) {
     CAPTURE(seed);
     auto world = crowd_world{seed, 6'000, true};
@@ -323,7 +324,8 @@ TEST_CASE("room_desk: all nodes agree on the draw, also if one dies at the openi
   }
 }
 
-TEST_CASE("room_desk: visitors with cookies fill a room exactly, and keep their passes") {
+TEST_CASE(
+  "room_machine: visitors with cookies fill a room exactly, and keep their passes") {
   for (auto seed = std::uint64_t{1}; seed <= crowd_seed_count(); ++seed) {
     CAPTURE(seed);
     auto world = crowd_world{seed, 200, false, 40};

@@ -16,22 +16,22 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// One desk, with a storage that answers at once, or never.
-struct lone_desk {
-  explicit lone_desk(const room_rule& rule) : desk{rule, random_source{1}} {}
+/// One machine, with a storage that answers at once, or never.
+struct lone_machine {
+  explicit lone_machine(const room_rule& rule) : machine{rule, random_source{1}} {}
 
   room_decision ask(const std::string& ticket = {}, const std::string& session = {}) {
-    if (auto decision = desk.decide({ticket, session}, at))
+    if (auto decision = machine.decide({ticket, session}, at))
       return *decision;
-    const auto id = *desk.hold({ticket, session}, at);
-    for (perform(desk.tick(at)); !answers.contains(id);)
+    const auto id = *machine.hold({ticket, session}, at);
+    for (perform(machine.tick(at)); !answers.contains(id);)
       pass(10ms);
     return answers.at(id);
   }
 
   void pass(duration time) {
     at = {at.now + time, at.wall + time};
-    perform(desk.tick(at));
+    perform(machine.tick(at));
   }
 
   void run_for(duration time) {
@@ -47,18 +47,18 @@ struct lone_desk {
     for (const auto& x : out.claims) {
       const auto row = with_claim(rows[x.row], x);
       rows[x.row] = row.value_or(rows[x.row]);
-      perform(
-        desk.claimed(x.request, row ? claim_result::granted : claim_result::refused, at));
+      perform(machine.claimed(
+        x.request, row ? claim_result::granted : claim_result::refused, at));
     }
     if (out.put) {
       record = out.put->line;
-      perform(desk.written(++version, at));
+      perform(machine.written(++version, at));
     }
     if (out.read)
-      perform(desk.seen(version, record, at));
+      perform(machine.seen(version, record, at));
   }
 
-  room_machine desk;
+  room_machine machine;
   room_moment at{time_point{5h}, wall_point{100h}};
   room_line record{.secret = "s"};
   std::uint64_t version = 0;
@@ -67,8 +67,8 @@ struct lone_desk {
   bool is_down = false;
 };
 
-TEST_CASE("room_desk: the first visitor gets in, and the second one at its turn") {
-  auto x = lone_desk{{.admit = {6, 1min}}};
+TEST_CASE("room_machine: the first visitor gets in, and the second one at its turn") {
+  auto x = lone_machine{{.admit = {6, 1min}}};
   const auto first = x.ask();
   CHECK(first.outcome == room_outcome::admitted);
   CHECK(x.ask(first.ticket).outcome == room_outcome::passed);
@@ -82,8 +82,8 @@ TEST_CASE("room_desk: the first visitor gets in, and the second one at its turn"
   CHECK(x.ask(second.ticket).outcome == room_outcome::admitted);
 }
 
-TEST_CASE("room_desk: a ticket that is shown again gets no longer pass") {
-  auto x = lone_desk{{.stay = 64s}};
+TEST_CASE("room_machine: a ticket that is shown again gets no longer pass") {
+  auto x = lone_machine{{.stay = 64s}};
   x.ask();
   const auto ticket = x.ask().ticket;
   x.pass(1s);
@@ -95,8 +95,8 @@ TEST_CASE("room_desk: a ticket that is shown again gets no longer pass") {
   CHECK(x.ask(pass).place == 4);
 }
 
-TEST_CASE("room_desk: a changed cookie, or that of another room, gets a new number") {
-  auto x = lone_desk{{.admit = {1, 1h}}};
+TEST_CASE("room_machine: a changed cookie, or that of another room, gets a new number") {
+  auto x = lone_machine{{.admit = {1, 1h}}};
   const auto pass = x.ask().ticket;
   for (std::size_t i = 0; i < pass.size(); ++i) {
     auto changed = pass;
@@ -109,14 +109,14 @@ TEST_CASE("room_desk: a changed cookie, or that of another room, gets a new numb
   CHECK(!read_ticket(pass, room_key({1, 0}, "s")));
 }
 
-TEST_CASE("room_desk: the mark of a session is no signature") {
+TEST_CASE("room_machine: the mark of a session is no signature") {
   const auto key = room_key({}, "s");
   const auto text = std::string{"1.1.ff.0."};
   CHECK((sip_hash(key, text) | 1) != session_mark(text, key));
 }
 
-TEST_CASE("room_desk: a pass follows a login, but serves only sessions_max sessions") {
-  auto x = lone_desk{{.admit = {1, 1h}, .session_cookie = "sid", .sessions_max = 2}};
+TEST_CASE("room_machine: a pass follows a login, but serves only sessions_max sessions") {
+  auto x = lone_machine{{.admit = {1, 1h}, .session_cookie = "sid", .sessions_max = 2}};
   const auto anonymous = x.ask().ticket;
   const auto first = x.ask(anonymous, "a");
   CHECK(first.outcome == room_outcome::admitted);
@@ -128,8 +128,8 @@ TEST_CASE("room_desk: a pass follows a login, but serves only sessions_max sessi
   CHECK(x.ask(anonymous, "c").place == 3);
 }
 
-TEST_CASE("room_desk: without the storage the line moves on, and nobody joins it") {
-  auto x = lone_desk{{.admit = {6, 1min}, .session_cookie = "sid"}};
+TEST_CASE("room_machine: without the storage the line moves on, and nobody joins it") {
+  auto x = lone_machine{{.admit = {6, 1min}, .session_cookie = "sid"}};
   const auto pass = x.ask().ticket;
   const auto ticket = x.ask().ticket;
   x.is_down = true;
@@ -143,8 +143,8 @@ TEST_CASE("room_desk: without the storage the line moves on, and nobody joins it
   CHECK(x.ask(ticket).outcome == room_outcome::admitted);
 }
 
-TEST_CASE("room_desk: early visitors get their place at the opening") {
-  auto x = lone_desk{{.opens = wall_point{100h + 30s}}};
+TEST_CASE("room_machine: early visitors get their place at the opening") {
+  auto x = lone_machine{{.opens = wall_point{100h + 30s}}};
   const auto first = x.ask();
   const auto second = x.ask();
   CHECK(first.outcome == room_outcome::early);
@@ -154,8 +154,8 @@ TEST_CASE("room_desk: early visitors get their place at the opening") {
   CHECK(x.ask().place == 3);
 }
 
-TEST_CASE("room_desk: a front that gets new rules late does not undo the draw") {
-  auto x = lone_desk{{.admit = {1, 1h}, .opens = wall_point{200h}}};
+TEST_CASE("room_machine: a front that gets new rules late does not undo the draw") {
+  auto x = lone_machine{{.admit = {1, 1h}, .opens = wall_point{200h}}};
   auto tickets = std::vector<std::string>(20);
   for (auto& ticket : tickets)
     ticket = x.ask().ticket;
@@ -165,14 +165,14 @@ TEST_CASE("room_desk: a front that gets new rules late does not undo the draw") 
   const auto drawn = x.record;
   x.pass(500ms);
   CHECK(x.ask().place == 21);
-  x.desk.rule_is(opened);
+  x.machine.rule_is(opened);
   x.pass(3s);
   for (std::size_t i = 0; i < tickets.size(); ++i)
     CHECK(x.ask(tickets[i]).place == drawn.place_of(i + 1, room_key({}, "s")));
 }
 
-TEST_CASE("room_desk: the rule of another front does not hold for long") {
-  auto x = lone_desk{{.admit = {1, 1h}}};
+TEST_CASE("room_machine: the rule of another front does not hold for long") {
+  auto x = lone_machine{{.admit = {1, 1h}}};
   x.ask();
   x.record.follow({.admit = {2, 1h}}, x.at.wall);
   ++x.version;
@@ -182,36 +182,36 @@ TEST_CASE("room_desk: the rule of another front does not hold for long") {
   CHECK(x.record.terms.interval == 1h);
 }
 
-TEST_CASE("room_desk: sessions that differ only at a far end are different") {
-  auto x = lone_desk{{.admit = {1, 1h}, .session_cookie = "sid", .sessions_max = 1}};
+TEST_CASE("room_machine: sessions that differ only at a far end are different") {
+  auto x = lone_machine{{.admit = {1, 1h}, .session_cookie = "sid", .sessions_max = 1}};
   const auto start = std::string(5'000, 'x');
   const auto pass = x.ask({}, start + ";a").ticket;
   CHECK(x.ask(pass, start + ";a").outcome == room_outcome::passed);
   CHECK(x.ask(pass, start + ";b").outcome == room_outcome::waiting);
 }
 
-TEST_CASE("room_desk: a wall clock that jumps admits nobody") {
-  auto x = lone_desk{{.admit = {1, 1min}}};
+TEST_CASE("room_machine: a wall clock that jumps admits nobody") {
+  auto x = lone_machine{{.admit = {1, 1min}}};
   x.ask();
   const auto ticket = x.ask().ticket;
   x.at.wall += 24h;
   x.pass(2s);
   CHECK(x.ask(ticket).outcome == room_outcome::waiting);
-  x.desk = room_machine{x.desk.rule(), random_source{2}};
+  x.machine = room_machine{x.machine.rule(), random_source{2}};
   x.at.wall += 24h;
   CHECK(x.ask(ticket).outcome == room_outcome::waiting);
 }
 
-TEST_CASE("room_desk: a pass ends also while no front runs") {
-  auto x = lone_desk{{.stay = 1min}};
+TEST_CASE("room_machine: a pass ends also while no front runs") {
+  auto x = lone_machine{{.stay = 1min}};
   const auto pass = x.ask().ticket;
-  x.desk = room_machine{x.desk.rule(), random_source{2}};
+  x.machine = room_machine{x.machine.rule(), random_source{2}};
   x.at = {time_point{1s}, x.at.wall + 2min};
   CHECK(x.ask(pass).place == 2);
 }
 
-TEST_CASE("room_desk: a room without a line is not written") {
-  auto x = lone_desk{{}};
+TEST_CASE("room_machine: a room without a line is not written") {
+  auto x = lone_machine{{}};
   x.ask();
   const auto before = x.version;
   for (auto i = 0; i < 100; ++i)
@@ -219,15 +219,16 @@ TEST_CASE("room_desk: a room without a line is not written") {
   CHECK(x.version == before);
 }
 
-TEST_CASE("room_desk: the number of held requests is limited") {
-  auto x = lone_desk{{}};
+TEST_CASE("room_machine: the number of held requests is limited") {
+  auto x = lone_machine{{}};
   for (std::size_t i = 0; i < room_machine::held_count_max; ++i)
-    REQUIRE(x.desk.hold({}, x.at));
-  CHECK(!x.desk.hold({}, x.at));
+    REQUIRE(x.machine.hold({}, x.at));
+  CHECK(!x.machine.hold({}, x.at));
 }
 
-TEST_CASE("room_desk: a full room takes back the passes whose cookie has not come back") {
-  auto x = lone_desk{{.admit = {100}, .active_max = 3}};
+TEST_CASE(
+  "room_machine: a full room takes back the passes whose cookie has not come back") {
+  auto x = lone_machine{{.admit = {100}, .active_max = 3}};
   const auto used = x.ask().ticket;
   const auto dropped = x.ask().ticket;
   const auto late = x.ask().ticket;
@@ -245,22 +246,23 @@ TEST_CASE("room_desk: a full room takes back the passes whose cookie has not com
   CHECK(x.ask(used).outcome == room_outcome::passed);
 }
 
-TEST_CASE("room_desk: after an outage, other fronts have time to report their cookies") {
-  auto x = lone_desk{{.active_max = 1}};
+TEST_CASE(
+  "room_machine: after an outage, other fronts have time to report their cookies") {
+  auto x = lone_machine{{.active_max = 1}};
   x.ask();
   x.ask();
   x.is_down = true;
   x.run_for(2min);
   x.is_down = false;
-  x.perform(x.desk.failed(x.at));
+  x.perform(x.machine.failed(x.at));
   x.run_for(59s);
   CHECK(x.record.revoked.empty());
   x.run_for(3s);
   CHECK(x.record.revoked.size() == 1);
 }
 
-TEST_CASE("room_desk: admit_alone lets visitors in while the storage is away") {
-  auto x = lone_desk{{.active_max = 3, .admit_alone = limit_rate{1, 10s}}};
+TEST_CASE("room_machine: admit_alone lets visitors in while the storage is away") {
+  auto x = lone_machine{{.active_max = 3, .admit_alone = limit_rate{1, 10s}}};
   x.ask();
   x.is_down = true;
   const auto first = x.ask();
@@ -269,20 +271,20 @@ TEST_CASE("room_desk: admit_alone lets visitors in while the storage is away") {
        {room_outcome::unavailable, room_outcome::admitted, room_outcome::unavailable,
         room_outcome::unavailable}) {
     x.pass(6s);
-    CHECK(x.desk.decide({}, x.at).value().outcome == outcome);
+    CHECK(x.machine.decide({}, x.at).value().outcome == outcome);
   }
   x.is_down = false;
-  x.perform(x.desk.failed(x.at));
+  x.perform(x.machine.failed(x.at));
   x.pass(1s);
   CHECK(x.ask(first.ticket).outcome == room_outcome::passed);
   CHECK(x.ask().place == 2);
 }
 
-TEST_CASE("room_desk: admit_alone lets nobody pass the line or the opening") {
-  auto busy = lone_desk{{.admit = {1, 1h}, .admit_alone = limit_rate{}}};
+TEST_CASE("room_machine: admit_alone lets nobody pass the line or the opening") {
+  auto busy = lone_machine{{.admit = {1, 1h}, .admit_alone = limit_rate{}}};
   busy.ask();
   busy.ask();
-  auto early = lone_desk{{.opens = wall_point{200h}, .admit_alone = limit_rate{}}};
+  auto early = lone_machine{{.opens = wall_point{200h}, .admit_alone = limit_rate{}}};
   early.pass(1s);
   for (auto* x : {&busy, &early}) {
     x->is_down = true;
@@ -290,42 +292,43 @@ TEST_CASE("room_desk: admit_alone lets nobody pass the line or the opening") {
   }
 }
 
-TEST_CASE("room_desk: a line that a slow front begins makes no jump, and loses no time") {
-  auto x = lone_desk{{.admit = {10}}};
+TEST_CASE(
+  "room_machine: a line that a slow front begins makes no jump, and loses no time") {
+  auto x = lone_machine{{.admit = {10}}};
   x.ask();
   x.run_for(10s);
   x.record.advance(8s); // By another front.
   x.record.issue(30);
   ++x.version;
   x.pass(500ms);
-  CHECK(x.desk.line(x.at.now)->serving == 11);
+  CHECK(x.machine.line(x.at.now)->serving == 11);
   x.run_for(10s);
-  CHECK(x.desk.line(x.at.now)->at == 20'500ms);
+  CHECK(x.machine.line(x.at.now)->at == 20'500ms);
 }
 
 TEST_CASE(
-  "room_desk: a front that has just started puts off nobody whose turn has come") {
-  auto x = lone_desk{{}};
+  "room_machine: a front that has just started puts off nobody whose turn has come") {
+  auto x = lone_machine{{}};
   x.ask();
   const auto ticket = x.ask().ticket;
-  x.desk = room_machine{x.desk.rule(), random_source{2}};
+  x.machine = room_machine{x.machine.rule(), random_source{2}};
   x.answers.clear();
   x.pass(1100ms);
   CHECK(x.ask(ticket).outcome == room_outcome::admitted);
 }
 
-TEST_CASE("room_desk: an old record is enough for passes, until they end") {
+TEST_CASE("room_machine: an old record is enough for passes, until they end") {
   const auto rule = room_rule{.admit = {6, 1min}};
-  auto first = lone_desk{rule};
+  auto first = lone_machine{rule};
   first.pass(1s);
   const auto old = first.record;
   const auto pass = first.ask().ticket;
   const auto ticket = first.ask().ticket;
-  auto x = lone_desk{rule};
+  auto x = lone_machine{rule};
   x.is_down = true;
   x.at.wall += rule.stay / 2;
-  const auto held = *x.desk.hold({pass}, x.at);
-  x.perform(x.desk.recalled(old, {}, x.at));
+  const auto held = *x.machine.hold({pass}, x.at);
+  x.perform(x.machine.recalled(old, {}, x.at));
   CHECK(x.answers.at(held).outcome == room_outcome::passed);
   CHECK(x.ask(ticket).outcome == room_outcome::unavailable);
   CHECK(x.ask().outcome == room_outcome::unavailable);

@@ -28,7 +28,7 @@ constexpr auto balancers_with_two_names = std::array{
 
 /// The strategy that a group shows after it has read `name`, or why it has refused it.
 std::string strategy_named(std::string_view name) {
-  const auto key = std::ranges::find(front_group::keys(), "strategy", &config_key::name);
+  const auto key = std::ranges::find(group_config::keys(), "strategy", &config_key::name);
   auto all = config_set{};
   const auto failure = key->read(all, name);
   return failure ? sentence_of(failure) : key->print(all);

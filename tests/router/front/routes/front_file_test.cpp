@@ -41,7 +41,7 @@ response_fields = {"Server" = ""}
     "routes.toml");
   REQUIRE(rules);
   const auto& group = rules->groups.at("shop");
-  CHECK(group.strategy == router::front::front_strategy::least_connections);
+  CHECK(group.strategy == router::front::group_strategy::least_connections);
   CHECK(group.connect_deadline == 1s);
   CHECK(group.read_deadline == 60s);
   REQUIRE(group.servers.size() == 2);

@@ -20,14 +20,14 @@ expected<router::front::rules> with_group(const std::string& text) {
   return parse_front_rules("[groups.a]\n" + text, "f");
 }
 
-router::front::front_group clean_group(const std::string& text) {
+router::front::group_config clean_group(const std::string& text) {
   const auto rules = with_group(text);
   REQUIRE_MESSAGE(rules, render(rules.error()));
   CHECK(rules->doubts.empty());
   return rules->groups.at("a");
 }
 
-std::string server_list(const router::front::front_group& group) {
+std::string server_list(const router::front::group_config& group) {
   auto result = std::string{};
   for (const auto& x : group.servers)
     result += x.name() + " ";
@@ -56,7 +56,7 @@ read_deadline = "7d"
 connect_deadline = "7d"
 lookup_interval = "5 s"
 servers = [{address = "a", fail_timeout = "0 s", state = "Drain"}])");
-  CHECK(group.strategy == router::front::front_strategy::hash);
+  CHECK(group.strategy == router::front::group_strategy::hash);
   CHECK(group.hash_key.name == "Sid");
   CHECK(group.probe == router::front::probe_kind::http);
   CHECK(group.read_deadline == 7 * 24h);

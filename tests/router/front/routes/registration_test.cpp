@@ -29,7 +29,7 @@ TEST_CASE("registration: servers join the groups that accept them") {
   auto rules = front::rules{};
   auto& open = rules.groups["open"];
   open.servers = {{.address = {"a", 1}, .weight = 5}};
-  open.registered = front_server{.address = {}, .weight = 2, .may_be_unknown = true};
+  open.registered = server_config{.address = {}, .weight = 2, .may_be_unknown = true};
   rules.groups["closed"].servers = {{.address = {"a", 1}}};
   const auto refused = add_registered(
     {{"open", {"a", 1}}, {"open", {"b", 1}}, {"closed", {"b", 1}}, {"none", {"b", 1}}},

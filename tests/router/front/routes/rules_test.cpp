@@ -62,7 +62,7 @@ TEST_CASE("static_file: conditions and ranges decide what is sent") {
   const auto file = file_info{"a/b.html", 1'000, wall_point{1'798'000'000s}};
   const auto answer = [&](const std::string& fields) {
     const auto x = parsed_request{fields};
-    return answer_with_file(file_wish{x.head}, file);
+    return answer_with_file(file_request{x.head}, file);
   };
   const auto whole = answer("");
   CHECK(whole.status == 200);

@@ -20,22 +20,22 @@ using refusal = server_group::refusal;
 
 constexpr auto t0 = time_point{1h};
 
-front_server server(std::uint32_t weight) {
+server_config server(std::uint32_t weight) {
   static auto port = std::uint16_t{1};
-  auto result = front_server{};
+  auto result = server_config{};
   result.address = {"s", port++};
   result.weight = weight;
   result.max_fails = 2;
   return result;
 }
 
-front_group group_of(std::vector<front_server> servers) {
-  auto result = front_group{};
+group_config group_of(std::vector<server_config> servers) {
+  auto result = group_config{};
   result.servers = std::move(servers);
   return result;
 }
 
-server_group make(const front_group& config) { return {config, 1, nullptr, t0}; }
+server_group make(const group_config& config) { return {config, 1, nullptr, t0}; }
 
 /// The servers of the next requests, which end at once: "abab".
 std::string turns(
@@ -75,9 +75,9 @@ TEST_CASE("server_group: a repeated request tries no server that is down") {
 
 TEST_CASE("server_group: all strategies respect the weights") {
   for (const auto strategy :
-       {front_strategy::round_robin, front_strategy::random,
-        front_strategy::least_connections, front_strategy::weighted_least_connections,
-        front_strategy::fair, front_strategy::two_choices, front_strategy::hash}) {
+       {group_strategy::round_robin, group_strategy::random,
+        group_strategy::least_connections, group_strategy::weighted_least_connections,
+        group_strategy::fair, group_strategy::two_choices, group_strategy::hash}) {
     CAPTURE(to_string(strategy));
     auto config = group_of({server(3), server(1)});
     config.strategy = strategy;
@@ -92,7 +92,7 @@ TEST_CASE("server_group: all strategies respect the weights") {
 
 TEST_CASE("server_group: least connections counts the requests in progress") {
   auto config = group_of({server(2), server(1)});
-  config.strategy = front_strategy::least_connections;
+  config.strategy = group_strategy::least_connections;
   auto group = make(config);
   auto running = std::vector<std::vector<server_request>>(2);
   for (auto i = 0; i < 9; ++i) {
@@ -106,7 +106,7 @@ TEST_CASE("server_group: least connections counts the requests in progress") {
 
 TEST_CASE("server_group: a key stays on its server unless that is down") {
   auto config = group_of({server(1), server(1), server(1)});
-  config.strategy = front_strategy::hash;
+  config.strategy = group_strategy::hash;
   auto group = make(config);
   const auto key = hash_of("client");
   const auto own = turns(group, 1, t0, key);

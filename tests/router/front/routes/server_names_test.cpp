@@ -29,7 +29,7 @@ struct one_name {
   }
 
   time_point begin{1h};
-  front_group group;
+  group_config group;
   server_names names;
 };
 

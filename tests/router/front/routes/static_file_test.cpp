@@ -21,7 +21,7 @@ file_answer_to(const std::string& fields, const file_info& file = stored_file) {
   const auto text = "GET / HTTP/1.1\r\nHost: a\r\n" + fields + "\r\n\r\n";
   auto head = request_head{};
   REQUIRE(parse_request(text, {}, head).is == head_result::state::complete);
-  return answer_with_file(file_wish{head}, file);
+  return answer_with_file(file_request{head}, file);
 }
 
 unsigned file_status_for(const std::string& fields) {
