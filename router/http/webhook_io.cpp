@@ -1,228 +1,320 @@
 #include "router/http/webhook_io.hpp"
 
+#include "actors/base/assert.hpp"
+#include "actors/base/text.hpp"
+#include "actors/fetch/libcurl.hpp"
 #include "actors/net/asio_name_lookup.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cctype>
-#include <chrono>
-#include <string_view>
-#include <utility>
-#include <vector>
+#include <atomic>
+#include <condition_variable>
+#include <cstdlib>
+#include <fstream>
+#include <map>
+#include <mutex>
+#include <system_error>
+#include <thread>
 
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/connect.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
+#include <fmt/format.h>
 
 namespace troupe::router {
 
 struct webhook_trust {
-  boost::asio::ssl::context context{boost::asio::ssl::context::tls_client};
+  std::string pem; ///< Empty: the authorities of the machine.
 };
 
 namespace {
 
-namespace asio = boost::asio;
-using asio::ip::tcp;
-using boost::system::error_code;
+using actors::libcurl;
 
-constexpr auto status_bytes_max = std::size_t{4'096};
+/// One request in libcurl. It ends with the status line, and reads no body.
+struct webhook_transfer {
+  enum class phase : std::uint8_t { connecting, sent, abandoned };
 
-/// Some servers choose a site by the exact text, and expect none of the usual ports in it.
-std::string host_header_of(const webhook_url& to) {
-  const auto text = to_string(to.server);
-  return to.server.port == (to.is_secure ? 443 : 80) ? text.substr(0, text.rfind(':'))
-                                                     : text;
-}
+  webhook_url to;
+  webhook_request request;
+  std::string addresses{};       ///< Those of the server's name, separated by commas.
+  webhook_post::callback done{}; ///< The sender calls it on its thread.
+  /// Both threads change it, so a request that was reported as not sent is never sent.
+  std::atomic<phase> progress = phase::connecting;
 
-std::string text_of(const webhook_request& x, const webhook_url& to) {
-  auto result = x.method + " " + to.target + " HTTP/1.1\r\n";
-  const auto add_usual = [&](const std::string& name, const std::string& value) {
-    if (!value.empty() && !has_header(x.headers, name))
-      result += name + ": " + value + "\r\n";
-  };
-  add_usual("Host", host_header_of(to));
-  add_usual("User-Agent", "troupe");
-  add_usual("Authorization", to.authorization);
-  add_usual("Idempotency-Key", x.id);
-  if (!x.json.empty() || x.method != "GET") {
-    add_usual("Content-Type", "application/json");
-    add_usual("Content-Length", std::to_string(x.json.size()));
+  // Only the sender's thread uses the rest.
+  actors::curl_list headers{nullptr, nullptr};
+  actors::curl_list resolved{nullptr, nullptr};
+  std::string status_line{};
+
+  static int before_request(void* self, char*, char*, int, int) {
+    auto& shared = static_cast<webhook_transfer*>(self)->progress;
+    auto before = phase::connecting;
+    return shared.compare_exchange_strong(before, phase::sent) ? CURL_PREREQFUNC_OK
+                                                               : CURL_PREREQFUNC_ABORT;
   }
-  for (const auto& [name, value] : x.headers)
-    result.append(name).append(": ").append(value).append("\r\n");
-  return result + "Connection: close\r\n\r\n" + x.json;
-}
 
-/// Reading the machine's authorities takes some 50 ms, so it is done once, and only for HTTPS.
-std::shared_ptr<webhook_trust>
-trust_for(const webhook_request& x, const webhook_url& to) {
-  if (!to.is_secure) {
-    static const auto nobody = std::make_shared<webhook_trust>();
-    return nobody;
+  static std::size_t take_line(char* bytes, std::size_t, std::size_t count, void* self) {
+    const auto text = std::string_view{bytes, std::min<std::size_t>(count, 80)};
+    static_cast<webhook_transfer*>(self)->status_line = text.substr(0, text.find("\r\n"));
+    return 0;
   }
-  if (x.trust)
-    return x.trust;
-  static const auto of_machine = *load_webhook_trust({});
-  return of_machine;
-}
+
+  [[nodiscard]] std::vector<std::string> header_lines() const {
+    auto result = std::vector<std::string>{};
+    // libcurl leaves out a header without a value, also one of its own.
+    for (const auto& [name, value] : webhook_headers{
+           {"User-Agent", "troupe"},
+           {"Authorization", to.authorization},
+           {"Idempotency-Key", request.id},
+           {"Content-Type", has_body() ? "application/json" : ""},
+           {"Connection", "close"},
+           {"Accept", ""},
+           {"Expect", ""}})
+      if (!has_header(request.headers, name))
+        result.push_back(fmt::format("{}: {}", name, value));
+    for (const auto& [name, value] : request.headers)
+      result.push_back(fmt::format("{}: {}", name, value));
+    return result;
+  }
+
+  [[nodiscard]] bool has_body() const {
+    return !request.json.empty() || request.method != "GET";
+  }
+
+  void set_options(CURL* handle) {
+    const auto set = [handle](CURLoption option, auto value) {
+      actors::set_curl_option(handle, option, value);
+    };
+    const auto server = to_string(to.server);
+    headers = actors::make_curl_list(header_lines());
+    if (!server.starts_with('['))
+      resolved = actors::make_curl_list({"+" + server + ":" + addresses});
+    set(CURLOPT_URL, ((to.is_secure ? "https://" : "http://") + server).c_str());
+    set(CURLOPT_RESOLVE, resolved.get());
+    set(CURLOPT_PROXY, "");
+    set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    set(CURLOPT_REQUEST_TARGET, to.target.c_str());
+    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+    set(CURLOPT_HTTPHEADER, headers.get());
+    if (has_body()) {
+      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.json.size()));
+      set(CURLOPT_POSTFIELDS, request.json.c_str());
+    }
+    set(
+      CURLOPT_FORBID_REUSE, 1L); // libcurl repeats a request if a kept connection fails.
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_PREREQFUNCTION, &before_request);
+    set(CURLOPT_PREREQDATA, this);
+    set(CURLOPT_HEADERFUNCTION, &take_line);
+    set(CURLOPT_HEADERDATA, this);
+    set(CURLOPT_HTTP09_ALLOWED, 1L); // An answer that is no HTTP arrives as a body.
+    set(CURLOPT_WRITEFUNCTION, &take_line);
+    set(CURLOPT_WRITEDATA, this);
+    set(CURLOPT_SSL_OPTIONS, long{CURLSSLOPT_NO_PARTIALCHAIN});
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);
+    const auto has_pem = request.trust && !request.trust->pem.empty();
+    // Without a folder, libcurl keeps the machine's authorities, which take 50 ms to read.
+    set(CURLOPT_CAPATH, has_pem ? nullptr : ::secure_getenv("SSL_CERT_DIR"));
+    if (has_pem) {
+      auto& pem = request.trust->pem;
+      auto blob = curl_blob{pem.data(), pem.size(), CURL_BLOB_NOCOPY};
+      set(CURLOPT_CAINFO_BLOB, &blob);
+    } else if (const auto* file = ::secure_getenv("SSL_CERT_FILE")) {
+      set(CURLOPT_CAINFO, file);
+    }
+  }
+
+  [[nodiscard]] error outcome(CURL* handle, CURLcode code) const {
+    if (
+      status_line.starts_with("HTTP/1.") && status_line[status_line.find(' ') + 1] == '2')
+      return {};
+    if (!status_line.empty())
+      return fail(ec::wrong_state, "it answered " + status_line);
+    if (
+      code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY
+      || code == CURLE_WRITE_ERROR)
+      return fail(ec::wrong_state, "it answered with an invalid status line");
+    if (code == CURLE_PEER_FAILED_VERIFICATION)
+      return fail(ec::unreachable, "certificate verify failed");
+    auto number = 0L;
+    static_cast<void>(libcurl().easy_getinfo(handle, CURLINFO_OS_ERRNO, &number));
+    if (code == CURLE_COULDNT_CONNECT && number != 0)
+      return fail(
+        ec::unreachable, std::system_category().message(static_cast<int>(number)));
+    return fail(
+      progress == phase::connecting ? ec::unreachable : ec::link_lost,
+      libcurl().easy_strerror(code));
+  }
+};
+
+/// Runs all transfers of one loop on one thread, which ends with the loop. libcurl blocks while
+/// it is loaded and while it reads certificates.
+class webhook_sender final : public boost::asio::io_context::service {
+public:
+  static inline boost::asio::io_context::id id;
+
+  explicit webhook_sender(boost::asio::io_context& loop)
+      : boost::asio::io_context::service{loop} {}
+
+  /// Starts `x`. With null, only makes the thread look for abandoned transfers.
+  void wake(std::shared_ptr<webhook_transfer> x = nullptr) {
+    const auto lock = std::lock_guard{mutex_};
+    if (x)
+      added_.push_back(std::move(x));
+    if (multi_)
+      libcurl().multi_wakeup(multi_.get());
+    changed_.notify_one();
+  }
+
+private:
+  void shutdown() override {
+    ended_ = true;
+    wake();
+    if (thread_.joinable())
+      thread_.join();
+  }
+
+  void run() {
+    pthread_setname_np(pthread_self(), "troupe-webhooks");
+    while (!ended_ || !running_.empty()) {
+      auto lock = std::unique_lock{mutex_};
+      changed_.wait(
+        lock, [this] { return ended_ || !added_.empty() || !running_.empty(); });
+      const auto added = std::exchange(added_, {});
+      lock.unlock();
+      for (const auto& x : added)
+        start(x);
+      if (multi_)
+        advance();
+    }
+  }
+
+  void start(const std::shared_ptr<webhook_transfer>& x) {
+    const auto handle = actors::make_curl_handle();
+    if (!handle)
+      return x->done(handle.error());
+    if (const auto lock = std::lock_guard{mutex_}; !multi_) {
+      multi_.reset(libcurl().multi_init(), libcurl().multi_cleanup);
+      TROUPE_ASSERT(multi_ != nullptr);
+      libcurl().multi_wakeup(
+        multi_.get()); // For what was added while libcurl was loaded.
+    }
+    x->set_options(handle->get());
+    libcurl().multi_add_handle(multi_.get(), handle->get());
+    running_[handle->get()] = {x, *handle};
+  }
+
+  void advance() {
+    auto count = 0;
+    libcurl().multi_perform(multi_.get(), &count);
+    while (const auto* ended = libcurl().multi_info_read(multi_.get(), &count)) {
+      auto& x = *running_.at(ended->easy_handle).first;
+      x.done(x.outcome(ended->easy_handle, ended->data.result));
+    }
+    std::erase_if(running_, [this](const auto& x) {
+      const auto is_over
+        = ended_ || x.second.first->progress == webhook_transfer::phase::abandoned;
+      if (is_over)
+        libcurl().multi_remove_handle(multi_.get(), x.first);
+      return is_over;
+    });
+    if (!running_.empty())
+      libcurl().multi_poll(multi_.get(), nullptr, 0, 1'000, nullptr);
+  }
+
+  std::atomic<bool> ended_ = false;
+  std::condition_variable changed_;
+  std::mutex mutex_; // Guards the next two.
+  std::vector<std::shared_ptr<webhook_transfer>> added_;
+  std::shared_ptr<CURLM> multi_;
+  std::map<CURL*, std::pair<std::shared_ptr<webhook_transfer>, std::shared_ptr<CURL>>>
+    running_;
+  std::thread thread_{[this] { run(); }};
+};
 
 } // namespace
 
 expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& ca_file) {
   auto result = std::make_shared<webhook_trust>();
-  auto failure = error_code{};
-  if (ca_file.empty()) {
-    result->context.set_default_verify_paths(failure); // With none, each handshake fails.
+  if (ca_file.empty())
     return result;
-  }
-  result->context.load_verify_file(ca_file, failure);
-  if (failure)
+  auto file = std::ifstream{ca_file};
+  std::getline(file, result->pem, '\0');
+  auto trial = boost::asio::ssl::context{boost::asio::ssl::context::tls_client};
+  auto failure = boost::system::error_code{};
+  trial.load_verify_file(ca_file, failure);
+  if (failure || result->pem.empty())
     return fail(ec::invalid_config, ca_file + " has no certificate in the form PEM");
   return result;
 }
 
 bool has_header(const webhook_headers& all, std::string_view name) {
-  const auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
-  return std::ranges::any_of(all, [&](const auto& x) {
-    return std::ranges::equal(x.first, name, {}, lower, lower);
+  return std::ranges::any_of(all, [wanted = lower_case(name)](const auto& x) {
+    return equals_ignoring_case(x.first, wanted);
   });
 }
 
-/// One request and its answer. Its handlers keep it alive.
-class webhook_exchange final : public std::enable_shared_from_this<webhook_exchange> {
-  /// Calls `then` with the result of an operation, or ends with its error.
-  /// @tparam Results What it has besides an error.
-  template <class... Results, class Then>
-  auto next(Then then) {
-    return [self = shared_from_this(),
-            then = std::move(then)](const error_code& why, const Results&... result) {
-      if (why)
-        self->end(fail(self->is_sent_ ? ec::link_lost : ec::unreachable, why.message()));
-      else if (self->done_)
-        then(result...);
-    };
-  }
+/// The loop's side of a request. It looks up the name itself, because libcurl cannot cancel that.
+struct webhook_post::exchange {
+  exchange(boost::asio::io_context& loop, callback then)
+      : sender{boost::asio::use_service<webhook_sender>(loop)}, name{loop}, timer{loop},
+        done{std::move(then)} {}
 
-public:
-  webhook_exchange(
-    asio::io_context& sockets, webhook_url to, std::string request,
-    std::shared_ptr<webhook_trust> trust, webhook_post::callback done)
-      : to_{std::move(to)}, request_{std::move(request)}, done_{std::move(done)},
-        name_{sockets}, timer_{sockets}, trust_{std::move(trust)}, stream_{
-                                                                     sockets,
-                                                                     trust_->context} {}
-
-  void start(duration deadline) {
-    timer_.expires_after(deadline);
-    timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {
-      if (!cancelled)
-        self->end(fail(
-          self->is_sent_ ? ec::deadline_exceeded : ec::unreachable,
-          "it has not answered in time"));
-    });
-    name_.find(
-      to_.server.host, deadline,
-      [self = shared_from_this()](const actors::lookup_result& found) {
-        if (found.addresses.empty())
-          self->end(fail(ec::unreachable, found.code.message()));
-        else
-          self->connect(found.endpoints(self->to_.server.port));
-      });
-  }
-
-  void cancel() {
-    done_ = nullptr;
-    stop();
-  }
-
-private:
-  void connect(const std::vector<tcp::endpoint>& found) {
-    asio::async_connect(
-      stream_.next_layer(), found, next<tcp::endpoint>([this](const tcp::endpoint&) {
-        if (to_.is_secure)
-          shake_hands();
-        else
-          send(stream_.next_layer());
-      }));
-  }
-
-  void shake_hands() {
-    auto failure = error_code{};
-    stream_.set_verify_mode(asio::ssl::verify_peer, failure);
-    stream_.set_verify_callback(
-      asio::ssl::host_name_verification{to_.server.host}, failure);
-    asio::ip::make_address(to_.server.host, failure);
-    if (failure) // RFC 6066 allows only names here.
-      SSL_set_tlsext_host_name(stream_.native_handle(), to_.server.host.c_str());
-    stream_.async_handshake(
-      asio::ssl::stream_base::client, next([this] { send(stream_); }));
-  }
-
-  template <class Stream>
-  void send(Stream& stream) {
-    is_sent_ = true;
-    asio::async_write(
-      stream, asio::buffer(request_),
-      next<std::size_t>([this, &stream](std::size_t) { receive(stream); }));
-  }
-
-  template <class Stream>
-  void receive(Stream& stream) {
-    stream.async_read_some(
-      asio::buffer(buffer_), next<std::size_t>([this, &stream](std::size_t count) {
-        answer_.append(buffer_.data(), count);
-        const auto line = std::string_view{answer_}.substr(0, answer_.find("\r\n"));
-        if (line.size() == answer_.size() && answer_.size() < status_bytes_max)
-          return receive(stream);
-        // "HTTP/1.1 204 No Content"
-        const auto space = line.find(' ');
-        const auto accepted = line.starts_with("HTTP/1.") && space != line.npos
-                              && line.substr(space + 1).starts_with('2');
-        end(
-          accepted
-            ? error{}
-            : fail(ec::wrong_state, "it answered " + std::string{line.substr(0, 80)}));
-      }));
+  /// Returns whether the server may have received the request.
+  bool abandon() {
+    const auto before = transfer->progress.exchange(webhook_transfer::phase::abandoned);
+    sender.wake();
+    name.cancel();
+    timer.cancel();
+    return before == webhook_transfer::phase::sent;
   }
 
   void end(const error& why) {
-    if (!done_)
-      return;
-    stop();
-    std::exchange(done_, nullptr)(why);
+    abandon();
+    if (done)
+      std::exchange(done, nullptr)(why);
   }
 
-  void stop() {
-    auto ignored = error_code{};
-    stream_.next_layer().close(ignored);
-    name_.cancel();
-    timer_.cancel();
-  }
-
-  webhook_url to_;
-  std::string request_;
-  bool is_sent_ = false;        // At least a part of it.
-  webhook_post::callback done_; // Null after the end.
-  actors::name_query name_;
-  asio::steady_timer timer_;
-  std::shared_ptr<webhook_trust> trust_;
-  asio::ssl::stream<tcp::socket> stream_;
-  std::array<char, 1'024> buffer_{};
-  std::string answer_;
+  webhook_sender& sender;
+  actors::name_query name;
+  boost::asio::steady_timer timer;
+  callback done; // Null after the end.
+  std::shared_ptr<webhook_transfer> transfer = std::make_shared<webhook_transfer>();
 };
 
 webhook_post::webhook_post(
-  asio::io_context& sockets, const webhook_url& to, const webhook_request& what,
+  boost::asio::io_context& sockets, const webhook_url& to, const webhook_request& what,
   duration deadline, callback done)
-    : exchange_{std::make_shared<webhook_exchange>(
-      sockets, to, text_of(what, to), trust_for(what, to), std::move(done))} {
-  exchange_->start(deadline);
+    : exchange_{std::make_shared<exchange>(sockets, std::move(done))} {
+  exchange_->transfer->to = to;
+  exchange_->transfer->request = what;
+  exchange_->transfer->done
+    = [&sockets, weak = std::weak_ptr{exchange_}](const error& why) {
+        boost::asio::post(sockets, [weak, why] {
+          if (const auto x = weak.lock())
+            x->end(why);
+        });
+      };
+  exchange_->timer.expires_after(deadline);
+  exchange_->timer.async_wait([x = exchange_](boost::system::error_code cancelled) {
+    if (!cancelled)
+      x->end(fail(
+        x->abandon() ? ec::deadline_exceeded : ec::unreachable,
+        "it has not answered in time"));
+  });
+  exchange_->name.find(
+    to.server.host, deadline, [x = exchange_](const actors::lookup_result& found) {
+      if (found.addresses.empty())
+        return x->end(fail(ec::unreachable, found.code.message()));
+      x->transfer->addresses
+        = join(found.addresses, ",", [](const auto& y) { return y.to_string(); });
+      x->sender.wake(x->transfer);
+    });
 }
 
-webhook_post::~webhook_post() { exchange_->cancel(); }
+webhook_post::~webhook_post() {
+  exchange_->done = nullptr;
+  exchange_->abandon();
+}
 
 } // namespace troupe::router

@@ -1,4 +1,5 @@
-/// Sends a request to a web server, over HTTP or HTTPS.
+/// Sends the HTTP requests of alerts and jobs with libcurl, without blocking the node's loop.
+/// Each request has its own connection, uses no proxy, and follows no redirect.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -15,8 +16,6 @@
 #include <boost/asio/io_context.hpp>
 
 namespace troupe::router {
-
-class webhook_exchange;
 
 /// The authorities whose certificates a server may have. Any thread may use it.
 struct webhook_trust;
@@ -59,7 +58,9 @@ public:
   ~webhook_post();
 
 private:
-  std::shared_ptr<webhook_exchange> exchange_;
+  struct exchange;
+
+  std::shared_ptr<exchange> exchange_;
 };
 
 } // namespace troupe::router
