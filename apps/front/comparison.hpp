@@ -1,4 +1,5 @@
-/// Reads the requests of an access log, and compares the responses of two proxies.
+/// For `troupe front compare`: reads the requests of an access log, and compares the responses that
+/// nginx and the load balancer give to them.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +29,7 @@ struct seen_response {
   std::vector<std::pair<std::string, std::string>> fields{}; ///< Names are in lower case.
   std::uint64_t body_bytes = 0;
   std::uint64_t body_hash = 0;
-  std::uint16_t port = 0; ///< Of the proxy.
+  std::uint16_t port = 0; ///< The proxy's port.
 };
 
 struct comparison_rules {

@@ -1,4 +1,4 @@
-/// Finds the payload of a message's body, and its end.
+/// Decodes the body of an HTTP/1.1 message: finds its payload and its end.
 ///
 /// The input may be cut anywhere. Chunks are checked as strictly as heads (head.hpp).
 /// Extensions of chunks and trailers are dropped. Source: RFC 9112, sections 6 and 7.
@@ -14,7 +14,7 @@ namespace troupe::router {
 
 class body_reader {
 public:
-  body_reader() = default; ///< Of a message without a body.
+  body_reader() = default; ///< Reads a message without a body.
   body_reader(body_kind kind, std::uint64_t bytes);
   explicit body_reader(const http_head& head) : body_reader{head.body, head.body_bytes} {}
 
@@ -52,7 +52,7 @@ private:
     chunk,
     after_chunk,
     chunk_end,
-    line_begin, // Of a trailer or of the last line.
+    line_begin, // The start of a trailer or of the last line.
     trailer,
     trailer_end,
     last_end,
@@ -64,7 +64,7 @@ private:
   [[nodiscard]] place after_digit(int digit);
 
   place at_ = place::end;
-  std::uint64_t left_ = 0;    // Of the payload or the chunk.
+  std::uint64_t left_ = 0;    // Remaining bytes of the payload or the chunk.
   std::uint32_t dropped_ = 0; // Bytes of extensions and trailers.
 };
 

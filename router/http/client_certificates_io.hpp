@@ -1,4 +1,4 @@
-/// TLS for the ports of Redis and HTTP clients.
+/// Provides the server certificates for the ports of clients, and reloads them when they change.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -18,7 +18,7 @@
 
 namespace troupe::router {
 
-/// The certificates of a front. Reads their files again when they change, with a thread of
+/// Certificates from PEM files. Reads their files again when they change, with a thread of
 /// its own, because a slow disk must not delay requests.
 class certificate_files {
 public:
@@ -47,7 +47,7 @@ private:
   const std::vector<std::string> paths_;
   const std::chrono::milliseconds interval_;
   logger log_;
-  times read_at_; // Of the files, when they were read.
+  times read_at_; // The files' modification times at the last read.
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::shared_ptr<const actors::tls_certificates> current_;

@@ -1,4 +1,4 @@
-/// Certificates of the ports for Redis and HTTP clients.
+/// The settings `tls.*`, which name the server certificates of the Redis, HTTP and SQL ports.
 #pragma once
 
 #include "actors/base/config_key.hpp"

@@ -136,7 +136,7 @@ private:
   std::string input_;    // Has arrived, but has to wait.
   std::size_t seen_ = 0; // Bytes of `input_` that are known to be no whole head.
   std::size_t exchange_bytes_ = 0;
-  body_reader body_; // Of the present request.
+  body_reader body_; // Reads the body of the present request.
   phase phase_ = phase::open;
   bool taking_ = false;   // `take` is running.
   bool finished_ = false; // The response is complete.
@@ -184,7 +184,7 @@ public:
   /// Whether a connection is left that has come before the first `leave`.
   [[nodiscard]] bool has_early_connections() const;
 
-  /// Also true without any connection.
+  /// Whether no connection is left except tunnels and endless streams.
   [[nodiscard]] bool are_all_endless() const;
 
   /// Asks `holds` repeatedly, and then calls `done`, unless it is closed first. One at a time.

@@ -1,4 +1,4 @@
-/// The cookies of a request.
+/// Reads the Cookie field of an HTTP request.
 #pragma once
 
 #include "router/http/head.hpp"

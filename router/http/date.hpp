@@ -1,4 +1,4 @@
-/// Dates in fields. Source: RFC 9110, section 5.6.7.
+/// Formats and parses the dates in HTTP fields. Source: RFC 9110, section 5.6.7.
 #pragma once
 
 #include "actors/base/time.hpp"

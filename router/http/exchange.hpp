@@ -1,4 +1,4 @@
-/// Between the connection of an HTTP client and whoever answers its requests.
+/// The interfaces between an HTTP server's connections and the code that answers their requests.
 ///
 /// For each request, the connection asks its `http_service` for an `http_exchange`. The
 /// exchange receives the request's body and sends the response, both in parts, at once or
@@ -46,7 +46,7 @@ public:
 
 struct response_start {
   unsigned status = 200;
-  /// Whole lines (field_lines.hpp), without those about the connection. `Date` is added if
+  /// Whole lines (response.hpp), without those about the connection. `Date` is added if
   /// it is missing.
   std::string_view fields{};
   /// How HTTP/1.1 marks the end. With `length`, the fields say it. Trailers need `chunked`.

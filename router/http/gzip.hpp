@@ -18,7 +18,7 @@ namespace troupe::router {
 /// @pre `text` has less than 2 GiB.
 [[nodiscard]] std::string to_gzip(std::string_view text);
 
-/// Also reads zlib's format (RFC 1950), which HTTP and gRPC call `deflate`.
+/// Decompresses gzip, and zlib's format (RFC 1950), which HTTP and gRPC call `deflate`.
 /// Fails with ec::malformed, or with ec::too_large as soon as the result passes `bytes_max`.
 /// @pre Both sizes are below 2 GiB.
 [[nodiscard]] expected<std::string>

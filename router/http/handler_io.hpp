@@ -32,7 +32,7 @@ struct http_request {
   [[nodiscard]] std::string field(std::string_view lower_case) const;
 };
 
-/// Without the body.
+/// Copies the head. The body stays empty.
 [[nodiscard]] http_request request_of(const request_head& head);
 
 struct http_response {

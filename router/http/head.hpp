@@ -106,7 +106,7 @@ struct head_result {
 [[nodiscard]] head_result
 parse_request(std::string_view input, const head_limits& limits, request_head& result);
 
-/// The same for a response. `method` is that of its request: the response to HEAD has no
+/// Parses a response's head. `method` is that of its request: the response to HEAD has no
 /// body. Lines may end with a line feed alone.
 [[nodiscard]] head_result parse_response(
   std::string_view input, const head_limits& limits, std::string_view method,

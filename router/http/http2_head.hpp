@@ -25,7 +25,7 @@ public:
   [[nodiscard]] bool is_head() const { return method_ == "HEAD"; }
   [[nodiscard]] bool is_grpc() const { return is_grpc_; }
 
-  /// Of all fields, also of dropped ones.
+  /// The size of all fields, also of dropped ones.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
   /// `result` points into `text`. It is never partial.

@@ -14,7 +14,7 @@ namespace troupe::router {
 
 struct http2_limits {
   std::size_t connections_max = 10'000;
-  std::uint32_t streams_max = 512; ///< Of one connection.
+  std::uint32_t streams_max = 512; ///< Concurrent streams of one connection.
   /// How many streams of one connection may be reset per second before they are answered.
   std::uint32_t resets_max = 2'000;
   /// For a connection without streams, and for a pause after `http_client::allow_pauses`.

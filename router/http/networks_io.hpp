@@ -1,4 +1,5 @@
-/// A set of IP addresses and networks, and the clients behind them.
+/// Matches IP addresses against networks such as 10.0.0.0/8, and finds the real address of an HTTP
+/// client behind trusted proxies.
 #pragma once
 
 #include "actors/base/error.hpp"

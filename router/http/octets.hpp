@@ -1,4 +1,4 @@
-/// Texts as libnghttp2 takes and gives them.
+/// Converts between string views and the byte pointers of libnghttp2.
 #pragma once
 
 #include <cstddef>

@@ -1,11 +1,11 @@
-/// The part of a node that this folder has.
+/// The part of a node that configures TLS for its clients.
 #pragma once
 
 #include "actors/parts/part.hpp"
 
 namespace troupe::router {
 
-/// The settings of TLS, which all ports for clients share, and the question for the root.
+/// The settings of TLS, which all ports for clients share, and the rpc for the root.
 [[nodiscard]] parts::part client_tls_part();
 
 } // namespace troupe::router

@@ -1,4 +1,4 @@
-/// Texts of responses.
+/// Writes the status line, the header fields and the chunks of an HTTP/1.1 message.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-/// Where alerts are posted.
+/// Parses the URL to which an alert or a job sends its HTTP request.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -19,7 +19,7 @@ struct webhook_url {
   /// For a URL that others may see, so it refuses a password. Fails with ec::invalid_argument.
   [[nodiscard]] static expected<webhook_url> parse(std::string_view text);
 
-  /// Also accepts `user:password@`, and blanks around the URL. Its errors quote nothing of it.
+  /// Accepts `user:password@`, and blanks around the URL. Its errors quote nothing of it.
   [[nodiscard]] static expected<webhook_url> parse_secret(std::string_view text);
 };
 

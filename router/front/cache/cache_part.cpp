@@ -248,7 +248,7 @@ std::vector<actors::child_spec> cache_children(parts::environment& in) {
   })};
 }
 
-// -- questions
+// -- rpcs
 
 void tell_own_cache(
   const parts::rpc_context& in, const OwnCacheQuery&,

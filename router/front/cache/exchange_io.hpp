@@ -1,5 +1,5 @@
-/// Answers one request from the cache: at once, after its own fetch, or after that of another
-/// request. Or lets the origin answer. Runs on one loop.
+/// Answers one request from the load balancer's response cache: at once, after its own fetch, or
+/// after that of another request. Otherwise passes it to the origin server. Runs on one loop.
 #pragma once
 
 #include "router/front/cache/policy.hpp"
@@ -77,7 +77,7 @@ private:
   bool is_queued_ = false; // The end of a fetch will wake it.
   bool is_bypassed_ = false;
   std::shared_ptr<wait> wait_;       // Others have weak pointers.
-  std::weak_ptr<cache_fetch> fetch_; // Its own.
+  std::weak_ptr<cache_fetch> fetch_; // The fetch that this request began.
   page_body_ptr body_;               // While it is sent in parts.
   byte_range rest_;
 };

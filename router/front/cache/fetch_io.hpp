@@ -1,4 +1,5 @@
-/// Asks the origin for a page, on behalf of all requests that want it. Runs on one loop.
+/// Fetches a page from the origin server after a miss in the response cache, on behalf of all
+/// requests that want it. Runs on one loop.
 ///
 /// To the exchange with the origin, it is the client. It collects a response that may be shared,
 /// also when the request that began it has left. Any other response goes to that request alone,
@@ -79,7 +80,7 @@ private:
   kept_head head_;
   std::string address_;
   bool is_encrypted_;
-  std::vector<std::string> labels_; // Those that the request gives the page.
+  std::vector<std::string> labels_; // The page's labels that come from the request.
   time_point asked_;
 
   std::optional<cached_page> page_; // While it is collected.

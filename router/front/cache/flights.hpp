@@ -1,5 +1,5 @@
-/// The fetches that are under way on one node, and the requests that wait for them. Pure; not
-/// thread-safe.
+/// Request coalescing for the response cache. A *flight* is a fetch that is under way, with the
+/// requests that wait for it. Pure; not thread-safe.
 ///
 /// Only a response that is meant for one client sends all waiters to the server. After any other
 /// end, and after `wait_max`, they look again, and `page_flights::awaited` lets few of them fetch.

@@ -1,4 +1,5 @@
-/// A stored response, and the names by which purges find it.
+/// A *page* is a response in the load balancer's cache. Purges find it by its *labels*: URL and
+/// tags.
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,5 +1,5 @@
-/// Decides which requests may use the cache, which responses it keeps and for how long, and what
-/// a request gets of a stored page.
+/// The rules of HTTP caching: which requests may use the load balancer's cache, which responses it
+/// keeps and for how long, and what a request gets of a stored response.
 ///
 /// Source: RFC 9111, sections 3 and 4; RFC 5861; RFC 9110, section 13.
 #pragma once
@@ -42,7 +42,7 @@ variant_of(const request_head& x, const std::vector<std::string>& names);
 struct fetch_times {
   time_point asked;
   time_point answered;
-  wall_point wall; ///< At the answer.
+  wall_point wall; ///< The wall time of the answer.
 };
 
 /// Returns the page without its body, its variant, its length and the labels of its request.

@@ -1,5 +1,6 @@
-/// One node's side of purges: writes them to the catalog, follows those of others, and says how
-/// long the node may trust its cache. Pure; not thread-safe.
+/// Invalidates the response caches of all load balancers (*fronts*). On one node, it writes purges
+/// to the catalog, follows those of others, and says how long the cache may be trusted. Pure; not
+/// thread-safe.
 ///
 /// One record in the catalog has the latest purges and the fronts that use a cache. A front trusts
 /// its cache for `lease` from the *beginning* of a read that lists it. A purge is written into that
@@ -96,7 +97,7 @@ public:
 
   [[nodiscard]] output seen(std::uint64_t version, const purge_record& x, time_point now);
   [[nodiscard]] output written(time_point now);
-  [[nodiscard]] output failed(time_point now); ///< Also for a conflict.
+  [[nodiscard]] output failed(time_point now); ///< A conflict is a failure, too.
   [[nodiscard]] output tick(time_point now);
 
 private:
@@ -132,7 +133,7 @@ private:
   bool is_used_ = false;
   std::optional<std::uint64_t> applied_; // None before the first read.
 
-  bool is_busy_ = false; // With the catalog.
+  bool is_busy_ = false; // A read or write of the catalog is under way.
   time_point began_ = time_point::min();
   time_point rests_until_ = time_point::min();
   time_point next_write_ = time_point::min();
@@ -142,7 +143,7 @@ private:
   batch sent_;
   std::map<std::uint64_t, round> rounds_;           // By number.
   std::map<std::uint64_t, sighting> confirmations_; // By request: number and deadline.
-  std::set<std::string> silent_;                    // To be marked.
+  std::set<std::string> silent_;                    // These fronts will be marked.
   std::map<std::string, sighting> marks_;           // When this node first saw each.
 };
 

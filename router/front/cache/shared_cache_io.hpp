@@ -1,4 +1,5 @@
-/// The cache of a node, as its threads share it: the store under a lock, and its metrics.
+/// The response cache of a node's load balancer: the locked store and the metrics that all threads
+/// share, and each thread's access to them.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -60,20 +61,20 @@ public:
     return action(store_);
   }
 
-  /// As `page_store::end`, and tells the waiters.
+  /// Ends a fetch: stores its page, and tells the waiters.
   void end(const flight_ptr& flight, const fetch_result& x);
 
   /// Removes pages on this node only.
   void remove(const std::vector<std::string>& labels);
 
-  /// As `page_store::invalidate`.
+  /// Removes the pages of a URL on this node, after a request has changed it.
   void invalidate(const std::string& url_label);
 
   /// Removes pages here, and lets the manager purge them on all nodes.
   void purge(const std::vector<std::string>& labels);
   [[nodiscard]] std::vector<std::string> take_purges();
 
-  // As those of `page_store`. The last two read only its constants, so they take no lock.
+  // These call `page_store`. The last two read only its constants, so they take no lock.
   void trust_until(time_point when);
   [[nodiscard]] bool reserve(page_body& body, std::size_t bytes);
   [[nodiscard]] std::shared_ptr<page_body> make_body() const {

@@ -1,4 +1,5 @@
-/// The pages of one node, and the fetches that are under way for them. Not thread-safe.
+/// The memory of the load balancer's response cache: an LRU map of responses (*pages*), and the
+/// fetches that are under way for them. Not thread-safe.
 ///
 /// Invariants: the entries and all bodies that exist need at most `bytes_max`; the least recently
 /// used page that nobody reads leaves first. A request that begins after a purge gets no page with
@@ -123,7 +124,7 @@ private:
   std::deque<std::string> purges_; // The latest.
   std::uint64_t purge_count_ = 0;
   time_point trusted_until_ = time_point::min();
-  std::size_t bytes_ = 0; // Of the entries.
+  std::size_t bytes_ = 0; // The size of the entries, without bodies.
   std::shared_ptr<std::atomic<std::size_t>> body_bytes_
     = std::make_shared<std::atomic<std::size_t>>(0);
   std::size_t page_count_ = 0;

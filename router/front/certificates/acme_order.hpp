@@ -106,7 +106,7 @@ private:
   int requests_ = 0;
   int bad_nonces_ = 0; // In a row.
   int repeats_ = 0;    // In a row.
-  int polls_ = 0;      // Of the present object.
+  int polls_ = 0;      // Polls of the present order or authorization.
   duration paused_{};
 };
 

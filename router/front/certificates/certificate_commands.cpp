@@ -67,7 +67,7 @@ void change_certificate(
     });
 }
 
-// -- questions
+// -- rpcs
 
 api::Certificate certificate_row(const known_certificate& x) {
   auto result = api::Certificate{};

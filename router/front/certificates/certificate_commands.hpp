@@ -1,4 +1,4 @@
-/// The shell command `certificate`, and the questions behind it.
+/// The shell command `certificate`, and the rpcs behind it.
 #pragma once
 
 #include "actors/parts/command.hpp"

@@ -1,4 +1,4 @@
-/// The settings of the front's certificates. `keys()` describes them.
+/// The settings of the load balancer's certificates. `keys()` describes them.
 #pragma once
 
 #include "actors/base/config_key.hpp"

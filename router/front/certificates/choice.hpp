@@ -1,4 +1,4 @@
-/// Decides which certificate a client gets for which host.
+/// Decides which TLS certificate the load balancer presents for which host name (SNI).
 #pragma once
 
 #include "actors/net/tls_identity.hpp"
@@ -33,7 +33,7 @@ struct known_certificate {
     summary{}; ///< None: there is no usable certificate.
   std::string problem{};
   site_tls named_by{};       ///< For the source `site`.
-  std::uint64_t version = 0; ///< Of its entry in the catalog.
+  std::uint64_t version = 0; ///< The version of its entry in the catalog.
 };
 
 /// Positions in the list of certificates.

@@ -137,17 +137,17 @@ private:
   std::optional<departure> departure_;
   bool ended_ = false;
 
-  // Of the first thread.
+  // Only the first thread uses these.
   certificate_store store_;
   std::shared_ptr<const std::vector<site>> sites_read_;
   time_point reads_at_{};
   time_point maintains_at_{};
   std::vector<secret> tickets_;
-  std::vector<bool> validity_; // Of `known_`, when it was published.
+  std::vector<bool> validity_; // Which of `known_` were valid when published.
   std::map<metric_labels, std::shared_ptr<gauge>> gauges_;
   std::set<std::pair<std::string, std::string>> raised_; // Conditions and subjects.
 
-  std::unique_ptr<actors::web_client> web_; // Of the second thread.
+  std::unique_ptr<actors::web_client> web_; // Only the second thread uses it.
   std::thread orders_;
   std::thread thread_;
 };

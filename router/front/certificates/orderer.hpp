@@ -1,4 +1,5 @@
-/// Orders the certificates that are due, one at a time in the whole cluster.
+/// Orders the load balancer's TLS certificates by ACME when they are due, one at a time in the
+/// whole cluster.
 ///
 /// The node that orders holds a lease in the catalog. Another node takes the lease when it has
 /// seen no renewal for the length of the lease, by its own clock. The lease only avoids needless
@@ -78,7 +79,7 @@ private:
 
   struct unstored_outcome {
     outcome content;
-    std::vector<std::string> former_chain{}; // Of the record, when the order began.
+    std::vector<std::string> former_chain{}; // The record's chain when the order began.
     error why{};
     time_point stores_at{};
   };
@@ -118,7 +119,7 @@ private:
   std::uint64_t watched_renewals_ = 0;
   time_point watched_since_{};
 
-  // While this node holds the lease.
+  // These are valid while this node holds the lease.
   std::optional<signing_key> account_;
   acme_challenge challenge_;
   time_point renews_at_{};

@@ -1,5 +1,5 @@
-/// The certificates that a node has loaded from all sources, and what is wrong with them.
-/// Not thread-safe. Times are in seconds since 1970.
+/// The TLS certificates that a load balancer has loaded from files and from the catalog, and the
+/// alerts about them. Not thread-safe. Times are in seconds since 1970.
 #pragma once
 
 #include "actors/net/tls_io.hpp"
@@ -50,7 +50,7 @@ private:
 
   struct entry_item {
     item content;
-    std::string key_id{}; // Of the sealer that has read it.
+    std::string key_id{}; // The key of the sealer that has read it.
     std::vector<std::string> chain{};
   };
 

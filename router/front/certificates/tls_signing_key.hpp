@@ -25,7 +25,7 @@ public:
   /// The public key as JSON, in the form that RFC 7638 hashes.
   [[nodiscard]] std::string jwk() const;
 
-  /// Of the public key, in base64url (RFC 7638).
+  /// The hash of the public key, in base64url (RFC 7638).
   [[nodiscard]] std::string thumbprint() const;
 
   /// ES256: the numbers r and s, of 32 bytes each (RFC 7518, 3.4).

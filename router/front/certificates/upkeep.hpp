@@ -1,4 +1,5 @@
-/// Decides when the entries of the catalog must change. Times are in seconds since 1970.
+/// Maintenance of the load balancer's TLS entries in the catalog: when to renew or delete
+/// certificates, rotate ticket keys, and encrypt secrets again. Times are in seconds since 1970.
 #pragma once
 
 #include "actors/base/error.hpp"

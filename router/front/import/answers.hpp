@@ -1,4 +1,5 @@
-/// Gives a route what a block of nginx says, with the defaults of nginx written out.
+/// Translates the directives of an nginx block into the keys of a route, with nginx's defaults
+/// written out.
 ///
 /// `block` is the server, location, `if` or `limit_except` that applies to the request.
 #pragma once

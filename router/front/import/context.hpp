@@ -1,4 +1,4 @@
-/// What all steps of a translation share.
+/// The state that all passes share while `troupe front import` translates a configuration of nginx.
 #pragma once
 
 #include "router/front/import/expression.hpp"
@@ -39,8 +39,8 @@ struct import_context {
   const import_options& options;
   const directive& http;
   verdict_table& verdicts;
-  std::size_t& steps_left;        ///< Of the whole import, with all its repetitions.
-  std::string address_settings{}; ///< Those of the node (node_settings.hpp).
+  std::size_t& steps_left; ///< The budget of the whole import, with all its repetitions.
+  std::string address_settings{}; ///< How the node finds a client's address.
   std::set<general> differences{};
   map_list maps{};
   limit_list limits{};
@@ -71,7 +71,7 @@ struct import_context {
   [[nodiscard]] std::uint64_t
   milliseconds(const directive& block, std::string_view name, std::uint64_t otherwise);
 
-  /// Also reads sizes, such as "10m".
+  /// Reads a number or a size, such as "10m".
   [[nodiscard]] std::uint64_t
   amount(const directive& block, std::string_view name, std::uint64_t otherwise);
 };
@@ -89,7 +89,7 @@ struct server_info {
   std::set<std::pair<const directive*, std::string>> reliable_steps{};
 
   std::set<std::tuple<const directive*, std::string, bool, bool>> checked_reads{};
-  std::set<std::string> own_variables{}; ///< Those that a `set` names, in lower case.
+  std::set<std::string> own_variables{}; ///< The names in `set`, in lower case.
 
   /// Refuses `by` unless `has_right_address`.
   void need_address(verdict_table& verdicts, const directive& by) const;

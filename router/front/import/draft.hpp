@@ -1,4 +1,4 @@
-/// Routes and sites before they are written.
+/// The routes and sites that the import of nginx has made, and their output as TOML.
 #pragma once
 
 #include "router/front/import/syntax.hpp"

@@ -1,4 +1,4 @@
-/// Turns `upstream` blocks and the addresses in `proxy_pass` into groups of servers.
+/// Translates nginx's `upstream` blocks and the addresses in `proxy_pass` into groups of servers.
 #pragma once
 
 #include "router/front/import/draft.hpp"

@@ -1,4 +1,4 @@
-/// Turns the zones of `limit_req` and `limit_conn` into named limits.
+/// Translates the zones of nginx's `limit_req` and `limit_conn` into named rate limits.
 #pragma once
 
 #include "router/front/import/draft.hpp"

@@ -1,4 +1,4 @@
-/// Turns each `map` into a table `[maps.NAME]`, which all sites share.
+/// Translates each `map` of nginx into a table `[maps.NAME]` of the routes file.
 #pragma once
 
 #include "router/front/import/draft.hpp"
@@ -25,7 +25,7 @@ struct map_draft {
 
 struct map_source {
   const directive* block = nullptr;
-  std::set<std::string> variables{}; ///< Those in its values.
+  std::set<std::string> variables{}; ///< The variables in its values.
 
   /// The directives that read it before a request may go on to another path. nginx then keeps
   /// the first value. Empty with `volatile`.

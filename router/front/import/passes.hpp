@@ -15,8 +15,7 @@
 
 namespace troupe::router::front::nginx {
 
-// Gives each directive its first verdict, from a table of names.
-
+/// Gives each directive its first verdict, from a table of names.
 /// Visits all directives below `root`, so none can be without a verdict. Unknown ones are
 /// refused. Those that the translation reads become valid, and are "not needed" until it uses
 /// them. The lines in `map`, `types` and `geo` are no directives; the block's verdict covers them.
@@ -29,8 +28,6 @@ void survey(directive& root, verdict_table& verdicts);
 
 /// Refuses the directives that read a group which a map may have replaced.
 void refuse_lost_groups(const directive& http, verdict_table& verdicts);
-
-// Turns servers into sites, and their ports into settings of the node.
 
 /// Writes the settings of the node as a comment, then the groups and the sites.
 void write_sites(import_context& context, routes_text& into);

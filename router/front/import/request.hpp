@@ -1,4 +1,5 @@
-/// A request that is not known yet, with the variables of nginx.
+/// Symbolic execution for the import of nginx: evaluates variables and conditions for a request
+/// whose content is unknown.
 ///
 /// Values are patterns (values.hpp). `set` is evaluated only when its variable is read,
 /// so conditions that decide nothing cause no routes.
@@ -32,11 +33,11 @@ public:
   /// Replaces the variables in `text`. Refuses `by` if routes have no such value.
   [[nodiscard]] std::string evaluate(const directive& by, std::string_view text);
 
-  /// The same for a field. Nothing if it needs a variable that only informs, such as a time.
+  /// Evaluates a field's value. Returns nothing if it needs a variable that only informs.
   [[nodiscard]] std::optional<std::string>
   field_value(const directive& by, std::string_view text);
 
-  /// The same for what a condition or map tests. There, a request without a host has the name of
+  /// Evaluates what a condition or map tests. There, a request without a host has the name of
   /// its server.
   [[nodiscard]] std::string subject(const directive& by, std::string_view text);
 
@@ -44,7 +45,7 @@ public:
   /// of a URL stays as it is.
   [[nodiscard]] std::string chosen(const directive& by, std::string pattern);
 
-  /// The same value for a map or a limit, which cannot read the groups of a route.
+  /// Rewrites `pattern` for a map or a limit, which cannot read the groups of a route.
   [[nodiscard]] std::string without_groups(const directive& by, std::string pattern);
 
   /// The key of a limit, with the same pattern in an exact location as in others.
@@ -54,7 +55,7 @@ public:
     const std::string& subject, const expression& test,
     const std::vector<std::string>& values = {});
 
-  /// Also sets $1 and the named groups, as nginx does.
+  /// Tests like `fits`, and sets $1 and the named groups, as nginx does.
   [[nodiscard]] bool matches(const std::string& subject, const expression& test);
 
   [[nodiscard]] bool equals(
@@ -143,7 +144,7 @@ private:
   std::size_t depth_ = 0;
   std::size_t lookups_ = 0;
   std::size_t path_lookups_ = 0;
-  std::size_t local_lookups_ = 0; // Of variables that this location sets.
+  std::size_t local_lookups_ = 0; // Reads of variables that this location sets.
   std::map<const directive*, std::string> kept_maps_;
   bool is_in_field_ = false;
   std::string missing_; // A variable that the field lacks.

@@ -1,4 +1,5 @@
-/// What the `set`, `if` and `rewrite` of a block can do, whatever the request is.
+/// Static analysis for the import of nginx: what the *steps* of a block (`set`, `if` and `rewrite`)
+/// can do, whatever the request is.
 #pragma once
 
 #include "router/front/import/syntax.hpp"

@@ -37,7 +37,7 @@ struct directive {
   /// found by the functions below.
   bool is_valid = false;
 
-  /// Of `children`. `own` fills it.
+  /// An index of `children`. `own` fills it.
   mutable std::multimap<std::string, const directive*, std::less<>> by_name{};
 
   [[nodiscard]] std::string place() const;

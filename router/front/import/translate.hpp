@@ -26,7 +26,7 @@ struct translation {
   std::string routes;
   std::vector<verdict> verdicts; ///< One for each directive.
 
-  /// Those that concern this configuration, and that no single directive causes.
+  /// Differences that concern this configuration, and that no single directive causes.
   std::vector<std::string_view> general_differences{};
 };
 

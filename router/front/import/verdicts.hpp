@@ -1,4 +1,5 @@
-/// What has become of each directive.
+/// The report of the import of nginx: whether each directive is kept, not needed, different or
+/// refused.
 #pragma once
 
 #include "router/front/import/syntax.hpp"
@@ -19,7 +20,7 @@ enum class verdict_kind : std::uint8_t { not_needed, kept, differs, refused };
 
 struct verdict {
   std::string place; ///< "nginx.conf:42"
-  std::string name;  ///< Of the directive.
+  std::string name;  ///< The directive's name.
   verdict_kind kind{};
   std::string reason;
 };

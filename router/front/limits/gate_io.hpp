@@ -1,5 +1,5 @@
-/// Lets the threads of the load balancer, and the actor that talks to other nodes, use the
-/// limiters of a node.
+/// Applies the rate limits of the load balancer to requests. The proxy's threads, and the actor
+/// that talks to other nodes, share the node's limiters through it.
 ///
 /// Thread-safe. Each limit has a mutex. A request that needs no other node stays on its thread.
 #pragma once
@@ -51,7 +51,7 @@ public:
   /// Call it before `join`.
   void has_moving_address() { divides_active_ = false; }
 
-  /// Drops the courier.
+  /// Drops the handle of the actor, and the requests that wait.
   void release();
 
   void rules_are(const front::rules& rules) override;

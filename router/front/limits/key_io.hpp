@@ -1,4 +1,4 @@
-/// Says which requests a limit counts together.
+/// Computes the key by which a rate limit of the load balancer counts a request.
 #pragma once
 
 #include "router/front/routes/limit_rule.hpp"

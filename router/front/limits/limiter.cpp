@@ -263,7 +263,7 @@ std::uint32_t limiter::lease_size() const {
            : 1;
 }
 
-// -- questions
+// -- rpcs
 
 /// Takes the answer at once if this node is the owner.
 void limiter::ask(key_record& x, std::size_t waiting, time_point now, output& out) {

@@ -1,4 +1,5 @@
-/// Decides on one node which requests a limit admits, together with the same class on the others.
+/// One node's part of a rate limit that holds for all load balancers (*fronts*) of the cluster
+/// together.
 ///
 /// Each key has an *owner* among the fronts, which hands out its tokens. A node asks when a request
 /// finds no token. The answer says when the next one exists, and until then the node refuses
@@ -40,13 +41,13 @@ struct key_record {
 
   /// As the owner: when the key will have its whole burst again.
   time_point paid_until = long_ago;
-  /// The same for the own share.
+  /// When the node's own share will have its whole burst again.
   time_point share_paid_until = long_ago;
 
   /// When the first of `tokens` becomes valid. Without tokens: the owner has none before.
   time_point next = long_ago;
   time_point asked_at = long_ago;
-  std::uint64_t open_query = 0; ///< Its number, or 0.
+  std::uint64_t open_query = 0; ///< The number of the unanswered request, or 0.
   std::uint32_t tokens = 0;
   std::uint32_t unreported = 0; ///< Admitted from the own share.
   std::uint64_t seen = 0;       ///< Requests since `asked_at`.
@@ -85,14 +86,14 @@ private:
 
 struct limit_verdict {
   bool is_admitted = false;
-  duration retry_after{}; ///< Of a refusal: no token exists before.
-  duration delay{};       ///< Of an admission: how long the request must wait.
+  duration retry_after{}; ///< If refused: no token exists before.
+  duration delay{};       ///< If admitted: how long the request must wait.
 };
 
 struct limit_counts {
   std::uint64_t admitted = 0;
   std::uint64_t refused = 0;
-  std::uint64_t by_share = 0; ///< Of both: decided without the owner.
+  std::uint64_t by_share = 0; ///< Requests that were decided without the owner.
   std::uint64_t questions = 0;
   std::uint64_t forgotten = 0;
   std::uint64_t keys = 0;
@@ -185,14 +186,14 @@ private:
 
   std::string name_;
   limit_rule rule_;
-  duration price_; // Of a token.
+  duration price_; // The time between two tokens.
   node_id self_{};
   std::map<node_id, front> fronts_{{self_, {}}};
   key_table keys_;
   std::map<limit_key, std::uint32_t> active_; // Only keys with requests in progress.
   std::map<ticket, waiter> waiters_;          // In the order of their deadlines, too.
   std::set<std::pair<limit_key, ticket>> waiters_by_key_;
-  std::uint64_t last_number_ = 0; // Of tickets and questions.
+  std::uint64_t last_number_ = 0; // Numbers both tickets and token requests.
   limit_counts counts_;
 };
 

@@ -47,7 +47,7 @@ std::vector<actors::child_spec> limits_children(parts::environment& in) {
   return {in.child(limits_sync_name, spawn, limits_sync_name)};
 }
 
-// -- questions
+// -- rpcs
 
 void tell_own_limits(
   const parts::rpc_context& in, const v1::OwnFrontLimitsQuery&,

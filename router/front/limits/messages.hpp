@@ -1,4 +1,4 @@
-/// The messages about limits that cross links.
+/// Registers the messages with which load balancers share a rate limit.
 #pragma once
 
 #include "actors/remote/codec.hpp"

@@ -1,4 +1,5 @@
-/// What the nodes tell each other about a limit (docs/internals/formats/front-limits.md).
+/// The messages with which load balancers share a rate limit. One node owns each key, and grants
+/// tokens to the others (docs/internals/formats/front-limits.md).
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,5 +1,5 @@
-/// Connects the limiters of this node with those of the others: it carries their messages, runs
-/// their timer, and keeps one entry in the registry for each limit that this node shares.
+/// Connects the rate limiters of this load balancer with those of the others: it carries their
+/// messages, runs their timer, and announces each shared limit in the registry.
 #pragma once
 
 #include "actors/engine/behavior.hpp"

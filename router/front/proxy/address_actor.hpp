@@ -76,7 +76,7 @@ private:
 
   pointer self_;
   address_environment environment_;
-  std::string key_; // Of the entry in the catalog.
+  std::string key_; // The key of the lease in the catalog.
   std::optional<address_lease> core_;
   actors::wake_timer alarm_;
   time_point has_address_until_ = time_point::min(); // A failed renewal does not end it.

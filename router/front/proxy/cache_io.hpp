@@ -1,4 +1,5 @@
-/// What the front needs of the response cache. Its part enters it in `gates`.
+/// The interfaces between the reverse proxy and its response cache. router/front/cache implements
+/// them, and registers itself in `gates`.
 #pragma once
 
 #include "router/front/proxy/request.hpp"
@@ -66,7 +67,7 @@ public:
   cache(const cache&) = delete;
   cache& operator=(const cache&) = delete;
 
-  /// As `gate::rules_are`.
+  /// The proxy is about to use these rules. Requests may still come with the former ones.
   virtual void rules_are(const front::rules& rules) = 0;
 
   [[nodiscard]] virtual std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) = 0;

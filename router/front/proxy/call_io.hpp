@@ -1,7 +1,7 @@
-/// Answers requests to the front with calls of services.
+/// Answers requests to the load balancer with calls of services.
 ///
-/// The front does not know the cluster. It collects the body of a request, and passes the
-/// request to a `service_caller`, whose response it sends. Runs on the loop of the front.
+/// The load balancer does not know the cluster. It collects the body of a request, and passes the
+/// request to a `service_caller`, whose response it sends. Runs on the loop of the load balancer.
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
@@ -25,7 +25,7 @@ namespace troupe::router::front {
 
 struct call {
   std::string service;
-  std::string method; ///< Of the service.
+  std::string method; ///< The service's method.
   http_request request;
   std::uint64_t body_bytes_max = 0; ///< That of the request, if it is too large.
   std::string trace;                ///< 32 hexadecimal digits.

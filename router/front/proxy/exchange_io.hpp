@@ -1,4 +1,5 @@
-/// Passes one request to a server of a group, and its response to the client.
+/// The reverse proxy's core: forwards one request to a backend server, and its response to the
+/// client.
 ///
 /// If a server fails, the request is repeated as often as its route allows: always if nothing
 /// of it was sent, and else only if its method is safe. It is never repeated after a part of
@@ -93,7 +94,7 @@ private:
   upstream& servers_;
 
   std::shared_ptr<server_connection> server_; // Null before the first and after the last.
-  server_request asked_;                      // Of the latest server.
+  server_request asked_;                      // The attempt at the latest server.
   std::uint64_t key_ = 0;                     // For `group_strategy::hash`.
   std::optional<std::size_t> bound_;          // The server of this client.
   std::vector<std::size_t> tried_;            // Servers that have failed.
@@ -102,7 +103,7 @@ private:
   bool begun_ = false;
   bool waiting_ = false;   // For a server that has room.
   bool fresh_ = false;     // Use a new connection, because a kept one was closed.
-  bool connected_ = false; // To the present server.
+  bool connected_ = false; // The present server has accepted the connection.
   bool late_ = false;      // The last one that has failed took too long.
   bool sent_ = false;      // It may have received a part of the request.
 
@@ -116,7 +117,7 @@ private:
   bool has_chunks_ = false;
   bool request_complete_ = false;
 
-  std::string partial_head_; // Of the response.
+  std::string partial_head_; // The response's head, as far as it has arrived.
   unsigned interim_count_ = 0;
   body_reader body_;
   bool responding_ = false; // The client has received something.

@@ -1,4 +1,4 @@
-/// Finds files for the routes of the front, and sends them.
+/// Finds files for the routes of the load balancer, and sends them.
 ///
 /// A `worker` does all that may wait for the disk. A file is read in pieces, and no faster
 /// than its client takes them.
@@ -43,7 +43,7 @@ public:
 
   // What `search` has found:
   outcome found = outcome::nothing;
-  std::string path;        ///< Of its URL.
+  std::string path;        ///< The path in its URL.
   std::string name;        ///< On the disk, without the ending of `coding`.
   std::string_view coding; ///< "br", "gzip", or empty.
   bool varies = false;     ///< Other clients get another variant.

@@ -1,5 +1,6 @@
-/// Connects the front of this node with the cluster: applies the rules in the catalog, follows the
-/// servers that register themselves, and exchanges with other nodes which servers are down.
+/// Connects the load balancer of this node with the cluster: applies the rules in the catalog,
+/// follows the servers that register themselves, and exchanges with other nodes which servers are
+/// down.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -44,12 +45,12 @@ public:
   // These outlive the actor, which alone uses them.
   std::uint64_t used_version = 0;
   std::map<registry::owner_id, std::vector<front::registration>> registered;
-  std::vector<front::registration> added; ///< Those of the catalog.
+  std::vector<front::registration> added; ///< The servers that operators have added.
 
   /// Whether it uses the stored rules, or knows that there are none. It serves nobody before.
   std::atomic<bool> has_rules = false;
 
-  /// At first those of the file.
+  /// Returns the rules in use. At first, these are the rules of the file.
   [[nodiscard]] std::shared_ptr<const front::rules> used_rules() const {
     const auto lock = std::lock_guard{mutex_};
     return used_rules_;
@@ -117,7 +118,7 @@ struct actor_environment {
   const actors::actor_context* context = nullptr;
   registry::registry_actor registry;
   std::shared_ptr<parts::alerts> alerts;
-  std::string node; ///< Its name.
+  std::string node; ///< The node's name.
   open_front* front = nullptr;
   node_id self;
   bool has_port = false; ///< Otherwise the node only announces `servers`.
@@ -148,8 +149,9 @@ private:
   /// Rules as they were written, without registered servers.
   struct written_rules {
     front::rules rules;
-    std::uint64_t version = 0;                // 0 for those of the node's own file.
-    std::function<void(const error&)> done{}; // Of the document, until they are in use.
+    std::uint64_t version = 0; // 0 for those of the node's own file.
+    std::function<void(const error&)>
+      done{}; // Confirms the document once they are in use.
   };
 
   void announce();
@@ -167,7 +169,7 @@ private:
   written_rules used_;
   std::optional<written_rules> next_;
   std::optional<written_rules> checked_; // Their names are being looked up.
-  bool has_news_ = false;                // Since then.
+  bool has_news_ = false; // Rules or servers have changed during the look-up.
   bool will_read_again_ = false;
   std::uint64_t unusable_version_ = 0; // The latest.
   std::uint64_t check_count_ = 0;

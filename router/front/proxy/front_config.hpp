@@ -1,5 +1,5 @@
-/// The settings of the front. `keys()` describes them. Routes and groups of servers are in a
-/// file of their own (docs/proxy/using.md).
+/// The settings of the load balancer. `keys()` describes them. Routes and groups of servers are in
+/// a file of their own (docs/proxy/using.md).
 #pragma once
 
 #include "actors/base/address.hpp"

@@ -1,4 +1,4 @@
-/// Metrics of the front.
+/// Metrics of the load balancer.
 #pragma once
 
 #include "actors/base/metrics.hpp"

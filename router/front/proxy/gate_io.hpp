@@ -1,5 +1,5 @@
-/// A check that a request must pass before its route answers, and that may have to ask another
-/// node: the named limits and the waiting rooms. Their parts enter them in `gates`.
+/// The interface of admission checks in the reverse proxy. A *gate* lets a request pass, delays it
+/// or refuses it, and may ask other nodes first. Rate limits and waiting rooms are gates.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -27,7 +27,7 @@ struct gate_verdict {
   /// Set if a page of the rules may replace `answer`. Fills in the names in braces.
   std::function<std::string(std::string_view page)> fill_page{};
 
-  duration delay{};        ///< Before the request goes on.
+  duration delay{};        ///< How long the request waits before it goes on.
   unsigned met_limits = 0; ///< Bits for the limits that have counted the request.
   std::vector<std::shared_ptr<void>> held{}; ///< The request keeps these until it ends.
 };

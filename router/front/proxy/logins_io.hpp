@@ -1,4 +1,5 @@
-/// Checks the passwords of routes, on a thread of its own, because a good hash takes long.
+/// Checks HTTP Basic authentication for the load balancer, on a thread of its own, because a good
+/// password hash takes long.
 ///
 /// Browsers send the password with each request. So equal checks at the same time are made once,
 /// and a right password is remembered for a few seconds. Runs on one loop.
@@ -42,7 +43,7 @@ private:
   void checked(const std::string& key, unsigned status);
 
   const actors::node_clock& clock_;
-  std::map<std::string, time_point> passed_; // Until when.
+  std::map<std::string, time_point> passed_; // When each remembered login expires.
   std::map<std::string, std::vector<waiter>> waiting_;
   std::size_t waiter_count_ = 0;
   std::shared_ptr<bool> life_ = std::make_shared<bool>();

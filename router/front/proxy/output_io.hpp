@@ -1,4 +1,5 @@
-/// The way of a response to its client: compresses it, and keeps what a slow client has not taken.
+/// The last stage of a response in the reverse proxy: compresses it, and buffers it for a slow
+/// client.
 #pragma once
 
 #include "actors/net/port_budget.hpp"

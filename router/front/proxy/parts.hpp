@@ -23,8 +23,6 @@ struct action {
 /// The HTTP load balancer. Off unless front.listen is set. `actions` are added to its command.
 [[nodiscard]] parts::part front_part(std::vector<action> actions = {});
 
-// The shell command `front`.
-
 /// In the locator: the file `front.routes`, as the node has read it at its start.
 struct file_text {
   std::optional<std::string> text;

@@ -1,4 +1,5 @@
-/// One version of the rules, with everything that requests need of it.
+/// A *plan* is one version of the load balancer's routes, checked and ready for requests: with
+/// resolved names, TLS contexts and pools of servers.
 ///
 /// A request keeps the version that it began with, so rules can change at any time.
 #pragma once
@@ -33,7 +34,7 @@ struct checked_rules {
   /// Why groups with TLS are missing in `tls`. Their servers are down.
   std::vector<std::string> unreadable{};
 
-  network_set real_ip_from{}; ///< Of `rules.real_ip`.
+  network_set real_ip_from{}; ///< The trusted proxies of `rules.real_ip`.
 };
 
 using checked_rules_ptr = std::shared_ptr<const checked_rules>;
@@ -61,7 +62,7 @@ void check_rules(
   const std::shared_ptr<actors::name_lookup>& lookup,
   std::function<void(expected<checked_rules_ptr>)> done);
 
-/// The same, but waits for the result.
+/// Checks the rules like the function above, but waits for the result.
 [[nodiscard]] expected<checked_rules_ptr> check_rules(
   front::rules rules, rules_origin origin = rules_origin::proposed,
   const std::shared_ptr<actors::name_lookup>& lookup = actors::name_lookup::of_process());

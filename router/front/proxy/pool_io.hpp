@@ -1,5 +1,5 @@
-/// What all threads of a front share about one group: health and load of its servers, the turn
-/// of the balancer, and the order of the requests that wait.
+/// What all threads of a load balancer share about one group: health and load of its servers, the
+/// turn of the balancer, and the order of the requests that wait.
 ///
 /// Thread-safe. A request takes the lock twice, for a few instructions each.
 #pragma once
@@ -36,7 +36,7 @@ struct server_row {
   std::uint32_t weight = 0;
   std::uint32_t active = 0; ///< Requests in progress.
   std::uint64_t failed = 0;
-  histogram_snapshot seconds; ///< Of all requests that it has answered.
+  histogram_snapshot seconds; ///< The durations of its answered requests.
 };
 
 /// A server has gone down, or is up again.

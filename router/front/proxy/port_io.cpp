@@ -230,7 +230,7 @@ public:
     shares_.push_back({&loop, &x});
   }
 
-  // As those of `proxy_port`.
+  // These implement the functions of `proxy_port`.
   void vacate(duration within, const callback& done);
   void drain(duration within, const callback& done);
 

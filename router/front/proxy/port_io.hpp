@@ -1,4 +1,4 @@
-/// The front: a public HTTP port that passes requests on to groups of servers.
+/// The load balancer's public HTTP port: a reverse proxy for groups of backend servers.
 ///
 /// Serves the configured routes and nothing else; what the node says about itself is on
 /// another port. docs/proxy/using.md explains the rules.
@@ -95,7 +95,7 @@ public:
   /// After `done`, the IP address can move to another node, and `drain` may follow.
   virtual void vacate(duration within, std::function<void()> done) = 0;
 
-  /// As `http_port::drain`.
+  /// Refuses new connections, closes the others after their responses, and then calls `done`.
   virtual void drain(duration within, std::function<void()> done) = 0;
 
   /// An address in use, with the real port if 0 was asked for. The order is `listen`,

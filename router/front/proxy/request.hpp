@@ -1,4 +1,5 @@
-/// What every exchange of the front knows of its request, and what it reports at the end.
+/// What the reverse proxy's handlers for servers, files and services know about their request and
+/// its client, and what they report for the access log.
 #pragma once
 
 #include "actors/base/time.hpp"
@@ -18,7 +19,7 @@ struct request {
   std::shared_ptr<const front::plan> plan; ///< Keeps what the next members refer to.
   const location* where = nullptr;         ///< Null if no route fits.
   access_subject subject;
-  std::string client; ///< Its address.
+  std::string client; ///< The client's address.
   time_point since{};
   trace_parent trace;
   bool begins_trace = false; ///< The client has sent none.
@@ -29,7 +30,7 @@ struct report {
   const front::request& request;
   access_result result{};
   server_metrics* server = nullptr; ///< The latest, if there were attempts.
-  std::size_t attempts = 0;         ///< At servers.
+  std::size_t attempts = 0;         ///< How often a server was asked.
   bool answered = false;            ///< By the server.
 };
 

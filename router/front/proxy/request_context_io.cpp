@@ -1,4 +1,4 @@
-// Between the client and the exchange that answers. Part of `request_context`.
+// Follows a request through the reverse proxy: its body, its response, routes, gates and cache.
 #include "router/front/proxy/request_context_io.hpp"
 
 #include "actors/base/text.hpp"
@@ -62,7 +62,7 @@ void request_context::start_with(const own_answer& x) {
   guarded([&] { answer(x); });
 }
 
-/// May destroy the visit.
+/// May destroy the context.
 void request_context::settle() {
   if (phase_ == phase::aborted)
     return client_.abort();

@@ -1,6 +1,6 @@
-/// One request at the front, from its head to the line in the log.
+/// One request at the load balancer, from its head to the line in the log.
 ///
-/// A visit follows the routes (`route_walk`), waits for a password or a file, and then lets an
+/// The context follows the routes (`route_walk`), waits for a password or a file, and then lets an
 /// exchange answer: one for servers, a file or a service. It stands between that exchange and the
 /// client, so it can collect the body, change and compress the response, and let an error page or
 /// another route answer instead. Runs on one loop.
@@ -27,7 +27,7 @@
 
 namespace troupe::router::front {
 
-/// What the visits of one loop share. Outlives them.
+/// What the requests of one loop share. Outlives them.
 struct request_tools {
   front::reporter& reporter;
   resources& shared;
@@ -105,7 +105,7 @@ private:
     aborted,
   };
 
-  /// Runs `step`. Only then tells the client what may destroy the visit, so that no step and no
+  /// Runs `step`. Only then tells the client what may destroy the context, so that no step and no
   /// exchange has to fear that.
   template <class Step>
   void guarded(const Step& step);
@@ -117,7 +117,7 @@ private:
   [[nodiscard]] bool has_login_at_server();
   void report_memory();
 
-  // The way through the routes, in request_context_routing_io.cpp:
+  // Routing:
   void enter(const route_refusal& refusal);
   void check_password();
   void find_file();
@@ -137,10 +137,10 @@ private:
   void use(std::unique_ptr<http_exchange> exchange);
   [[nodiscard]] std::weak_ptr<void> life();
 
-  // In request_context_cache_io.cpp:
+  // The response cache:
   void ask_cache();
 
-  // In request_context_gates_io.cpp:
+  // Rate limits and waiting rooms:
   void pass_gates(unsigned denial);
   void pass_room();
   void ask_gate(front::gate& gate, unsigned denial);
@@ -155,13 +155,13 @@ private:
   route_walk walk_;
   const bool from_proxy_;
   phase phase_ = phase::routing;
-  unsigned depth_ = 0;               // Of `guarded`.
+  unsigned depth_ = 0;               // Counts nested calls of `guarded`.
   mutable bool owes_resume_ = false; // `wants_body` has told the connection to wait.
   bool has_client_ended_ = false;
   bool has_met_room_ = false;
   unsigned met_limits_ = 0;
   std::vector<std::shared_ptr<void>> held_; // For the limits: permits and timers.
-  std::shared_ptr<bool> life_;              // Of the present wait for a worker.
+  std::shared_ptr<bool> life_; // Lives as long as the present wait for a worker.
   std::shared_ptr<served_file> file_;
 
   spool body_;

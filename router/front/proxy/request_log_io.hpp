@@ -1,4 +1,5 @@
-/// The access log and the metrics of a front. Each of its threads has a book.
+/// Records finished requests in the load balancer's access log and metrics. Each thread has its own
+/// `request_log`, and all share one `log_writer`.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,7 +1,7 @@
-/// The servers of one group, as one thread of the front uses them: its connections, and its
-/// requests that wait. What holds for all threads is in the `server_pool`.
+/// The reverse proxy's connections to backend servers. An `upstream` has the connections and the
+/// queued requests of one thread for one group. The `server_pool` has what all threads share.
 ///
-/// Idle connections are kept and used again, the latest first. The front watches them, so
+/// Idle connections are kept and used again, the latest first. The load balancer watches them, so
 /// it notices when a server closes one.
 #pragma once
 
@@ -159,7 +159,7 @@ struct environment {
   const actors::node_clock& clock;
   metrics_registry& metrics;
   std::size_t thread_count = 1;
-  bool probes = true; ///< Only one thread does.
+  bool probes = true; ///< Only one thread probes the servers.
 
   /// Asks for calls of `upstream::sweep`, until that returns false.
   std::function<void()> start_sweeping{};
@@ -237,7 +237,7 @@ private:
     std::vector<std::shared_ptr<server_connection>> idle{};
     tls_resumption resumption{};
     server_failure failure = server_failure::unreachable; // The latest one.
-    std::string cause{};                                  // Of that.
+    std::string cause{};                                  // The text for `failure`.
   };
 
   struct waiter {

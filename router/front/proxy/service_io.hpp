@@ -1,4 +1,4 @@
-/// Begins a `request_context` for each request that arrives on one loop of the front.
+/// Begins a `request_context` for each request that arrives on one loop of the load balancer.
 #pragma once
 
 #include "actors/base/random.hpp"

@@ -1,5 +1,5 @@
-/// What the front needs of the part that keeps its certificates. That part publishes a pointer
-/// to it in the locator. Thread-safe.
+/// What the load balancer needs of the part that keeps its certificates. That part publishes a
+/// pointer to it in the locator. Thread-safe.
 #pragma once
 
 #include "actors/net/tls_io.hpp"

@@ -1,4 +1,4 @@
-/// TLS from the front to its servers, with OpenSSL.
+/// TLS from the load balancer to its servers, with OpenSSL.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -1,4 +1,5 @@
-/// The time of a waiting room, as one front knows it.
+/// The clock by which a waiting room admits visitors from its queue, the *line*. All load balancers
+/// (*fronts*) must agree on it, and share only a record in the catalog with a timestamp.
 ///
 /// A wall clock that jumps ahead would admit the whole line at once. So each front lets the time
 /// of the last record run on by its own monotonic clock, and never goes behind a record that it

@@ -1,7 +1,7 @@
 /// The waiting rooms of a node, as a gate of its load balancer.
 ///
-/// The threads of the front decide about most requests at once. For the others they wake the
-/// actor, which alone talks to the storage (`manager_actor.hpp`). Thread-safe.
+/// The threads of the load balancer decide about most requests at once. For the others they wake
+/// the actor, which alone talks to the storage (room_part.cpp). Thread-safe.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -29,7 +29,7 @@ struct room_status {
   std::optional<duration> age{}; ///< Since the storage has answered.
 };
 
-/// A machine, and the requests that wait for it.
+/// The state machine of a room, and the requests that wait for it.
 class shared_room {
 public:
   using event = std::function<room_machine::output(room_machine&, const room_moment&)>;

@@ -22,7 +22,7 @@ namespace troupe::router::front {
 
 /// What the schedule needs of the rule.
 struct room_terms {
-  duration interval{}; ///< Between two calls.
+  duration interval{}; ///< The time between two admissions.
   std::uint64_t active_max = 0;
   duration stay{};
 
@@ -52,7 +52,7 @@ struct room_line {
   static constexpr std::size_t batches_max = 160;
   static constexpr std::size_t draws_max = 16;
 
-  /// Of `unseen` and `revoked` together. Further passes count for their whole stay.
+  /// Limits `unseen` and `revoked` together. Further passes count for their whole stay.
   static constexpr std::size_t absent_max = 10'000;
 
   std::string secret{}; ///< Random. The keys of the room follow from it.

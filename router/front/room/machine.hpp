@@ -1,4 +1,5 @@
-/// One waiting room on one front: decides about requests, and keeps the room's record.
+/// The state machine of one waiting room on one load balancer (*front*). It gives visitors numbers,
+/// admits them with a *pass* when their turn comes, and updates the room's record in the catalog.
 ///
 /// No front leads. Each reads the record twice a second, and changes it by compare-and-swap: to
 /// take one number for each request that it holds, to apply a changed rule, to open the room, and
@@ -160,7 +161,7 @@ private:
   void end_overdue(const room_moment& at);
 
   room_rule rule_;
-  time_point yields_until_ = time_point::min(); // To the rule of another front.
+  time_point yields_until_ = time_point::min(); // Another front's rule wins so long.
   random_source random_;
   sip_key cluster_key_{};
   sip_key key_{};
@@ -175,7 +176,7 @@ private:
   time_point cut_off_at_ = time_point::max(); // Unless a read succeeds before.
   room_line alone_;                           // Counts the passes of `admit_alone`.
 
-  bool is_busy_ = false; // With a read or a write.
+  bool is_busy_ = false; // A read or a write is under way.
   time_point pause_until_ = time_point::min();
   time_point poll_at_ = time_point::min();
   room_line proposed_;

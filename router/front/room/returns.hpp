@@ -1,5 +1,5 @@
-/// What one front knows about the cookies that have come back after their turn, and about the
-/// places that have had enough time for that.
+/// Finds the visitors of a waiting room who were admitted but never came back, so that a full room
+/// can give their places to others. Each load balancer (*front*) reports the cookies that it sees.
 #pragma once
 
 #include "actors/base/time.hpp"

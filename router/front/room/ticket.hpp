@@ -14,8 +14,8 @@ namespace troupe::router::front {
 
 /// A ticket until the visitor's turn, and then a pass.
 struct room_ticket {
-  std::uint64_t number = 0;  ///< Of a pass: the place after the draws.
-  duration ends{};           ///< Of a pass, in room time. Otherwise 0.
+  std::uint64_t number = 0;  ///< A pass has the place after the draws.
+  duration ends{};           ///< When a pass ends, in room time. 0 in a ticket.
   std::uint64_t session = 0; ///< From `session_mark`.
 
   [[nodiscard]] bool is_pass() const { return ends != duration{0}; }
@@ -40,7 +40,7 @@ struct room_claim {
   std::string row; ///< The key of the row that lists the sessions of this pass.
   std::uint64_t session = 0;
   std::uint32_t sessions_max = 0;
-  duration time_left{}; ///< Of the pass.
+  duration time_left{}; ///< The remaining life of the pass.
 };
 
 /// Returns the content of the claim's row with its session, or nothing if the row is full.

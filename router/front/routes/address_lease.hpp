@@ -25,7 +25,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace troupe::router::front {
@@ -104,11 +103,11 @@ private:
   std::string self_;
   random_source random_;
   std::map<std::string, time_point> announced_; // Values, and when we heard of each.
-  std::uint64_t version_ = 0;                   // Of the entry, as last seen or written.
-  time_point since_{};    // When that version was announced or first seen.
-  time_point asked_{};    // When the request under way began.
-  bool known_ = false;    // `version_` is that of the catalog.
-  bool may_take_ = false; // This node has written it, or its holder has left.
+  std::uint64_t version_ = 0; // The entry's version, as last seen or written.
+  time_point since_{};        // When that version was announced or first seen.
+  time_point asked_{};        // When the request under way began.
+  bool known_ = false;        // `version_` is that of the catalog.
+  bool may_take_ = false;     // This node has written it, or its holder has left.
   bool holds_ = false;
   bool waits_ = false;  // For an answer.
   bool leaves_ = false; // After `release`.

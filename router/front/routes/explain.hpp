@@ -1,4 +1,4 @@
-/// Describes the way of a request through the routes, for `front explain`.
+/// Describes how the load balancer would route a request, for the shell command `front explain`.
 #pragma once
 
 #include "actors/base/error.hpp"

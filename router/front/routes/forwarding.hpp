@@ -64,7 +64,7 @@ allowed_upgrades(std::string_view wanted, const std::vector<std::string>& allowe
 
 /// What the route and the group decide about a request.
 struct forwarding_options {
-  std::string_view upgrade{}; ///< Of `allowed_upgrades`.
+  std::string_view upgrade{}; ///< The result of `allowed_upgrades`.
   field_name_rule names = field_name_rule::any;
   bool closes = false; ///< The connection gets no further request.
 };

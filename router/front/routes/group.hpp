@@ -1,4 +1,4 @@
-/// A group of servers, as the operator of a front has configured it.
+/// The configuration of a group of backend servers in the load balancer, an `upstream` in nginx.
 #pragma once
 
 #include "actors/base/address.hpp"
@@ -20,7 +20,7 @@ enum class group_strategy : std::uint8_t {
   round_robin,
   random,
   least_connections,          ///< The fewest requests in progress.
-  weighted_least_connections, ///< The same, and then the fewest idle connections.
+  weighted_least_connections, ///< The fewest requests, and then the fewest idle connections.
   fair,                       ///< The shortest expected response time.
   two_choices,                ///< The better one of two random servers.
   hash,                       ///< Always the same server for a part of the request.
@@ -49,7 +49,7 @@ struct server_config {
   std::uint32_t max_fails = 1; ///< 0: failed requests do not matter.
   std::chrono::milliseconds fail_timeout{10'000};
   std::chrono::milliseconds slow_start{0};
-  std::uint32_t requests_max = 0; ///< At a time. 0: no limit.
+  std::uint32_t requests_max = 0; ///< Concurrent requests. 0: no limit.
   bool backup = false;            ///< Used only when all others are down.
   server_state state = server_state::ready;
   bool may_be_unknown

@@ -1,4 +1,5 @@
-/// A named limit of the routes file (docs/proxy/limits.md).
+/// The rate limits and concurrency limits in the load balancer's routes file
+/// (docs/proxy/limits.md).
 #pragma once
 
 #include "actors/base/config.hpp"
@@ -88,7 +89,7 @@ struct limit_rule {
   limit_rate rate{};
   std::uint32_t burst = 1; ///< Requests at once, after a pause. At least 1.
   bool is_per_node = false;
-  std::uint32_t keys_max = 100'000; ///< That one node remembers.
+  std::uint32_t keys_max = 100'000; ///< How many keys one node remembers.
 
   std::optional<key_template> composed_key{}; ///< Replaces `key`.
   bool has_rate = true;
@@ -97,7 +98,7 @@ struct limit_rule {
   std::uint32_t active_max = 0; ///< Requests at a time. 0: no limit. Nodes divide it.
   unsigned status = 429;
   bool counts_empty = true;   ///< A request without a value counts by its address.
-  bool counts_denied = false; ///< Also a request that its route refuses anyway.
+  bool counts_denied = false; ///< Counts even a request that its route refuses anyway.
   bool is_short_form = false; ///< Its name is made up, so it has no metrics.
 
   [[nodiscard]] std::string key_text() const {

@@ -1,11 +1,10 @@
-/// Responses that the front makes itself: errors, redirects and fixed texts.
+/// HTTP responses that the load balancer makes itself: errors, redirects and fixed texts.
 #pragma once
 
 #include "router/front/routes/request_info.hpp"
 #include "router/front/routes/route.hpp"
 
 #include <string>
-#include <string_view>
 
 namespace troupe::router::front {
 

@@ -1,4 +1,5 @@
-/// The path of a request as servers understand it.
+/// Normalizes and encodes the paths of URLs for the load balancer. Backend servers read some paths
+/// in different ways, and no spelling may bypass the checks of a route.
 #pragma once
 
 #include <string>

@@ -31,7 +31,7 @@ public:
   /// Fails with ec::invalid_config, and only the words of PCRE2.
   [[nodiscard]] static expected<pcre2_pattern> compile(std::string_view expression);
 
-  /// As `text_pattern::capture`. `groups` may be null.
+  /// Returns whether a part of `text` matches. Then sets `groups`, unless that is null.
   [[nodiscard]] bool match(
     std::string_view text, std::vector<std::string>* groups, match_budget& budget) const;
 

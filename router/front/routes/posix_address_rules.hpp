@@ -1,4 +1,4 @@
-/// Decides by the address of a client whether it may use a route.
+/// The lists `allow` and `deny` of a route in the load balancer, which admit clients by IP address.
 #pragma once
 
 #include "actors/base/error.hpp"

@@ -32,7 +32,7 @@ public:
   /// Whether the pattern matches a part of `text`. Use `^` and `$` for the whole.
   [[nodiscard]] bool matches(std::string_view text, match_budget& budget) const;
 
-  /// The same. If it matches, sets `groups` to the match and to what the first nine
+  /// If the pattern matches, sets `groups` to the match and to what the first nine
   /// parentheses match.
   [[nodiscard]] bool capture(
     std::string_view text, std::vector<std::string>& groups, match_budget& budget) const;
@@ -42,10 +42,10 @@ public:
   [[nodiscard]] bool
   capture(std::string_view text, std::vector<std::string>& groups) const;
 
-  /// Its pairs of parentheses.
+  /// Returns the number of capture groups.
   [[nodiscard]] std::size_t group_count() const;
 
-  /// The numbers of those that have names.
+  /// Returns the numbers of the named capture groups.
   [[nodiscard]] std::map<std::string, std::size_t> group_names() const;
 
   [[nodiscard]] const std::string& expression() const { return expression_; }

@@ -1,5 +1,5 @@
-/// Servers that join a group by themselves, or that an operator adds with the shell, instead
-/// of being listed in the rules.
+/// Backend servers that join a group of the load balancer by themselves, or that an operator adds
+/// with the shell, instead of being listed in the routes file.
 ///
 /// Nodes and the catalog announce them in the registry: each has one entry with all its
 /// registrations, as `print_value` writes them.

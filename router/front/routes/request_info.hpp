@@ -1,4 +1,5 @@
-/// What conditions and templates can read of a request, on its way from route to route.
+/// The state of an HTTP request while the load balancer routes it. The conditions and templates of
+/// routes read it.
 #pragma once
 
 #include "actors/base/text.hpp"
@@ -22,7 +23,7 @@ struct request_info {
   const request_head* head = nullptr;
   front::entrance entrance{};
   bool is_encrypted = false; ///< As the first client has sent it, before any proxy.
-  std::string_view client{}; ///< Its address, behind all trusted proxies.
+  std::string_view client{}; ///< The client's address, behind all trusted proxies.
   std::string_view trace{};
   const value_maps* maps = nullptr;
   mutable std::shared_ptr<const kept_map_value> map_values{};
@@ -66,11 +67,11 @@ cookie_values(const request_head& x, std::string_view name) {
       continue;
     for (auto rest = field.value; !rest.empty();) {
       const auto item = take_item(rest, ';');
-      const auto sign = item.find('=');
+      const auto equals = item.find('=');
       if (
-        sign != std::string_view::npos
-        && equals_ignoring_case(bare(item.substr(0, sign)), name))
-        result.push_back(bare(item.substr(sign + 1)));
+        equals != std::string_view::npos
+        && equals_ignoring_case(bare(item.substr(0, equals)), name))
+        result.push_back(bare(item.substr(equals + 1)));
     }
   }
   return result;

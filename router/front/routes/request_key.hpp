@@ -1,4 +1,5 @@
-/// The part of a request that decides about its server, if a group distributes by hash.
+/// Selects the part of an HTTP request by which the load balancer hashes it to a server, or counts
+/// it for a rate limit.
 #pragma once
 
 #include "actors/base/error.hpp"
@@ -13,8 +14,7 @@ namespace troupe::router::front {
 struct request_key {
   enum class part : std::uint8_t { address, url, host, header, cookie, argument };
   part which = part::address;
-  std::string
-    name{}; ///< Of the header, the cookie or the argument. Headers in lower case.
+  std::string name{}; ///< Names the cookie, the argument, or the header in lower case.
 
   friend bool operator==(const request_key&, const request_key&) = default;
 };

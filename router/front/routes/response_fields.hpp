@@ -1,6 +1,7 @@
-/// Changes the fields of a response as its route says, and decides about its compression.
+/// Rewrites the header fields of a response as its route in the load balancer says, and decides
+/// about its compression.
 ///
-/// All fields are whole lines (router/http/field_lines.hpp).
+/// All fields are whole lines (router/http/response.hpp).
 #pragma once
 
 #include "actors/base/time.hpp"

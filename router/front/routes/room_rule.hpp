@@ -1,4 +1,5 @@
-/// A waiting room of the routes file (docs/proxy/room.md).
+/// The configuration of a waiting room, which queues the visitors of a site and admits them at a
+/// fixed rate (docs/proxy/room.md).
 #pragma once
 
 #include "actors/base/time.hpp"

@@ -1,4 +1,5 @@
-/// A route: which requests it takes, who answers them, and what changes on the way.
+/// A route of the load balancer, a `location` in nginx: which requests it takes, who answers them,
+/// and what changes on the way.
 ///
 /// docs/proxy/routes.md describes each member by its key. The defaults are those of the short
 /// form [[routes]].
@@ -29,7 +30,7 @@ struct cache_rule {
   std::chrono::milliseconds stale{0};
   std::chrono::milliseconds stale_if_error{0};
 
-  /// Those to which `fresh_for` applies.
+  /// The statuses to which `fresh_for` applies.
   std::vector<std::uint32_t> statuses{200, 203, 204, 300, 301, 308, 404, 410};
 
   std::chrono::milliseconds wait_max{5'000};
@@ -71,7 +72,7 @@ struct error_page {
   route_template go_to{};
   route_template redirect{};
   unsigned status = 0;     ///< 0: that of the error, or 302 for a redirect.
-  bool own_status = false; ///< That of the route which `go_to` finds.
+  bool own_status = false; ///< Uses the status of the route that `go_to` finds.
 };
 
 using error_pages = std::map<unsigned, error_page>;
@@ -160,8 +161,9 @@ struct route {
   // -- The other answers: at most one of `group`, `service`, `redirect`, `status` and `go_to`
 
   std::string group{};
-  std::string service{}; ///< Of the cluster: interface, or group/interface:version.
-  std::string method{};  ///< Of the service. Empty: the path after the prefix names it.
+  std::string service{}; ///< The service's interface, or group/interface:version.
+  std::string
+    method{}; ///< The service's method. Empty: the path after the prefix names it.
   std::vector<std::string> attached_fields{}; ///< In lower case.
   bool whole_request = false; ///< The method has the messages of troupe/http.proto.
   route_template redirect{};

@@ -1,4 +1,5 @@
-/// A text with names in braces, which stand for parts of a request: "https://{host}{target}".
+/// A template in the load balancer's routes file. Names in braces stand for parts of a request:
+/// "https://{host}{target}".
 ///
 /// docs/proxy/routes.md lists the names. Each value is encoded for the place of the result, so
 /// that no request can add a field, an argument or a tag.
@@ -66,7 +67,7 @@ public:
   /// The highest of {1} to {9}; 0 if there is none.
   [[nodiscard]] std::size_t highest_group() const;
 
-  /// Of the maps that it reads, in lower case.
+  /// The names of the maps that it reads, in lower case.
   [[nodiscard]] const std::vector<std::string>& map_names() const { return map_names_; }
 
   enum class part : std::uint8_t {
@@ -133,7 +134,7 @@ struct value_map {
   bool is_volatile = false; ///< Otherwise a request keeps the value of its first look-up.
 };
 
-/// The values that a request keeps. The list is immutable, so copies of its facts can share it.
+/// The values that a request keeps. The list is immutable, so copies of its info can share it.
 struct kept_map_value {
   const value_map* map = nullptr;
   std::vector<route_template::piece> pieces;

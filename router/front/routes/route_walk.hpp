@@ -1,6 +1,7 @@
-/// The way of one request through the routes of its site, without any I/O.
+/// Routes one HTTP request through a site of the load balancer, with internal redirects and access
+/// checks. Does no I/O. A *reading* of a path is one way in which a server may interpret it.
 ///
-/// The front follows it for each request, and `front explain` for a URL.
+/// The load balancer follows it for each request, and `front explain` for a URL.
 #pragma once
 
 #include "router/front/routes/forwarding.hpp"
@@ -22,7 +23,7 @@ namespace troupe::router::front {
 /// An answer that needs no server and no file. The status 0 means that the request goes on.
 struct route_refusal {
   unsigned status = 0;
-  std::string location{}; ///< Of a redirect.
+  std::string location{}; ///< The target of a redirect.
 
   explicit operator bool() const { return status != 0; }
 };
@@ -31,7 +32,7 @@ struct route_refusal {
 struct file_candidate {
   enum class kind : std::uint8_t { file, folder, any };
   std::string file; ///< On the disk.
-  std::string path; ///< Of its URL, decoded.
+  std::string path; ///< The path in its URL, decoded.
   kind is = kind::any;
 };
 

@@ -1,4 +1,4 @@
-/// What the operator of a front has configured: groups of servers, and the routes to them.
+/// The parsed routes file of the load balancer: groups of backend servers, and the routes to them.
 #pragma once
 
 #include "router/front/routes/group.hpp"

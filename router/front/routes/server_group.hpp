@@ -1,4 +1,5 @@
-/// Chooses a server of a group for each request.
+/// Chooses a backend server of a group for each request to the load balancer: by health, sticky
+/// cookie and load. Requests queue while all servers are full.
 ///
 /// A client that has a server of its own gets that one. Otherwise one of the balancers of
 /// router/balance chooses among the servers that are up and have room, backups last. If all
@@ -117,7 +118,7 @@ public:
   [[nodiscard]] choice pick(const pick_options& x);
 
   /// Whether a request that was refused as `busy` can have a server now.
-  /// `bound` is as in its wish.
+  /// `bound` is as in its `pick_options`.
   [[nodiscard]] bool has_room(std::optional<std::size_t> bound = {}) const;
 
   enum class outcome : std::uint8_t {

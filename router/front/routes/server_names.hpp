@@ -1,4 +1,5 @@
-/// The addresses of the servers' names, and when to look them up again.
+/// The load balancer's DNS cache: the addresses of its backend servers, and when to look them up
+/// again.
 ///
 /// A name is looked up after the shortest `lookup_interval` of its groups, and sooner while it
 /// is unknown or one of its servers fails. While the name server does not answer, a name keeps

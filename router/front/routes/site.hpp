@@ -1,4 +1,5 @@
-/// A site: the hosts and ports that share routes, and where their certificate comes from.
+/// A site (virtual host) of the load balancer: the hosts and ports that share routes, and where
+/// their certificate comes from.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-/// Decides how to answer a request for a file: with all of it, a part, or not at all.
+/// Decides how the load balancer answers a conditional or range request for a static file.
 ///
 /// Source: RFC 9110, sections 13 and 14. Several ranges at once are answered with the whole
 /// file, as the RFC allows.
@@ -42,7 +42,7 @@ struct file_request {
   explicit file_request(const request_head& x);
 
   bool is_head = false;
-  std::string known_tags;  ///< Of the fields If-None-Match, ...
+  std::string known_tags;  ///< The fields If-None-Match, ...
   std::string known_date;  ///< If-Modified-Since,
   std::string condition;   ///< If-Range,
   std::string range;       ///< Range,
@@ -59,7 +59,7 @@ struct file_info {
 
 struct file_answer {
   unsigned status = 200;
-  std::uint64_t first = 0; ///< Of the bytes to send.
+  std::uint64_t first = 0; ///< The offset of the bytes to send.
   std::uint64_t bytes = 0; ///< 0 for HEAD too.
   std::string fields;      ///< All that the response needs, whole lines.
 };

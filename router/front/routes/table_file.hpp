@@ -91,7 +91,7 @@ void read_error_pages(const toml_entry& x, error_pages& result);
 void check_route(
   const front::route& route, const toml_entry& x, const doubt_list& doubts);
 
-/// The same for the keys that a site can have.
+/// Checks only the keys that a site can have.
 void check_inherited(
   const front::route& route, const toml_entry& x, const doubt_list& doubts);
 
