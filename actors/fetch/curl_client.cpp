@@ -1,5 +1,4 @@
 // `web_client` by libcurl.
-#include "actors/base/assert.hpp"
 #include "actors/base/text.hpp"
 #include "actors/fetch/libcurl.hpp"
 #include "actors/fetch/web_client.hpp"

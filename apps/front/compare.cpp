@@ -1,5 +1,4 @@
 #include "actors/base/address.hpp"
-#include "actors/base/assert.hpp"
 #include "actors/base/error.hpp"
 #include "actors/base/text.hpp"
 #include "actors/fetch/libcurl.hpp"

@@ -1,6 +1,5 @@
 #include "router/http/client_tls_config.hpp"
 
-#include "actors/base/config.hpp"
 #include "cluster/authority/authority.hpp"
 
 namespace troupe::router {

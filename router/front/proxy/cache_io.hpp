@@ -3,7 +3,6 @@
 #pragma once
 
 #include "router/front/proxy/request.hpp"
-#include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/route_walk.hpp"
 
 #include <memory>

@@ -2,14 +2,12 @@
 /// `request_log`, and all share one `log_writer`.
 #pragma once
 
-#include "actors/base/error.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/routes/access_line.hpp"
 
 #include <condition_variable>
-#include <cstddef>
 #include <functional>
 #include <memory>
 #include <mutex>

@@ -10,7 +10,6 @@
 #include "actors/net/socket_stream_io.hpp"
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/pool_io.hpp"
-#include "router/front/routes/rules.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +20,6 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 #include <boost/asio/generic/stream_protocol.hpp>

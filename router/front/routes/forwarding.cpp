@@ -1,6 +1,5 @@
 #include "router/front/routes/forwarding.hpp"
 
-#include "actors/base/config_value.hpp"
 #include "actors/base/text.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/cookies.hpp"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/base/address.hpp"
-#include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "router/front/routes/request_key.hpp"
 

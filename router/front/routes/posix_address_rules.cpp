@@ -4,7 +4,6 @@
 #include "actors/base/text.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <functional>
 #include <optional>
 

@@ -1,6 +1,5 @@
 #include "router/front/routes/request_info.hpp"
 
-#include "actors/base/config_value.hpp"
 #include "actors/base/encoding.hpp"
 #include "router/front/routes/path.hpp"
 

@@ -1,6 +1,5 @@
 #include "router/front/routes/response_fields.hpp"
 
-#include "actors/base/config_value.hpp"
 #include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"

@@ -5,7 +5,6 @@
 #include "router/front/routes/path.hpp"
 #include "router/http/characters.hpp"
 #include "router/http/cookies.hpp"
-#include "storage/objects/sha256.hpp"
 #include "storage/repository/cipher.hpp"
 
 #include <algorithm>
