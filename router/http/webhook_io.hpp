@@ -2,6 +2,7 @@
 /// Each request has its own connection, uses no proxy, and follows no redirect.
 #pragma once
 
+#include "actors/base/error.hpp"
 #include "actors/base/time.hpp"
 #include "router/http/webhook_url.hpp"
 

@@ -16,6 +16,7 @@
 #pragma once
 
 #include "actors/base/config_key.hpp"
+#include "actors/base/error.hpp"
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 
