@@ -22,13 +22,11 @@
 
 namespace troupe::router {
 
+using actors::libcurl;
+
 struct webhook_trust {
   std::string pem; ///< Empty: the authorities of the machine.
 };
-
-namespace {
-
-using actors::libcurl;
 
 /// One request in libcurl. It ends with the status line, and reads no body.
 struct webhook_transfer {
@@ -231,8 +229,6 @@ private:
     running_;
   std::thread thread_{[this] { run(); }};
 };
-
-} // namespace
 
 expected<std::shared_ptr<webhook_trust>> load_webhook_trust(const std::string& ca_file) {
   auto result = std::make_shared<webhook_trust>();
