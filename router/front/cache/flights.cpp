@@ -1,5 +1,7 @@
 #include "router/front/cache/flights.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -39,10 +41,10 @@ bool wait_history::goes_on_after(fetch_end how) {
 
 flight_ptr page_flights::awaited(
   const std::string& key, std::size_t count_max, time_point late) const {
-  const auto found = by_key_.find(key);
-  if (found == by_key_.end())
+  auto* found = find_or_null(by_key_, key);
+  if (found == nullptr)
     return nullptr;
-  const auto& [all, last_began] = found->second;
+  const auto& [all, last_began] = *found;
   return all.size() >= count_max && last_began > late ? all.back() : nullptr;
 }
 

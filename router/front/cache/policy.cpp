@@ -83,11 +83,10 @@ struct response_terms {
   bool has_pragma = false; // With no-cache.
 
   void take_directive(std::string_view item) {
-    const auto mark = std::min(item.find('='), item.size());
-    const auto name = lower_case(trimmed(item.substr(0, mark)));
+    const auto name = lower_case(trimmed(take_item(item, '=')));
     // Of two values, the shorter one counts.
     const auto set = [&](std::optional<seconds>& x) {
-      const auto value = delta_in(item.substr(std::min(mark + 1, item.size())));
+      const auto value = delta_in(item);
       x = std::min(x.value_or(value), value);
     };
     if (name == "no-store" || name == "private" || name == "no-cache")

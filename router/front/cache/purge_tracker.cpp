@@ -1,5 +1,6 @@
 #include "router/front/cache/purge_tracker.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/cache/page.hpp"
 
 #include <algorithm>
@@ -76,15 +77,14 @@ void purge_tracker::adopt(const purge_record& x, time_point now, output& out) {
     out.remove.assign(
       x.labels.end() - static_cast<std::ptrdiff_t>(x.last - applied), x.labels.end());
   applied_ = x.last;
-  if (const auto own = x.fronts.find(self_); own != x.fronts.end() && own->second == 0)
+  if (auto* own = find_or_null(x.fronts, self_); own != nullptr && *own == 0)
     out.trust_until = began_ + lease;
   auto marks = std::map<std::string, sighting>{};
   for (const auto& [node, mark] : x.fronts) {
-    const auto known = marks_.find(node);
+    auto* known = find_or_null(marks_, node);
     if (mark != 0)
-      marks[node] = known != marks_.end() && known->second.value == mark
-                      ? known->second
-                      : sighting{mark, now};
+      marks[node]
+        = known != nullptr && known->value == mark ? *known : sighting{mark, now};
   }
   marks_ = std::move(marks);
 }
@@ -95,9 +95,8 @@ purge_tracker::changed(purge_record x, std::uint64_t version, time_point now) {
     if (now - mark.at >= lease_wait)
       x.fronts.erase(node);
   for (const auto& node : std::exchange(silent_, {}))
-    if (const auto front = x.fronts.find(node);
-        front != x.fronts.end() && front->second == 0)
-      front->second = version + 1;
+    if (auto* front = find_or_null(x.fronts, node); front != nullptr && *front == 0)
+      *front = version + 1;
   if (is_used_)
     x.fronts[self_] = 0;
   sent_ = std::exchange(waiting_, {});

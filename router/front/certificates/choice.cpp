@@ -1,5 +1,7 @@
 #include "router/front/certificates/choice.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <tuple>
 
@@ -36,8 +38,8 @@ std::optional<std::size_t> fallback_among(
       continue;
     for (const auto& host : site.hosts)
       for (const auto& name : {host, wildcard_for(host)})
-        if (const auto found = by_host.find(name); found != by_host.end())
-          return found->second;
+        if (auto* found = find_or_null(by_host, name))
+          return *found;
   }
   return std::nullopt;
 }
@@ -87,10 +89,9 @@ certificate_choice choose_certificates(
   }
   auto result = certificate_choice{};
   for (const auto& [host, own] : best) {
-    const auto wild = best.find(wildcard_for(host));
-    const auto yields
-      = std::get<0>(own) && wild != best.end() && !std::get<0>(wild->second);
-    result.by_host.emplace(host, std::get<4>(yields ? wild->second : own));
+    auto* wild = find_or_null(best, wildcard_for(host));
+    const auto yields = std::get<0>(own) && wild != nullptr && !std::get<0>(*wild);
+    result.by_host.emplace(host, std::get<4>(yields ? *wild : own));
   }
   result.fallback = fallback_among(all, sites, result.by_host);
   return result;

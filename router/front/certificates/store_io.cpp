@@ -1,5 +1,6 @@
 #include "router/front/certificates/store_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/certificates/upkeep.hpp"
 
 #include <algorithm>
@@ -153,9 +154,9 @@ bool certificate_store::read_entries(const tls_entries& entries, const sealer& s
         of_catalog_, [&](const auto& x) { return !entries.contains(x.first); })
       > 0;
   for (const auto& [key, entry] : entries) {
-    if (const auto found = of_catalog_.find(key);
-        found != of_catalog_.end() && found->second.content.known.version == entry.version
-        && found->second.key_id == seals.key_id())
+    if (auto* found = find_or_null(of_catalog_, key);
+        found != nullptr && found->content.known.version == entry.version
+        && found->key_id == seals.key_id())
       continue;
     auto known = describe_entry(entry, seals);
     if (!known)

@@ -1,5 +1,6 @@
 #include "router/front/certificates/upkeep.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/net/tls_io.hpp"
 #include "cluster/keys/keys.hpp"
 #include "storage/repository/cipher.hpp"
@@ -147,8 +148,8 @@ std::optional<storage::catalog_put> rotate_tickets(
   add(now + period);
   auto result = storage::catalog_put{
     tickets_entry_key, encode_record(record), storage::is_absent{}};
-  if (const auto found = all.find(tickets_entry_key); found != all.end())
-    result.expected = storage::has_version{found->second.version};
+  if (auto* found = find_or_null(all, tickets_entry_key))
+    result.expected = storage::has_version{found->version};
   return result;
 }
 

@@ -87,8 +87,8 @@ void choices::add_to_trail(condition x) {
 std::size_t choices::first_of(
   const void* list, std::size_t count, const std::function<bool(std::size_t)>& test) {
   auto next = bookmark{0, position_};
-  if (const auto found = bookmarks_.find(list); found != bookmarks_.end())
-    next = found->second;
+  if (auto* found = find_or_null(bookmarks_, list))
+    next = *found;
   for (position_ = next.position; next.index < count; ++next.index) {
     next.position = position_;
     if (test(next.index))

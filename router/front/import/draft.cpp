@@ -1,6 +1,7 @@
 #include "router/front/import/draft.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 
 #include <algorithm>
@@ -48,8 +49,8 @@ std::string default_lines(const std::string& key) {
 std::string shared_lines(const std::string& key, const std::vector<route_draft>& routes) {
   auto counts = std::map<std::string, std::size_t>{};
   for (const auto& x : routes)
-    if (const auto found = x.options.find(key); found != x.options.end())
-      ++counts[found->second];
+    if (auto* found = find_or_null(x.options, key))
+      ++counts[*found];
   auto result = std::string{};
   auto saved_most = counts.contains("") ? counts[""] * default_lines(key).size() : 0;
   for (const auto& [lines, count] : counts) {

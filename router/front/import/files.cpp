@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/answers.hpp"
 #include "router/front/routes/static_file.hpp"
@@ -254,8 +255,8 @@ std::string text_type(symbolic_request& request, const directive& block) {
   const auto ending = std::filesystem::path{request.path()}.extension().string();
   if (request.location.how == location_kind::exact && !ending.empty()) {
     const auto types = types_of(request.context, block);
-    if (const auto found = types.find(lower_case(ending.substr(1))); found != types.end())
-      return found->second;
+    if (auto* found = find_or_null(types, lower_case(ending.substr(1))))
+      return *found;
   }
   return default_type_of(request.context, block);
 }

@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/limits.hpp"
 #include "router/front/import/passes.hpp"
@@ -88,8 +89,8 @@ private:
   const directive* read(const directive& x, const directive* lost_to) {
     const auto names = variables_in(x);
     for (const auto& name : names)
-      if (const auto found = matching_.find(name); found != matching_.end())
-        lost_to = found->second;
+      if (auto* found = find_or_null(matching_, name))
+        lost_to = *found;
 
     const auto is_entry = x.parent->name == "map";
     for (const auto& name : names)

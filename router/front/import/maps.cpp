@@ -183,8 +183,7 @@ map_list::add(const directive& origin, const std::string& name, const map_draft&
 }
 
 std::vector<std::string> map_list::values_of(const std::string& pattern) const {
-  const auto found = values_.find(pattern);
-  return found != values_.end() ? found->second : std::vector<std::string>{};
+  return find_or(values_, pattern);
 }
 
 std::string map_list::number_urls(

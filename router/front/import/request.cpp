@@ -1,5 +1,6 @@
 #include "router/front/import/request.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/steps.hpp"
 
@@ -388,8 +389,8 @@ bool symbolic_request::is_read_before(const map_source& map, bool only_deferred)
 
 std::string symbolic_request::mapped(const directive& by, const map_source& map) {
   const auto& block = *map.block;
-  if (const auto found = kept_maps_.find(&block); found != kept_maps_.end())
-    return found->second;
+  if (auto* found = find_or_null(kept_maps_, &block))
+    return *found;
   if (!now_
          .is_rewritten) // All locations share one table, so the request keeps its value.
     now_.path = placeholder("path");

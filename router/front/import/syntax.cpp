@@ -304,8 +304,8 @@ file_source source_of(dumped_files& dump) {
   return {
     .read = [&dump](const std::string& path) -> expected<std::string> {
       dump.unread.erase(path);
-      if (const auto found = dump.texts.find(path); found != dump.texts.end())
-        return found->second;
+      if (auto* found = find_or_null(dump.texts, path))
+        return *found;
       return fail(ec::not_found, "the text has no file " + path);
     },
     .find =

@@ -33,11 +33,10 @@ void verdict_table::judge(
   const directive& x, verdict_kind kind, const std::string& reason) {
   if (x.parent == nullptr)
     return; // The root is in no file.
-  const auto found = verdicts_.find(x.number);
-  if (found == verdicts_.end() || found->second.kind < kind)
+  auto* found = find_or_null(verdicts_, x.number);
+  if (found == nullptr || found->kind < kind)
     verdicts_[x.number] = {x.place(), x.name, kind, reason};
-  else if (auto& old = found->second;
-           old.kind == kind && kind == verdict_kind::not_needed)
+  else if (auto& old = *found; old.kind == kind && kind == verdict_kind::not_needed)
     old.reason = reason; // It is more specific than that of the survey.
   else if (old.kind == kind && old.reason.find(reason) == std::string::npos)
     old.reason += "; " + reason;

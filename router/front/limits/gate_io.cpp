@@ -145,17 +145,17 @@ limits_gate::passage limits_gate::passage_of(const gate_request& x) const {
   const auto used = current();
   auto way = passage{.result = {.status = x.denial}};
   const auto add = [&](const std::string& name, bool is_own) {
-    const auto found = used->limits.find(name);
-    if (found == used->limits.end())
+    auto* found = find_or_null(used->limits, name);
+    if (found == nullptr)
       return;
-    const auto& rule = found->second->rule;
+    const auto& rule = (*found)->rule;
     if (
       (x.met_limits & kind_of_limit(rule)) != 0 || (x.denial != 0 && !rule.counts_denied))
       return;
     if (const auto value = counted_as(rule, x.info)) {
       const auto bit = bit_of_carried(x, name);
       if (((x.met_limits | way.result.met_limits) & bit) == 0)
-        way.steps.emplace_back(found->second, sip_hash(used->salt, name + " " + *value));
+        way.steps.emplace_back(*found, sip_hash(used->salt, name + " " + *value));
       way.result.met_limits |= bit | (is_own ? kind_of_limit(rule) : 0);
     }
   };

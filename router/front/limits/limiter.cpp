@@ -1,5 +1,6 @@
 #include "router/front/limits/limiter.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/sip_hash.hpp"
 
 #include <algorithm>
@@ -81,9 +82,9 @@ std::optional<limit_verdict> limiter::refuse_early(limit_key key, time_point now
 }
 
 limiter::outcome limiter::request(limit_key key, time_point now, output& out) {
-  if (const auto found = active_.find(key);
-      found != active_.end()
-      && found->second >= rule_.active_max / std::max<std::size_t>(fronts_.size(), 1))
+  if (auto* found = find_or_null(active_, key);
+      found != nullptr
+      && *found >= rule_.active_max / std::max<std::size_t>(fronts_.size(), 1))
     return {counted({.retry_after = 1s})};
   const auto result = rule_.has_rate ? request_token(key, now, out)
                                      : outcome{counted({.is_admitted = true})};
@@ -126,8 +127,8 @@ token_answer limiter::asked(const token_request& x, time_point now) {
 
 limiter::output
 limiter::answered(const node_id& from, const token_answer& x, time_point now) {
-  if (const auto found = fronts_.find(from); found != fronts_.end())
-    found->second = {.seed = found->second.seed};
+  if (auto* found = find_or_null(fronts_, from))
+    *found = {.seed = found->seed};
   auto result = output{};
   if (x.number == 0)
     return result;

@@ -84,14 +84,12 @@ error run_change(
     auto what = apps::v1::SetDocument{};
     what.set_name(std::string{registered_servers_name});
     what.set_expected(0);
-    auto wrong = error{};
     if (found->versions_size() > 0) {
       what.set_expected(found->versions(0).version());
-      wrong = troupe::read_value(found->versions(0).text(), all);
+      if (auto wrong = troupe::read_value(found->versions(0).text(), all))
+        return to(std::move(wrong));
     }
-    if (!wrong)
-      wrong = change(all, server, add);
-    if (wrong)
+    if (auto wrong = change(all, server, add))
       return to(std::move(wrong));
     what.set_text(troupe::print_value(all));
     in.ask(what, [=](const expected<apps::v1::SetDocument::Reply>& done) {

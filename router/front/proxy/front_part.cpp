@@ -47,12 +47,7 @@ using namespace std::chrono_literals;
 
 // -- the port
 
-/// The node leaves: load balancers must not use its servers any more.
-void withdraw_servers(const parts::locator& locator) {
-  if (const auto registry = locator.get<registry::registry_actor>())
-    caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
-}
-
+/// A node without a load balancer has no `proxy_port`, but may have registered servers.
 class port_of_node final : public parts::port {
 public:
   port_of_node(
@@ -62,7 +57,11 @@ public:
   }
   ~port_of_node() override { front_.is(nullptr); }
   void drain(duration deadline, std::function<void()> done) override {
-    withdraw_servers(locator_);
+    // Load balancers must not use the servers of this node any more.
+    if (const auto registry = locator_.get<registry::registry_actor>())
+      caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
+    if (!port_)
+      return done();
     drain_front(front_, locator_.get<address_actor>(), deadline, std::move(done));
   }
 
@@ -70,19 +69,6 @@ private:
   open_front& front_;
   const parts::locator& locator_;
   std::unique_ptr<proxy_port> port_;
-};
-
-/// The port of a node without a load balancer.
-class no_port final : public parts::port {
-public:
-  explicit no_port(const parts::locator& locator) : locator_{locator} {}
-  void drain(duration, std::function<void()> done) override {
-    withdraw_servers(locator_);
-    done();
-  }
-
-private:
-  const parts::locator& locator_;
 };
 
 void prepare_front(parts::environment& in) {
@@ -178,8 +164,9 @@ void tell_of_few_descriptors(
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<front::config>();
+  auto& shared = *in.get<open_front*>();
   if (!config.is_on())
-    return {std::make_unique<no_port>(*in.locator)};
+    return {std::make_unique<port_of_node>(shared, *in.locator, nullptr)};
   if (auto why = check_front_user(config.allow_root))
     return why;
   auto file = file_text{};
@@ -189,7 +176,6 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!rules)
     return rules.error();
   in.locator->put(std::move(file));
-  auto& shared = *in.get<open_front*>();
   shared.file_rules = *rules;
   shared.use(*rules);
   auto checked = check_rules(std::move(*rules), rules_origin::stored);
@@ -213,8 +199,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
     *in.context.metrics, in.random(), callbacks_of(in));
   if (!port)
     return port.error();
-  return {std::make_unique<port_of_node>(
-    *in.get<open_front*>(), *in.locator, std::move(*port))};
+  return {std::make_unique<port_of_node>(shared, *in.locator, std::move(*port))};
 }
 
 actors::child_spec address_holder(parts::environment& in) {

@@ -1,6 +1,7 @@
 // Follows a request through the reverse proxy: its body, its response, routes, gates and cache.
 #include "router/front/proxy/request_context_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/proxy/exchange_io.hpp"
 #include "router/front/routes/path.hpp"
@@ -481,10 +482,10 @@ const error_page* request_context::page_for(unsigned status) const {
   const auto* route = walk_.route();
   const auto& pages
     = route != nullptr ? route->error_pages : about_.plan->rules().error_pages;
-  const auto found = pages.find(status);
-  if (found == pages.end())
+  auto* found = find_or_null(pages, status);
+  if (found == nullptr)
     return nullptr;
-  const auto& page = found->second;
+  const auto& page = *found;
   if (shows_page_)
     return page.html.empty() ? nullptr : &page;
   // A route with a name gets the request as it was, so it needs the whole body.

@@ -1,5 +1,6 @@
 #include "router/front/proxy/server_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
@@ -502,10 +503,10 @@ bool upstream::wait(waiting_request& x, std::optional<std::size_t> bound) {
 }
 
 void upstream::stop_waiting(const waiting_request& x) {
-  const auto found = tickets_.find(&x);
-  if (found == tickets_.end())
+  auto* found = find_or_null(tickets_, &x);
+  if (found == nullptr)
     return;
-  const auto ticket = found->second;
+  const auto ticket = *found;
   remove_waiter(ticket);
   pool_->stop_waiting(ticket);
 }

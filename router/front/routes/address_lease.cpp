@@ -1,5 +1,7 @@
 #include "router/front/routes/address_lease.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -106,8 +108,7 @@ address_lease::seen(std::uint64_t version, const std::string& value, time_point 
   if (!known_ || version != version_) {
     known_ = true;
     version_ = version;
-    const auto heard = announced_.find(value);
-    since_ = heard != announced_.end() ? heard->second : now;
+    since_ = find_or(announced_, value, now);
   }
   auto result = later(now);
   if (version != 0 && value.empty()) // Its holder has left, and clients wait.

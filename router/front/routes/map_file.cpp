@@ -1,3 +1,4 @@
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
 #include "router/front/routes/pcre2_pattern.hpp"
@@ -95,8 +96,8 @@ struct lookup_counter {
   std::map<std::string, std::size_t> known{};
 
   std::size_t count(const std::string& name, const toml_entry& x, std::size_t depth = 0) {
-    if (const auto found = known.find(name); found != known.end())
-      return found->second;
+    if (auto* found = find_or_null(known, name))
+      return *found;
     const auto count_in = [&](const route_template& text) {
       check_maps_of(text, x, rules);
       auto sum = std::size_t{0};

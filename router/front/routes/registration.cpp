@@ -1,5 +1,7 @@
 #include "router/front/routes/registration.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 
 namespace troupe::router::front {
@@ -25,15 +27,15 @@ std::vector<registration>
 add_registered(const std::set<registration>& all, front::rules& rules) {
   auto refused = std::vector<registration>{};
   for (const auto& x : all) {
-    const auto found = rules.groups.find(x.group);
-    if (found == rules.groups.end() || !found->second.registered) {
+    auto* found = find_or_null(rules.groups, x.group);
+    if (found == nullptr || !found->registered) {
       refused.push_back(x);
       continue;
     }
-    auto& servers = found->second.servers;
+    auto& servers = found->servers;
     if (std::ranges::find(servers, x.server, &server_config::address) != servers.end())
       continue;
-    auto& added = servers.emplace_back(*found->second.registered);
+    auto& added = servers.emplace_back(*found->registered);
     added.address = x.server;
   }
   return refused;

@@ -1,6 +1,7 @@
 #include "router/front/routes/request_key.hpp"
 
 #include "actors/base/text.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/cookies.hpp"
 
 #include <algorithm>
@@ -49,10 +50,9 @@ value_of(const request_key& key, const request_head& x, std::string_view client)
 }
 
 error read_value(std::string_view text, request_key& result) {
-  const auto blank = std::min(text.find(' '), text.size());
-  const auto name = text.substr(std::min(blank + 1, text.size()));
+  auto name = text;
   const auto found = std::ranges::find(
-    parts_by_name, text.substr(0, blank), &std::pair<std::string_view, part>::first);
+    parts_by_name, take_item(name, ' '), &std::pair<std::string_view, part>::first);
   if (found == parts_by_name.end() || has_name(found->second) == name.empty())
     return fail(
       ec::invalid_argument, "'" + std::string{text}

@@ -76,8 +76,8 @@ struct route_trial {
 
   template <class Map>
   [[nodiscard]] std::size_t first_at(const Map& all, std::string_view key) const {
-    const auto found = all.find(key);
-    return found != all.end() ? first_of(found->second) : route_finder::none;
+    auto* found = find_or_null(all, key);
+    return found != nullptr ? first_of(*found) : route_finder::none;
   }
 
   /// In `all`, a longer prefix comes before a shorter one that begins it.
@@ -210,8 +210,8 @@ std::size_t route_finder::at_port(const numbers& sites, entrance x) const {
 std::size_t
 route_finder::by_host(const std::string& host, entrance x, match_budget& budget) const {
   const auto look_up = [&](const by_text& all, std::string_view name) {
-    const auto found = all.find(name);
-    return found != all.end() ? at_port(found->second, x) : none;
+    auto* found = find_or_null(all, name);
+    return found != nullptr ? at_port(*found, x) : none;
   };
   auto result = look_up(hosts_, host);
   for (auto dot = host.find('.'); result == none && dot != std::string::npos;

@@ -1,5 +1,6 @@
 #include "router/front/routes/route_template.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/path.hpp"
@@ -363,8 +364,8 @@ std::vector<template_piece> route_template::look_up(
   auto key = std::string{};
   for (const auto& each : subject)
     key += value_of(each, x);
-  if (const auto found = map.exact.find(lower_case(key)); found != map.exact.end())
-    return found->second.with_map_values(x, budget);
+  if (auto* found = find_or_null(map.exact, lower_case(key)))
+    return found->with_map_values(x, budget);
   auto groups = std::vector<std::string>{};
   const auto found = std::ranges::find_if(map.patterns, [&](const auto& y) {
     return !key.empty() && y.first.capture(key, groups, budget);

@@ -24,8 +24,8 @@ void server_names::groups_are(const std::map<std::string, group_config>& groups)
         continue;
       const auto [found, is_first] = next.try_emplace(host);
       auto& x = found->second;
-      if (const auto known = all_.find(host); is_first && known != all_.end())
-        x = known->second;
+      if (auto* known = find_or_null(all_, host); is_first && known != nullptr)
+        x = *known;
       if (is_first || group.lookup_interval < x.interval)
         x.interval = group.lookup_interval;
     }
@@ -52,10 +52,10 @@ std::vector<std::string> server_names::take_due(time_point now) {
 }
 
 bool server_names::answered(const std::string& host, name_answer x, time_point now) {
-  const auto found = all_.find(host);
-  if (found == all_.end())
+  auto* found = find_or_null(all_, host);
+  if (found == nullptr)
     return false;
-  auto& own = found->second;
+  auto& own = *found;
   own.is_pending = false;
   own.answered_at = now;
   if (x.is_temporary)
@@ -77,13 +77,13 @@ void server_names::failed(const std::string& host) {
 group_config server_names::resolved(group_config group) const {
   const auto written = std::exchange(group.servers, {});
   for (auto server : written) {
-    const auto found = all_.find(server.address.host);
-    if (found == all_.end() || found->second.known.addresses.empty()) {
+    auto* found = find_or_null(all_, server.address.host);
+    if (found == nullptr || found->known.addresses.empty()) {
       server.is_unusable = server.socket_path().empty();
       group.servers.push_back(std::move(server));
       continue;
     }
-    const auto& addresses = found->second.known.addresses;
+    const auto& addresses = found->known.addresses;
     server.shares_name = addresses.size() > 1;
     for (const auto& x : addresses)
       group.servers.emplace_back(server).ip = x;
