@@ -8,7 +8,6 @@
 #include "router/http/response.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <limits>
 #include <utility>
@@ -42,12 +41,10 @@ bool is_about_request(unsigned status) {
 std::optional<std::size_t> complete_length(std::string_view fields) {
   auto result = std::optional<std::size_t>{};
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
-    const auto digits = value.substr(value.rfind('/') + 1);
-    if (auto x = std::size_t{0};
-        equals_ignoring_case(name, "content-range")
-        && std::from_chars(digits.data(), digits.data() + digits.size(), x).ec
-             == std::errc{})
-      result = x;
+    value.remove_prefix(value.rfind('/') + 1);
+    if (equals_ignoring_case(name, "content-range"))
+      if (const auto x = take_number<std::uint64_t>(value))
+        result = x;
   });
   return result;
 }
