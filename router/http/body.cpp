@@ -1,5 +1,6 @@
 #include "router/http/body.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "router/http/characters.hpp"
 
 #include <algorithm>

@@ -18,8 +18,6 @@
 
 namespace troupe::router {
 
-class http_connection;
-
 /// Runs an `http2_server` on the socket of an `http_connection`.
 ///
 /// The output of a turn leaves in one system call. While the socket accepts no more, input waits,
