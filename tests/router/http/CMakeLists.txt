@@ -14,8 +14,8 @@ troupe_test(RING integration ALONE "who is too slow"
 
 troupe_fuzzer(beast_fuzz.cpp
   router/http/body.cpp router/http/characters.cpp router/http/head.cpp
-  actors/base/letter_case.cpp)
+  actors/base/text.cpp)
 
 troupe_fuzzer(preface_fuzz.cpp
-  router/http/proxy_header_io.cpp actors/base/letter_case.cpp actors/net/tls_io.cpp
+  router/http/proxy_header_io.cpp actors/base/text.cpp actors/net/tls_io.cpp
   actors/net/tidy_pem.cpp actors/net/tls_identity.cpp)

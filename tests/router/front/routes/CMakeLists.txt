@@ -24,4 +24,4 @@ troupe_test(RING unit
 troupe_fuzzer(http_fuzz.cpp
   router/front/routes/forwarding.cpp router/front/routes/path.cpp router/http/body.cpp
   router/http/characters.cpp router/http/head.cpp router/http/response.cpp
-  router/http/cookies.cpp actors/base/letter_case.cpp)
+  router/http/cookies.cpp actors/base/encoding.cpp actors/base/text.cpp)
