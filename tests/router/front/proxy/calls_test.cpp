@@ -42,7 +42,7 @@ private:
   std::optional<front::call> last_;
 };
 
-TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can lead to a service") {
+TEST_CASE_FIXTURE(calls_fixture, "proxy_port: a route can lead to a service") {
   add_service("/cart/").attached_fields = {"authorization", "x-none"};
   rules.routes.back().response_fields = {{"x-rule", "2"}};
   open();
@@ -66,7 +66,7 @@ TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can lead to a service") {
   CHECK(call.sender == "authorization=me\n");
 }
 
-TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can name the method") {
+TEST_CASE_FIXTURE(calls_fixture, "proxy_port: a route can name the method") {
   add_service("/add").how = front::route::match::exact;
   rules.routes.back().method = "Add";
   open();
@@ -76,7 +76,7 @@ TEST_CASE_FIXTURE(calls_fixture, "front_port: a route can name the method") {
 }
 
 TEST_CASE_FIXTURE(
-  calls_fixture, "front_port: the body for a service has a limit, with chunks too") {
+  calls_fixture, "proxy_port: the body for a service has a limit, with chunks too") {
   add_service("/cart/").body_max = kib(1);
   open();
   const auto large = std::string(1'025, 'x');

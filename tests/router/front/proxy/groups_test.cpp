@@ -14,7 +14,7 @@ using namespace troupe::router::front;
 namespace {
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a cookie binds clients to their server while it is up") {
+  front_fixture, "proxy_port: a cookie binds clients to their server while it is up") {
   add("a", start_server("one"));
   add("a", start_server("two"));
   rules.groups["a"].sticky_cookie = "route";
@@ -37,7 +37,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: requests wait while the servers have no room") {
+  front_fixture, "proxy_port: requests wait while the servers have no room") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].servers[0].requests_max = 1;
@@ -67,7 +67,7 @@ TEST_CASE_FIXTURE(
 
 TEST_CASE_FIXTURE(
   front_fixture,
-  "front_port: a failed probe takes a server out before it costs requests") {
+  "proxy_port: a failed probe takes a server out before it costs requests") {
   const auto broken = plain_server{};
   add("a", broken.port());
   add("a", start_server("two"));
@@ -92,7 +92,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a server that another front suspects is probed") {
+  front_fixture, "proxy_port: a server that another front suspects is probed") {
   const auto port = [] { return plain_server{}.port(); }(); // Nobody listens any more.
   add("a", port);
   add("a", start_server("two"));
@@ -107,7 +107,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: rules change without closing a connection") {
+  front_fixture, "proxy_port: rules change without closing a connection") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -136,7 +136,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: files come from their folder and nowhere else") {
+  front_fixture, "proxy_port: files come from their folder and nowhere else") {
   auto name = (std::filesystem::temp_directory_path() / "front-XXXXXX").string();
   REQUIRE(::mkdtemp(name.data()) != nullptr);
   const auto above = std::filesystem::path{name};
@@ -161,7 +161,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a server that is removed leaves no metrics") {
+  front_fixture, "proxy_port: a server that is removed leaves no metrics") {
   add("a", start_server("one"));
   add("a", start_server("two"));
   open();
@@ -183,7 +183,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: servers read the path that has decided about the route") {
+  front_fixture, "proxy_port: servers read the path that has decided about the route") {
   add("a", start_server("one"));
   open();
   CHECK(says(exchange(ask("/b/..%2fa/x%2Fy?z")), "one/a/x/y "));
@@ -194,7 +194,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: IPv4 clients keep their address on a port for IPv6") {
+  front_fixture, "proxy_port: IPv4 clients keep their address on a port for IPv6") {
   const auto server = plain_server{};
   add("a", server.port());
   open({.listen = {"::", 0}});

@@ -6,7 +6,7 @@ using namespace troupe::router::front;
 namespace {
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: requests reach the servers of their route") {
+  front_fixture, "proxy_port: requests reach the servers of their route") {
   add("a", start_server("one"));
   add("a", start_server("two"));
   add("b", start_server("three"));
@@ -25,7 +25,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: bodies of any size pass in both directions") {
+  front_fixture, "proxy_port: bodies of any size pass in both directions") {
   add("a", start_server("one"));
   open();
   auto body = std::string(std::size_t{8} << 20, ' ');
@@ -37,7 +37,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: parameters in a path do not lead past its route") {
+  front_fixture, "proxy_port: parameters in a path do not lead past its route") {
   add("all", start_server("all"));
   rules.routes.back().location = "/";
   add("admin", start_server("admin"));
@@ -48,7 +48,7 @@ TEST_CASE_FIXTURE(
   CHECK(says(exchange(ask("/x;admin/")), "all/x;admin/"));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: a route can limit bodies") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: a route can limit bodies") {
   add("a", start_server("one"));
   rules.routes.back().body_max = {4};
   open();
@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_port: a route can limit bodies") {
   CHECK(exchange(chunks).starts_with("HTTP/1.1 413 Content Too Large\r\n"));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: a group may have no servers yet") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: a group may have no servers yet") {
   rules.groups["a"].registered.emplace();
   rules.routes.emplace_back().group = "a";
   open();
@@ -68,7 +68,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_port: a group may have no servers yet") 
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a registered server with an unknown name is no mistake") {
+  front_fixture, "proxy_port: a registered server with an unknown name is no mistake") {
   add("a", start_server("one"));
   rules.groups["a"].servers.insert(
     rules.groups["a"].servers.begin(),
@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(
   CHECK_FALSE(check_rules(rules));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: a large head may have a body") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: a large head may have a body") {
   const auto server = plain_server{};
   add("a", server.port());
   open({.header_max = kib(256)});
@@ -93,7 +93,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_port: a large head may have a body") {
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a response without a length is sent in chunks") {
+  front_fixture, "proxy_port: a response without a length is sent in chunks") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -112,7 +112,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: chunks pass in both directions, and HEAD has no body") {
+  front_fixture, "proxy_port: chunks pass in both directions, and HEAD has no body") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -137,7 +137,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a safe request is repeated at another server") {
+  front_fixture, "proxy_port: a safe request is repeated at another server") {
   const auto broken = plain_server{};
   add("a", broken.port());
   add("a", start_server("two"));
@@ -148,7 +148,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a request that may have been executed is not repeated") {
+  front_fixture, "proxy_port: a request that may have been executed is not repeated") {
   const auto broken = plain_server{};
   add("a", broken.port());
   add("a", start_server("two"));
@@ -160,7 +160,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a request that no server has received is repeated") {
+  front_fixture, "proxy_port: a request that no server has received is repeated") {
   const auto port = [] { return plain_server{}.port(); }(); // Nobody listens any more.
   add("a", port);
   add("a", start_server("two"));
@@ -175,7 +175,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a response that breaks off breaks off for the client") {
+  front_fixture, "proxy_port: a response that breaks off breaks off for the client") {
   const auto server = plain_server{};
   add("a", server.port());
   add("a", start_server("two"));
@@ -192,7 +192,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a kept connection that the server closes costs nothing") {
+  front_fixture, "proxy_port: a kept connection that the server closes costs nothing") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -209,7 +209,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a kept connection that ends does not move its client") {
+  front_fixture, "proxy_port: a kept connection that ends does not move its client") {
   const auto server = plain_server{};
   add("a", server.port());
   add("a", start_server("two"));
@@ -231,7 +231,7 @@ TEST_CASE_FIXTURE(
   CHECK(client.receive_all().ends_with("same"));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: a server that takes too long gets 504") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: a server that takes too long gets 504") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].read_deadline = 300ms;
@@ -241,7 +241,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_port: a server that takes too long gets 
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a client that takes long is no failure of the server") {
+  front_fixture, "proxy_port: a client that takes long is no failure of the server") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].read_deadline = 1s;
@@ -262,7 +262,7 @@ TEST_CASE_FIXTURE(
   CHECK(client.receive_all().ends_with("\r\n\r\n" + body));
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: an upgrade makes a tunnel") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: an upgrade makes a tunnel") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -286,7 +286,7 @@ TEST_CASE_FIXTURE(front_fixture, "front_port: an upgrade makes a tunnel") {
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a request whose client is gone is given up") {
+  front_fixture, "proxy_port: a request whose client is gone is given up") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
@@ -302,7 +302,7 @@ TEST_CASE_FIXTURE(
 }
 
 TEST_CASE_FIXTURE(
-  front_fixture, "front_port: a client that leaves before the response makes room") {
+  front_fixture, "proxy_port: a client that leaves before the response makes room") {
   const auto server = plain_server{};
   add("a", server.port());
   rules.groups["a"].servers[0].requests_max = 1;
@@ -317,7 +317,7 @@ TEST_CASE_FIXTURE(
   }
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: HTTP/2 announces its limit of streams") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: HTTP/2 announces its limit of streams") {
   open({.http2_streams_max = 7});
   const auto client = connect();
   REQUIRE(client.send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));

@@ -191,7 +191,7 @@ TEST_CASE_FIXTURE(four_threads, "front threads: a drain ends with the last reque
   wait_until([&] { return is_drained.load(); });
 }
 
-TEST_CASE_FIXTURE(front_fixture, "front_port: heads that nginx accepts are passed on") {
+TEST_CASE_FIXTURE(front_fixture, "proxy_port: heads that nginx accepts are passed on") {
   const auto server = plain_server{};
   add("a", server.port());
   open();
