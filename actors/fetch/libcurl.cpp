@@ -29,6 +29,14 @@ std::optional<libcurl_functions> functions_in(void* library) {
       && find(x.easy_nextheader, "curl_easy_nextheader")
       && find(x.easy_reset, "curl_easy_reset")
       && find(x.easy_strerror, "curl_easy_strerror")
+      && find(x.multi_init, "curl_multi_init")
+      && find(x.multi_cleanup, "curl_multi_cleanup")
+      && find(x.multi_add_handle, "curl_multi_add_handle")
+      && find(x.multi_remove_handle, "curl_multi_remove_handle")
+      && find(x.multi_perform, "curl_multi_perform")
+      && find(x.multi_info_read, "curl_multi_info_read")
+      && find(x.multi_poll, "curl_multi_poll")
+      && find(x.multi_wakeup, "curl_multi_wakeup")
       && find(x.slist_append, "curl_slist_append")
       && find(x.slist_free_all, "curl_slist_free_all") && find(x.url, "curl_url")
       && find(x.url_cleanup, "curl_url_cleanup") && find(x.url_set, "curl_url_set")
@@ -63,6 +71,15 @@ expected<std::shared_ptr<CURL>> make_curl_handle() {
 const libcurl_functions& libcurl() {
   TROUPE_ASSERT(loaded_libcurl.has_value());
   return *loaded_libcurl;
+}
+
+curl_list make_curl_list(const std::vector<std::string>& texts) {
+  auto result = curl_list{nullptr, libcurl().slist_free_all};
+  for (const auto& x : texts) {
+    result.reset(libcurl().slist_append(result.release(), x.c_str()));
+    TROUPE_ASSERT(result != nullptr);
+  }
+  return result;
 }
 
 } // namespace troupe::actors

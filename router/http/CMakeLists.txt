@@ -1,7 +1,6 @@
 troupe_library(NAME router_http
   SOURCES
     body.cpp
-    certificates_io.cpp
     characters.cpp
     client_certificates_io.cpp
     client_tls_config.cpp
@@ -11,7 +10,6 @@ troupe_library(NAME router_http
     handler_io.cpp
     cookies.cpp
     head.cpp
-    http2_connection_io.cpp
     http2_head.cpp
     networks_io.cpp
     nghttp2_server.cpp
@@ -22,5 +20,5 @@ troupe_library(NAME router_http
     webhook_io.cpp
     webhook_url.cpp
   COLD client_tls.proto client_tls_part.cpp
-  DEPS troupe::actors_net troupe::actors_parts troupe::cluster_authority
+  DEPS troupe::actors_fetch troupe::actors_net troupe::actors_parts troupe::cluster_authority
     Nghttp2::nghttp2 ZLIB::ZLIB)

@@ -1,10 +1,8 @@
 troupe_library(NAME router_front_cache
   SOURCES
-    body.cpp
     exchange_io.cpp
     fetch_io.cpp
     flights.cpp
-    loop_cache_io.cpp
     page.cpp
     policy.cpp
     shared_cache_io.cpp
@@ -12,7 +10,6 @@ troupe_library(NAME router_front_cache
   COLD
     admin.proto
     cache_part.cpp
-    purge_manager_actor.cpp
     purge_tracker.cpp
     purges.proto
     purges_wire.cpp

@@ -1,12 +1,13 @@
-/// Asks the origin for a page, on behalf of all requests that want it. Runs on one loop.
+/// Fetches a page from the origin server after a miss in the response cache, on behalf of all
+/// requests that want it. Runs on one loop.
 ///
 /// To the exchange with the origin, it is the client. It collects a response that may be shared,
 /// also when the request that began it has left. Any other response goes to that request alone,
 /// while it arrives.
 #pragma once
 
-#include "router/front/cache/loop_cache_io.hpp"
-#include "router/front/routes/kept_head.hpp"
+#include "router/front/cache/shared_cache_io.hpp"
+#include "router/front/routes/request_info.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -21,7 +22,7 @@ namespace troupe::router::front {
 
 class cache_exchange;
 
-class cache_fetch final : public front_client,
+class cache_fetch final : public downstream,
                           public std::enable_shared_from_this<cache_fetch> {
 public:
   /// Validates the page of `found`, if it has one. `cache` keeps the fetch until it has ended.
@@ -79,7 +80,7 @@ private:
   kept_head head_;
   std::string address_;
   bool is_encrypted_;
-  std::vector<std::string> labels_; // Those that the request gives the page.
+  std::vector<std::string> labels_; // The page's labels that come from the request.
   time_point asked_;
 
   std::optional<cached_page> page_; // While it is collected.

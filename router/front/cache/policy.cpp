@@ -1,18 +1,17 @@
 #include "router/front/cache/policy.hpp"
 
-#include "actors/base/config_value.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/response_fields.hpp"
-#include "router/front/routes/room_fields.hpp"
+#include "router/front/routes/room_rule.hpp"
 #include "router/front/routes/static_file.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/date.hpp"
-#include "router/http/field_lines.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 
@@ -29,12 +28,9 @@ constexpr auto delta_max = seconds{std::int64_t{1} << 31};
 /// reads as `private`. That errs on the safe side.
 template <class Visit>
 void for_each_item(std::string_view list, char separator, const Visit& visit) {
-  while (!list.empty()) {
-    const auto item = list.substr(0, list.find(separator));
-    list.remove_prefix(std::min(item.size() + 1, list.size()));
-    if (const auto text = trimmed(item); !text.empty())
+  while (!list.empty())
+    if (const auto text = trimmed(take_item(list, separator)); !text.empty())
       visit(text);
-  }
 }
 
 /// What is no number counts as 0.
@@ -43,8 +39,7 @@ seconds delta_in(std::string_view text) {
     text = text.substr(1, text.size() - 2);
   if (text.empty() || text.find_first_not_of("0123456789") != std::string_view::npos)
     return seconds{0};
-  auto count = delta_max.count();
-  std::from_chars(text.data(), text.data() + text.size(), count);
+  const auto count = parse_number<std::int64_t>(text).value_or(delta_max.count());
   return std::min(seconds{count}, delta_max);
 }
 
@@ -68,14 +63,13 @@ bool may_be_credential(std::string_view name) {
       return false;
   const auto lower = lower_case(name);
   return std::ranges::any_of(
-    words, [&](std::string_view x) { return lower.find(x) != std::string::npos; });
+    words, [&](std::string_view x) { return has_substring(lower, x); });
 }
 
 /// These schemes log in a connection, so their responses are for one client (RFC 4559).
 bool names_connection_login(std::string_view challenges) {
   const auto lower = lower_case(challenges);
-  return lower.find("negotiate") != std::string::npos
-         || lower.find("ntlm") != std::string::npos;
+  return has_substring(lower, "negotiate") || has_substring(lower, "ntlm");
 }
 
 /// What the fields of a response say about caching.
@@ -89,11 +83,10 @@ struct response_terms {
   bool has_pragma = false; // With no-cache.
 
   void take_directive(std::string_view item) {
-    const auto mark = std::min(item.find('='), item.size());
-    const auto name = lower_case(trimmed(item.substr(0, mark)));
+    const auto name = lower_case(trimmed(take_item(item, '=')));
     // Of two values, the shorter one counts.
     const auto set = [&](std::optional<seconds>& x) {
-      const auto value = delta_in(item.substr(std::min(mark + 1, item.size())));
+      const auto value = delta_in(item);
       x = std::min(x.value_or(value), value);
     };
     if (name == "no-store" || name == "private" || name == "no-cache")
@@ -178,7 +171,7 @@ bool set_times(
   const cache_rule& rule, const response_terms& terms, const fetch_times& at,
   cached_page& page) {
   const auto named = terms.lifetime(at.wall);
-  if (!named && (terms.has_pragma || std::ranges::count(rule.statuses, page.status) == 0))
+  if (!named && (terms.has_pragma || !has_element(rule.statuses, page.status)))
     return false;
   const auto lifetime = std::min(
     named ? duration{*named} : duration{rule.fresh_for}, duration{terms.lifetime_max});
@@ -203,7 +196,7 @@ std::string_view opaque_tag(std::string_view tag) {
   return tag.substr(tag.starts_with("W/") ? 2 : 0);
 }
 
-bool client_has(const cached_page& page, const file_wish& x) {
+bool client_has(const cached_page& page, const file_request& x) {
   if (!x.known_tags.empty())
     return lists_tag(x.known_tags, opaque_tag(page.etag), tag_comparison::weak);
   const auto known = parse_http_date(x.known_date);
@@ -227,8 +220,8 @@ fields_as_sent(const front::route& route, const cached_page& page, bool packs) {
 
 } // namespace
 
-cache_wish
-wish_of(const request_head& x, const cache_rule& rule, std::string_view sticky_cookie) {
+cache_request cache_request_of(
+  const request_head& x, const cache_rule& rule, std::string_view sticky_cookie) {
   if (x.method != "GET" && x.method != "HEAD")
     return {"method"};
   // A field that Connection names does not reach the server, whose answer may vary by it.
@@ -236,7 +229,7 @@ wish_of(const request_head& x, const cache_rule& rule, std::string_view sticky_c
     x.body == body_kind::chunked || x.body_bytes > 0 || !x.upgrade.empty()
     || x.connection_names)
     return {"request"};
-  auto result = cache_wish{};
+  auto result = cache_request{};
   for (const auto& field : x.fields) {
     const auto is
       = [&](std::string_view name) { return equals_ignoring_case(field.name, name); };
@@ -315,9 +308,9 @@ std::string refreshed_fields(const cached_page& old, std::string_view fields) {
 
 page_part part_for(
   const front::route& route, const cached_page& page, const request_head& x,
-  const cache_wish& wish, std::string& fields) {
-  if (page.status == 200 && (wish.has_condition || wish.has_range)) {
-    const auto asked = file_wish{x};
+  const cache_request& wanted, std::string& fields) {
+  if (page.status == 200 && (wanted.has_condition || wanted.has_range)) {
+    const auto asked = file_request{x};
     if (client_has(page, asked)) {
       const auto whole = fields_as_sent(
         route, page, !asked.is_head && !x.is_1_0 && accepts_coding(x, "gzip"));

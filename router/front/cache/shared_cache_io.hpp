@@ -1,4 +1,5 @@
-/// The cache of a node, as its threads share it: the store under a lock, and its metrics.
+/// The response cache of a node's load balancer: the locked store and the metrics that all threads
+/// share, and each thread's access to them.
 #pragma once
 
 #include "actors/base/metrics.hpp"
@@ -13,6 +14,8 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <string_view>
+#include <unordered_set>
 #include <vector>
 
 namespace troupe::router::front {
@@ -36,7 +39,7 @@ struct cache_metrics {
 
 class shared_cache final : public cache {
 public:
-  /// `wake` tells the keeper to call `is_used` and `take_purges`. The references outlive it.
+  /// `wake` tells the manager to call `is_used` and `take_purges`. The references outlive it.
   shared_cache(
     std::size_t bytes_max, const actors::node_clock& clock, metrics_registry& registry,
     std::function<void()> wake)
@@ -58,20 +61,20 @@ public:
     return action(store_);
   }
 
-  /// As `page_store::end`, and tells the waiters.
+  /// Ends a fetch: stores its page, and tells the waiters.
   void end(const flight_ptr& flight, const fetch_result& x);
 
   /// Removes pages on this node only.
   void remove(const std::vector<std::string>& labels);
 
-  /// As `page_store::invalidate`.
+  /// Removes the pages of a URL on this node, after a request has changed it.
   void invalidate(const std::string& url_label);
 
-  /// Removes pages here, and lets the keeper purge them on all nodes.
+  /// Removes pages here, and lets the manager purge them on all nodes.
   void purge(const std::vector<std::string>& labels);
   [[nodiscard]] std::vector<std::string> take_purges();
 
-  // As those of `page_store`. The last two read only its constants, so they take no lock.
+  // These call `page_store`. The last two read only its constants, so they take no lock.
   void trust_until(time_point when);
   [[nodiscard]] bool reserve(page_body& body, std::size_t bytes);
   [[nodiscard]] std::shared_ptr<page_body> make_body() const {
@@ -94,6 +97,42 @@ private:
   std::mutex mutex_; // Guards all below.
   page_store store_;
   std::set<std::string> purges_;
+};
+
+class cache_fetch;
+
+/// The cache on one loop of the front. Owns the fetches that began there.
+class loop_cache final : public cache_of_loop {
+public:
+  /// @pre the references outlive it.
+  loop_cache(shared_cache& shared, actors::event_loop& loop)
+      : shared_{shared}, loop_{loop} {}
+
+  [[nodiscard]] std::unique_ptr<http_exchange>
+  begin(cache_client& client, route_walk& walk, std::string& status) override;
+  [[nodiscard]] bool note(
+    const request_head& request, const response_start& response,
+    std::string& rest) override;
+
+  /// Purges what a response names in `purge_field`. Returns whether it has that field.
+  bool purge_as_told(std::string_view fields);
+
+  /// Whether a fetch may run without a client.
+  [[nodiscard]] bool has_room_for_fetch() const;
+  void keep(std::shared_ptr<cache_fetch> x) { fetches_.insert(std::move(x)); }
+  void drop(const std::shared_ptr<cache_fetch>& x) { fetches_.erase(x); }
+
+  [[nodiscard]] shared_cache& shared() const { return shared_; }
+  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
+
+  // For the request that is being treated. They keep their memory.
+  std::string key;
+  std::string fields;
+
+private:
+  shared_cache& shared_;
+  actors::event_loop& loop_;
+  std::unordered_set<std::shared_ptr<cache_fetch>> fetches_;
 };
 
 } // namespace troupe::router::front

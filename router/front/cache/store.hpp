@@ -1,4 +1,5 @@
-/// The pages of one node, and the fetches that are under way for them. Not thread-safe.
+/// The memory of the load balancer's response cache: an LRU map of responses (*pages*), and the
+/// fetches that are under way for them. Not thread-safe.
 ///
 /// Invariants: the entries and all bodies that exist need at most `bytes_max`; the least recently
 /// used page that nobody reads leaves first. A request that begins after a purge gets no page with
@@ -6,6 +7,7 @@
 /// Cost: O(1) for each entry that a call touches.
 #pragma once
 
+#include "actors/base/lru_map.hpp"
 #include "router/front/cache/flights.hpp"
 #include "router/front/cache/page.hpp"
 #include "router/http/head.hpp"
@@ -15,7 +17,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -92,7 +93,6 @@ public:
 private:
   /// Has a page, or the names by which its pages vary, or a time until which requests pass.
   struct entry {
-    std::string key;
     page_ptr page{};
     std::vector<std::string> vary{};
     time_point passes_until{};
@@ -109,9 +109,8 @@ private:
     return !x.is_strict || is_trusted(x.now);
   }
   [[nodiscard]] bool make_room(std::size_t wanted, std::size_t spared);
-  [[nodiscard]] entry* touch(std::string_view key);
   [[nodiscard]] entry* entry_for(const query& x, std::string& variant);
-  void put(entry x);
+  void put(std::string key, entry x);
   void erase(std::string_view key);
   void keep(const page_flight& flight, const page_ptr& page);
   void remember_unshared(const page_flight& flight, time_point now);
@@ -119,14 +118,13 @@ private:
   last_clean_count(const page_flight& flight, const cached_page& page) const;
 
   std::size_t bytes_max_;
-  std::list<entry> entries_; // The most recently used one first.
-  std::unordered_map<std::string_view, std::list<entry>::iterator> by_key_;
+  lru_map<std::string, entry> entries_;
   std::unordered_map<std::string, std::unordered_set<std::string_view>> keys_by_label_;
   page_flights flights_;
   std::deque<std::string> purges_; // The latest.
   std::uint64_t purge_count_ = 0;
   time_point trusted_until_ = time_point::min();
-  std::size_t bytes_ = 0; // Of the entries.
+  std::size_t bytes_ = 0; // The size of the entries, without bodies.
   std::shared_ptr<std::atomic<std::size_t>> body_bytes_
     = std::make_shared<std::atomic<std::size_t>>(0);
   std::size_t page_count_ = 0;

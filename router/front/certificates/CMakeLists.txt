@@ -6,13 +6,12 @@ troupe_library(NAME router_front_certificates
     certificate_config.cpp
     certificates_part.cpp
     choice.cpp
-    follower_actor.cpp
     manager_io.cpp
     orderer.cpp
     records.proto
     records_wire.cpp
     sealer.cpp
-    shelf_io.cpp
+    store_io.cpp
     tls_signing_key.cpp
     upkeep.cpp
   DEPS troupe::actors_fetch troupe::cluster_authority troupe::router_front_proxy

@@ -1,15 +1,14 @@
 #include "router/front/certificates/certificate_commands.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/journal_note.hpp"
-#include "router/data/ask_data.hpp"
-#include "router/data/catalog_request.hpp"
+#include "router/data/catalog_access.hpp"
 #include "router/front/certificates/admin.pb.h"
 #include "router/front/certificates/manager_io.hpp"
 #include "router/front/certificates/upkeep.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -30,38 +29,23 @@ constexpr auto host_flag = std::string_view{"--host"};
 
 sealer sealer_of_node(const parts::rpc_context& in) {
   auto result = sealer{};
-  if (const auto* keys = in.node->locator->get<cluster::tls_keys*>())
+  if (const auto* keys = in.get<cluster::tls_keys*>())
     result.use(keys->keys()->authority());
   return result;
 }
 
-using entries_use = std::function<void(const tls_entries&)>;
-using failure_use = std::function<void(const error&)>;
-
+/// Passes all entries about certificates to `then`, or answers with the error.
+template <class Query, class Then>
 void with_entries(
-  const parts::rpc_context& in, const failure_use& failed, const entries_use& then,
-  const tls_entries& so_far = {}) {
-  const auto client = in.node->locator->get<data_client_actor>();
-  if (!client)
-    return failed(fail(
-      ec::wrong_state,
-      "this node has not joined its cluster yet; try again when its status is ready"));
-  const auto list = storage::catalog_list{
-    std::string{tls_entries_prefix}, so_far.empty() ? "" : so_far.rbegin()->first + "!"};
-  ask_data(
-    in.self, client, read_catalog(list, certificate_deadline),
-    [=](const expected<data_reply>& x) {
-      const auto reply = catalog_reply_of(x);
-      if (!reply)
-        return failed(reply.error());
-      auto all = so_far;
-      for (const auto& each : reply->entries)
-        all.emplace(each.key, each);
-      if (reply->more && !reply->entries.empty())
-        with_entries(in, failed, then, all);
-      else
-        then(all);
-    });
+  const parts::rpc_context& in, const parts::answer<Query>& to, Then then) {
+  const auto by_key = [then](const catalog_access::entries& found) {
+    auto all = tls_entries{};
+    for (const auto& x : found)
+      all.emplace(x.key, x);
+    then(all);
+  };
+  catalog_access{in, certificate_deadline}.list(
+    std::string{tls_entries_prefix}, or_fail(to, by_key));
 }
 
 /// Performs a change, tells the journal, and answers with `reply`.
@@ -70,12 +54,10 @@ void change_certificate(
   const parts::rpc_context& in, const storage::catalog_command& change,
   const std::string& text, const std::string& author, const typename Query::Reply& reply,
   const parts::answer<Query>& to) {
-  ask_data(
-    in.self, in.node->locator->get<data_client_actor>(),
-    write_catalog(tls_entries_prefix, change, certificate_deadline),
-    [=](const expected<data_reply>& x) {
-      if (const auto done = catalog_reply_of(x); !done)
-        return to.fail(done.error());
+  catalog_access{in, certificate_deadline}.write(
+    tls_entries_prefix, change, [=](const catalog_written& x) {
+      if (x.why)
+        return to.fail(x.why);
       parts::note(
         in, {.kind = "front",
              .text = text,
@@ -85,7 +67,7 @@ void change_certificate(
     });
 }
 
-// -- questions
+// -- rpcs
 
 api::Certificate certificate_row(const known_certificate& x) {
   auto result = api::Certificate{};
@@ -105,14 +87,14 @@ api::Certificate certificate_row(const known_certificate& x) {
 void list_certificates(
   const parts::rpc_context& in, const api::CertificatesQuery&,
   const parts::answer<api::CertificatesQuery>& to) {
-  with_entries(in, to.failed(), [in, to](const tls_entries& entries) {
+  with_entries(in, to, [in, to](const tls_entries& entries) {
     auto reply = api::CertificatesQuery::Reply{};
     const auto seals = sealer_of_node(in);
     for (const auto& each : entries)
       if (const auto known = describe_entry(each.second, seals))
         *reply.add_certificates() = certificate_row(*known);
-    if (const auto* keeper = in.node->locator->get<certificate_manager*>())
-      for (const auto& x : keeper->of_files())
+    if (const auto* manager = in.get<certificate_manager*>())
+      for (const auto& x : manager->of_files())
         *reply.add_certificates() = certificate_row(x);
     to(std::move(reply));
   });
@@ -162,12 +144,12 @@ void add_certificate(
     = certificate_row({certificate_source::added, name, summary});
   if (summary.begins > now)
     reply.add_warnings("the certificate is not valid before " + utc_text(summary.begins));
-  if (in.node->locator->get<cluster::tls_keys*>() == nullptr)
+  if (in.get<cluster::tls_keys*>() == nullptr)
     reply.add_warnings(
       "the cluster has no key, so everybody who reaches it can read the private key");
   const auto text = fmt::format(
     "added a certificate for {}, valid until {}", name, utc_text(summary.ends));
-  with_entries(in, to.failed(), [=, author = x.author()](const tls_entries& entries) {
+  with_entries(in, to, [=, author = x.author()](const tls_entries& entries) {
     if (const auto why = check_room(entries, key, value.size()))
       return to.fail(why);
     change_certificate(in, storage::catalog_put{key, value, {}}, text, author, reply, to);
@@ -179,13 +161,12 @@ void add_certificate(
 const storage::catalog_entry*
 entry_for_host(const tls_entries& entries, const std::string& host) {
   for (const auto prefix : {added_prefix, automatic_prefix})
-    if (const auto found = entries.find(certificate_key(prefix, host));
-        found != entries.end())
-      return &found->second;
+    if (const auto* found = find_or_null(entries, certificate_key(prefix, host)))
+      return found;
   const auto seals = sealer{};
   for (const auto& each : entries)
     if (const auto known = describe_entry(each.second, seals);
-        known && known->summary && std::ranges::count(known->summary->hosts, host) > 0)
+        known && known->summary && has_element(known->summary->hosts, host))
       return &each.second;
   return nullptr;
 }
@@ -193,7 +174,7 @@ entry_for_host(const tls_entries& entries, const std::string& host) {
 void remove_certificate(
   const parts::rpc_context& in, const api::RemoveCertificate& x,
   const parts::answer<api::RemoveCertificate>& to) {
-  with_entries(in, to.failed(), [=](const tls_entries& entries) {
+  with_entries(in, to, [=](const tls_entries& entries) {
     const auto* found = entry_for_host(entries, lower_case(x.host()));
     if (found == nullptr)
       return to.fail(fail(
@@ -211,7 +192,7 @@ void remove_certificate(
 void renew_certificate(
   const parts::rpc_context& in, const api::RenewCertificate& x,
   const parts::answer<api::RenewCertificate>& to) {
-  with_entries(in, to.failed(), [=](const tls_entries& entries) {
+  with_entries(in, to, [=](const tls_entries& entries) {
     const auto found
       = entries.find(certificate_key(automatic_prefix, lower_case(x.host())));
     auto record = certificate_record{};
@@ -235,15 +216,15 @@ void renew_certificate(
 
 // -- the command
 
-parts::shown view_certificates(const api::CertificatesQuery::Reply& all) {
-  auto table = parts::text_table{
-    {{"NAME"}, {"SOURCE"}, {"EXPIRES"}, {"HOSTS"}}, {}, "no certificates"};
+parts::shown
+view_certificates(const api::CertificatesQuery::Reply& all, const parts::invocation&) {
+  auto table = parts::empty_table("no certificates");
   for (const auto& x : all.certificates()) {
-    table.rows.push_back(
-      {{x.name(), x.problem().empty() ? parts::tone::plain : parts::tone::bad},
-       {x.source()},
-       {x.has_expires() ? utc_text(x.expires()) : "-"},
-       {fmt::format("{}", fmt::join(x.hosts(), " "))}});
+    table.add(
+      {{"NAME", x.name(), x.problem().empty() ? parts::tone::plain : parts::tone::bad},
+       {"SOURCE", x.source()},
+       {"EXPIRES", x.has_expires() ? utc_text(x.expires()) : "-"},
+       {"HOSTS", join(x.hosts(), " ")}});
     if (!x.problem().empty())
       table.notes.push_back({x.name() + ": " + x.problem(), parts::tone::bad});
   }
@@ -261,8 +242,7 @@ void run_certificate_change(
   in.ask(query, [to, sentence](const expected<typename Query::Reply>& reply) {
     if (!reply)
       return to(reply.error());
-    auto table
-      = parts::text_table{{{}}, {{{sentence + reply->certificate().name()}}}, {}};
+    auto table = parts::one_line(sentence + reply->certificate().name());
     if constexpr (std::same_as<Query, api::AddCertificate>)
       for (const auto& each : reply->warnings())
         table.notes.push_back({"warning: " + each, parts::tone::warning});
@@ -276,15 +256,9 @@ error run_certificate(
   const auto& action = x.arguments.front();
   const auto has_files = x.arguments.size() > 1;
   const auto has_host = x.has_flag(host_flag);
-  if (action == "list" && !has_files && !has_host) {
-    in.ask(
-      api::CertificatesQuery{}, [to](const expected<api::CertificatesQuery::Reply>& y) {
-        if (y)
-          to(view_certificates(*y));
-        else
-          to(y.error());
-      });
-  } else if (action == "add" && has_files && !has_host) {
+  if (action == "list" && !has_files && !has_host)
+    return parts::showing<api::CertificatesQuery>(view_certificates)(in, x, to);
+  if (action == "add" && has_files && !has_host) {
     auto query = api::AddCertificate{};
     for (auto i = std::size_t{1}; i < x.arguments.size(); ++i)
       query.add_files(x.arguments[i]);

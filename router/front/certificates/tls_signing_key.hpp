@@ -12,9 +12,6 @@ using EVP_PKEY = struct evp_pkey_st; // NOLINT(readability-identifier-naming)
 
 namespace troupe::router::front {
 
-/// Without padding (RFC 7515, 2).
-[[nodiscard]] std::string to_base64url(std::string_view bytes);
-
 /// A private key on the curve P-256. Immutable. Stops the process if OpenSSL has no memory.
 class signing_key {
 public:
@@ -28,7 +25,7 @@ public:
   /// The public key as JSON, in the form that RFC 7638 hashes.
   [[nodiscard]] std::string jwk() const;
 
-  /// Of the public key, in base64url (RFC 7638).
+  /// The hash of the public key, in base64url (RFC 7638).
   [[nodiscard]] std::string thumbprint() const;
 
   /// ES256: the numbers r and s, of 32 bytes each (RFC 7518, 3.4).

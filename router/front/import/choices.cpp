@@ -1,5 +1,7 @@
 #include "router/front/import/choices.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -14,7 +16,7 @@ constexpr auto ways_max = std::size_t{1'000};
 constexpr auto listed_ways_max = std::size_t{20'000};
 
 bool has_value(const std::vector<std::string>& values, std::string_view x) {
-  return std::ranges::find(values, x) != values.end();
+  return has_element(values, x);
 }
 
 /// What `earlier` says about another test of the same subject.
@@ -85,8 +87,8 @@ void choices::add_to_trail(condition x) {
 std::size_t choices::first_of(
   const void* list, std::size_t count, const std::function<bool(std::size_t)>& test) {
   auto next = bookmark{0, position_};
-  if (const auto found = bookmarks_.find(list); found != bookmarks_.end())
-    next = found->second;
+  if (auto* found = find_or_null(bookmarks_, list))
+    next = *found;
   for (position_ = next.position; next.index < count; ++next.index) {
     next.position = position_;
     if (test(next.index))

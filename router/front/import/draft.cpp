@@ -1,6 +1,8 @@
 #include "router/front/import/draft.hpp"
 
 #include "actors/base/assert.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -47,13 +49,13 @@ std::string default_lines(const std::string& key) {
 std::string shared_lines(const std::string& key, const std::vector<route_draft>& routes) {
   auto counts = std::map<std::string, std::size_t>{};
   for (const auto& x : routes)
-    if (const auto found = x.options.find(key); found != x.options.end())
-      ++counts[found->second];
+    if (auto* found = find_or_null(x.options, key))
+      ++counts[*found];
   auto result = std::string{};
   auto saved_most = counts.contains("") ? counts[""] * default_lines(key).size() : 0;
   for (const auto& [lines, count] : counts) {
     // The table of a site would be merged into those of its routes.
-    const auto saved = lines.find("= {") == lines.npos ? (count - 1) * lines.size() : 0;
+    const auto saved = !has_substring(lines, "= {") ? (count - 1) * lines.size() : 0;
     if (saved > saved_most) {
       saved_most = saved;
       result = lines;

@@ -1,4 +1,4 @@
-/// Turns the zones of `limit_req` and `limit_conn` into named limits.
+/// Translates the zones of nginx's `limit_req` and `limit_conn` into named rate limits.
 #pragma once
 
 #include "router/front/import/draft.hpp"
@@ -20,7 +20,7 @@ public:
   [[nodiscard]] std::vector<std::string>
   add(symbolic_request& request, const directive& block);
 
-  void write(routes_text& into, verdict_table& book) const;
+  void write(routes_text& into, verdict_table& verdicts) const;
 
 private:
   /// In nginx these belong to each use of a zone. A limit gets the smallest of each.

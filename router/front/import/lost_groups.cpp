@@ -1,12 +1,11 @@
-#include "router/front/import/lost_groups.hpp"
-
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
-#include "router/front/import/conditions.hpp"
 #include "router/front/import/limits.hpp"
+#include "router/front/import/passes.hpp"
+#include "router/front/import/request.hpp"
 #include "router/front/import/steps.hpp"
 #include "router/front/import/values.hpp"
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <set>
@@ -27,7 +26,7 @@ constexpr auto late_readers = std::to_array<std::string_view>(
 /// The names that follow `mark` in `text`, in lower case.
 std::set<std::string> names_after(std::string_view mark, const std::string& text) {
   auto result = std::set<std::string>{};
-  const auto plain = replaced(replaced(lower_case(text), "${", "$"), "?p<", "?<");
+  const auto plain = replace_all(replace_all(lower_case(text), "${", "$"), "?p<", "?<");
   for (auto at = plain.find(mark); at != plain.npos; at = plain.find(mark, at)) {
     at += mark.size();
     const auto end = plain.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_", at);
@@ -47,7 +46,8 @@ std::set<std::string> variables_in(const directive& x) {
 
 class group_watch {
 public:
-  group_watch(const directive& http, verdict_table& book) : http_{http}, book_{book} {
+  group_watch(const directive& http, verdict_table& verdicts)
+      : http_{http}, verdicts_{verdicts} {
     auto readers = std::multimap<std::string, const directive*>{};
     auto open = std::vector<const directive*>{};
     for (const auto* map : http.own("map")) {
@@ -89,20 +89,20 @@ private:
   const directive* read(const directive& x, const directive* lost_to) {
     const auto names = variables_in(x);
     for (const auto& name : names)
-      if (const auto found = matching_.find(name); found != matching_.end())
-        lost_to = found->second;
+      if (auto* found = find_or_null(matching_, name))
+        lost_to = *found;
 
     const auto is_entry = x.parent->name == "map";
     for (const auto& name : names)
       if (lost_to != nullptr && name[0] >= '1' && name[0] <= '9')
-        book_.refuse(
+        verdicts_.refuse(
           is_entry ? *x.parent : x,
           "nginx loses $" + name.substr(0, 1) + " when the map at " + lost_to->place()
             + " matches an expression; name the group, as in (?<name>...)");
       else if (
         !is_entry && by_group_.contains(name)
         && (lost_to != nullptr || sets_variable(http_, name)))
-        book_.refuse(
+        verdicts_.refuse(
           x, "the map at " + by_group_.at(name)->place() + " sets $" + name
                + " when it matches; rename its group");
     return lost_to;
@@ -138,15 +138,15 @@ private:
   }
 
   const directive& http_;
-  verdict_table& book_;
+  verdict_table& verdicts_;
   std::map<std::string, const directive*> matching_; // Maps that may run an expression.
   std::map<std::string, const directive*> by_group_;
 };
 
 } // namespace
 
-void refuse_lost_groups(const directive& http, verdict_table& book) {
-  group_watch{http, book}.run();
+void refuse_lost_groups(const directive& http, verdict_table& verdicts) {
+  group_watch{http, verdicts}.run();
 }
 
 } // namespace troupe::router::front::nginx

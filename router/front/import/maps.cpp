@@ -1,9 +1,10 @@
 #include "router/front/import/maps.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/import/context.hpp"
 #include "router/front/import/steps.hpp"
-#include "router/front/routes/map_file.hpp"
+#include "router/front/routes/table_file.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -50,7 +51,7 @@ map_draft read_entries(
   for (const auto& x : map.children) {
     if (
       x->is_valid && x->arguments.size() != 1 && !is_among(x->name, "hostnames volatile"))
-      context.book.refuse(map, "write a key and one value at " + x->place());
+      context.verdicts.refuse(map, "write a key and one value at " + x->place());
     if (!x->is_valid || x->arguments.size() != 1)
       continue;
     context.spend(map, steps_of_directive / 100);
@@ -68,7 +69,7 @@ map_draft read_entries(
       if (
         test == nullptr
         || *number > std::min<std::size_t>(test->compiled.group_count(), 9))
-        context.book.refuse(
+        context.verdicts.refuse(
           map, "a value can only use nine groups of its own key; see " + x->place());
       return placeholder(std::to_string(*number));
     });
@@ -91,13 +92,13 @@ map_draft read_entries(
 /// Whether it is a URL that reads nothing of its map, and that no new path can change.
 bool is_lasting_url(const std::string& value) {
   return value.empty()
-         || (is_url(value) && is_constant(replaced(value, placeholder("target"), "")));
+         || (is_url(value) && is_constant(replace_all(value, placeholder("target"), "")));
 }
 
 /// nginx does not decode keys.
 std::string encoded_key(const std::string& subject, const std::string& key) {
   const auto size = path_bytes_in_key(template_of(subject), key);
-  return replaced(replaced(key.substr(0, size), "%", "%25"), "?", "%3F")
+  return replace_all(replace_all(key.substr(0, size), "%", "%25"), "?", "%3F")
          + key.substr(size);
 }
 
@@ -111,7 +112,7 @@ const map_source* map_list::find(import_context& context, const std::string& nam
       if (lower_case(x->arguments[1]) == "$" + name)
         map.block = x;
   if (is_new && map.block != nullptr) {
-    context.book.keep(*map.block);
+    context.verdicts.keep(*map.block);
     context.steps_left += steps_of_directive * map.block->children.size();
     read_entries(context, *map.block, [&](const std::string& x) {
       return *map.variables.insert(x).first;
@@ -182,8 +183,7 @@ map_list::add(const directive& origin, const std::string& name, const map_draft&
 }
 
 std::vector<std::string> map_list::values_of(const std::string& pattern) const {
-  const auto found = values_.find(pattern);
-  return found != values_.end() ? found->second : std::vector<std::string>{};
+  return find_or(values_, pattern);
 }
 
 std::string map_list::number_urls(
@@ -192,7 +192,7 @@ std::string map_list::number_urls(
     return {};
   auto draft = of_urls_.at(pattern);
   const auto number = [&](std::string& value) {
-    if (std::ranges::count(urls, value) == 0)
+    if (!has_element(urls, value))
       urls.push_back(value);
     value = std::to_string(std::ranges::find(urls, value) - urls.begin());
   };

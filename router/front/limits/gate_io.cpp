@@ -1,5 +1,6 @@
 #include "router/front/limits/gate_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/limits/key_io.hpp"
 
 #include <algorithm>
@@ -144,17 +145,17 @@ limits_gate::passage limits_gate::passage_of(const gate_request& x) const {
   const auto used = current();
   auto way = passage{.result = {.status = x.denial}};
   const auto add = [&](const std::string& name, bool is_own) {
-    const auto found = used->limits.find(name);
-    if (found == used->limits.end())
+    auto* found = find_or_null(used->limits, name);
+    if (found == nullptr)
       return;
-    const auto& rule = found->second->rule;
+    const auto& rule = (*found)->rule;
     if (
       (x.met_limits & kind_of_limit(rule)) != 0 || (x.denial != 0 && !rule.counts_denied))
       return;
     if (const auto value = counted_as(rule, x.info)) {
       const auto bit = bit_of_carried(x, name);
       if (((x.met_limits | way.result.met_limits) & bit) == 0)
-        way.steps.emplace_back(found->second, sip_hash(used->salt, name + " " + *value));
+        way.steps.emplace_back(*found, sip_hash(used->salt, name + " " + *value));
       way.result.met_limits |= bit | (is_own ? kind_of_limit(rule) : 0);
     }
   };
@@ -190,14 +191,14 @@ limits_gate::advance(passage x, const std::function<gate_reply()>& wait) {
     const auto had_timer = !each->waiting.empty();
     const auto outcome = each->core.request(key, clock_(), out);
     each->show_counts();
-    auto errand = limits_errand{std::move(out.questions), each->core.wake_at()};
+    auto to_sync = limits_output{std::move(out.questions), each->core.wake_at()};
     if (!outcome.verdict) {
       x.reply = wait();
       each->waiting.emplace(outcome.waits_as, std::exchange(x, {}));
     }
     lock.unlock();
-    if (!errand.questions.empty() || (!outcome.verdict && !had_timer))
-      current()->send(std::move(errand));
+    if (!to_sync.questions.empty() || (!outcome.verdict && !had_timer))
+      current()->send(std::move(to_sync));
     if (!outcome.verdict)
       return std::nullopt;
     x.take(each->rule, *outcome.verdict);
@@ -229,24 +230,20 @@ void limits_gate::handle(limit& x, Event event) {
 
 // -- other nodes
 
-std::optional<token_answer> limits_gate::asked(const token_question& x) {
-  const auto used = current();
-  const auto found = used->limits.find(x.limit);
-  if (found == used->limits.end())
+std::optional<token_answer> limits_gate::asked(const token_request& x) {
+  const auto found = find_or(current()->limits, x.limit);
+  if (!found)
     return std::nullopt;
-  auto& each = *found->second;
-  const auto lock = std::lock_guard{each.mutex};
-  auto result = each.core.asked(x, clock_());
-  each.show_counts();
+  const auto lock = std::lock_guard{found->mutex};
+  auto result = found->core.asked(x, clock_());
+  found->show_counts();
   return result;
 }
 
 void limits_gate::answered(const node_id& from, const token_answer& x) {
-  const auto used = current();
-  if (const auto found = used->limits.find(x.limit); found != used->limits.end())
-    handle(*found->second, [&](limiter& core, time_point now) {
-      return core.answered(from, x, now);
-    });
+  if (const auto found = find_or(current()->limits, x.limit))
+    handle(
+      *found, [&](limiter& core, time_point now) { return core.answered(from, x, now); });
 }
 
 time_point limits_gate::tick() {

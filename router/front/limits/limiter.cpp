@@ -1,11 +1,33 @@
 #include "router/front/limits/limiter.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/sip_hash.hpp"
 
 #include <algorithm>
 #include <iterator>
 
 namespace troupe::router::front {
+
+// The second lets a key that is in use keep its tokens, and an answer find its question.
+bool key_record::is_idle(time_point now) const {
+  return std::max(
+           {paid_until, share_paid_until, next, asked_at + std::chrono::seconds{1}})
+         <= now;
+}
+
+key_record& key_table::at(limit_key key, time_point now) {
+  if (auto* known = find(key))
+    return *known;
+  // Two go for each that comes, so the table shrinks after a flood without a timer.
+  for (auto i = 0; i < 2 && !records_.empty() && records_.oldest().second.is_idle(now);
+       ++i)
+    records_.erase_oldest();
+  if (size() >= size_max_) {
+    ++forgotten_count_;
+    records_.erase_oldest();
+  }
+  return records_.put(key, {.key = key});
+}
 
 namespace {
 
@@ -60,9 +82,9 @@ std::optional<limit_verdict> limiter::refuse_early(limit_key key, time_point now
 }
 
 limiter::outcome limiter::request(limit_key key, time_point now, output& out) {
-  if (const auto found = active_.find(key);
-      found != active_.end()
-      && found->second >= rule_.active_max / std::max<std::size_t>(fronts_.size(), 1))
+  if (auto* found = find_or_null(active_, key);
+      found != nullptr
+      && *found >= rule_.active_max / std::max<std::size_t>(fronts_.size(), 1))
     return {counted({.retry_after = 1s})};
   const auto result = rule_.has_rate ? request_token(key, now, out)
                                      : outcome{counted({.is_admitted = true})};
@@ -96,7 +118,7 @@ limiter::outcome limiter::request_token(limit_key key, time_point now, output& o
   return {.waits_as = number};
 }
 
-token_answer limiter::asked(const token_question& x, time_point now) {
+token_answer limiter::asked(const token_request& x, time_point now) {
   if (x.number == 0)
     return {.limit = name_};
   const auto given = give(keys_.at(x.key, now), x.wanted, x.used, now);
@@ -105,8 +127,8 @@ token_answer limiter::asked(const token_question& x, time_point now) {
 
 limiter::output
 limiter::answered(const node_id& from, const token_answer& x, time_point now) {
-  if (const auto found = fronts_.find(from); found != fronts_.end())
-    found->second = {.seed = found->second.seed};
+  if (auto* found = find_or_null(fronts_, from))
+    *found = {.seed = found->seed};
   auto result = output{};
   if (x.number == 0)
     return result;
@@ -242,7 +264,7 @@ std::uint32_t limiter::lease_size() const {
            : 1;
 }
 
-// -- questions
+// -- rpcs
 
 /// Takes the answer at once if this node is the owner.
 void limiter::ask(key_record& x, std::size_t waiting, time_point now, output& out) {
@@ -268,7 +290,7 @@ void limiter::ask(key_record& x, std::size_t waiting, time_point now, output& ou
     send(owner, {name_, x.key, x.open_query, wanted, used}, now, out);
 }
 
-void limiter::send(const node_id& to, token_question x, time_point now, output& out) {
+void limiter::send(const node_id& to, token_request x, time_point now, output& out) {
   auto& peer = fronts_.at(to);
   if (now > peer.asked_at + silence_counts_for)
     peer = {.seed = peer.seed};

@@ -1,4 +1,5 @@
-/// Decides on one node which requests a limit admits, together with the same class on the others.
+/// One node's part of a rate limit that holds for all load balancers (*fronts*) of the cluster
+/// together.
 ///
 /// Each key has an *owner* among the fronts, which hands out its tokens. A node asks when a request
 /// finds no token. The answer says when the next one exists, and until then the node refuses
@@ -16,8 +17,8 @@
 #pragma once
 
 #include "actors/base/ids.hpp"
+#include "actors/base/lru_map.hpp"
 #include "actors/base/time.hpp"
-#include "router/front/limits/key_table.hpp"
 #include "router/front/limits/protocol.hpp"
 #include "router/front/routes/limit_rule.hpp"
 
@@ -33,16 +34,66 @@
 
 namespace troupe::router::front {
 
+struct key_record {
+  static constexpr auto long_ago = time_point{duration::min() / 2};
+
+  limit_key key = 0;
+
+  /// As the owner: when the key will have its whole burst again.
+  time_point paid_until = long_ago;
+  /// When the node's own share will have its whole burst again.
+  time_point share_paid_until = long_ago;
+
+  /// When the first of `tokens` becomes valid. Without tokens: the owner has none before.
+  time_point next = long_ago;
+  time_point asked_at = long_ago;
+  std::uint64_t open_query = 0; ///< The number of the unanswered request, or 0.
+  std::uint32_t tokens = 0;
+  std::uint32_t unreported = 0; ///< Admitted from the own share.
+  std::uint64_t seen = 0;       ///< Requests since `asked_at`.
+
+  /// Whether a new record would admit no more than this one.
+  [[nodiscard]] bool is_idle(time_point now) const;
+};
+
+/// What a node remembers about the keys of one limit, in bounded memory.
+///
+/// A full table forgets the key that was not used for the longest time. To refuse new keys
+/// instead would let one client with invented cookies lock out all new visitors.
+///
+/// Not thread-safe. Cost: O(1), and about 150 bytes for each key.
+class key_table {
+public:
+  /// @pre `size_max` > 0.
+  explicit key_table(std::size_t size_max) : size_max_{size_max} {}
+
+  /// Null if the key is unknown. Counts as a use.
+  [[nodiscard]] key_record* find(limit_key key) { return records_.find(key); }
+
+  /// Adds the key if it is unknown, which may end the records of other keys.
+  [[nodiscard]] key_record& at(limit_key key, time_point now);
+
+  [[nodiscard]] std::size_t size() const { return records_.size(); }
+
+  /// How many records had to go before they were idle.
+  [[nodiscard]] std::uint64_t forgotten_count() const { return forgotten_count_; }
+
+private:
+  std::size_t size_max_;
+  lru_map<limit_key, key_record> records_;
+  std::uint64_t forgotten_count_ = 0;
+};
+
 struct limit_verdict {
   bool is_admitted = false;
-  duration retry_after{}; ///< Of a refusal: no token exists before.
-  duration delay{};       ///< Of an admission: how long the request must wait.
+  duration retry_after{}; ///< If refused: no token exists before.
+  duration delay{};       ///< If admitted: how long the request must wait.
 };
 
 struct limit_counts {
   std::uint64_t admitted = 0;
   std::uint64_t refused = 0;
-  std::uint64_t by_share = 0; ///< Of both: decided without the owner.
+  std::uint64_t by_share = 0; ///< Requests that were decided without the owner.
   std::uint64_t questions = 0;
   std::uint64_t forgotten = 0;
   std::uint64_t keys = 0;
@@ -60,7 +111,7 @@ public:
   using ticket = std::uint64_t;
 
   struct output {
-    std::vector<std::pair<node_id, token_question>> questions;
+    std::vector<std::pair<node_id, token_request>> questions;
     std::vector<std::pair<ticket, limit_verdict>> verdicts;
   };
 
@@ -84,7 +135,7 @@ public:
   /// With `active_max`, call it at the end of each request that was admitted.
   void ended(limit_key key);
 
-  [[nodiscard]] token_answer asked(const token_question& x, time_point now);
+  [[nodiscard]] token_answer asked(const token_request& x, time_point now);
   [[nodiscard]] output
   answered(const node_id& from, const token_answer& x, time_point now);
 
@@ -129,20 +180,20 @@ private:
   void take(key_record& x, grant given);
   void serve_waiters(key_record& x, time_point now, output& out);
   void ask(key_record& x, std::size_t waiting, time_point now, output& out);
-  void send(const node_id& to, token_question x, time_point now, output& out);
+  void send(const node_id& to, token_request x, time_point now, output& out);
   [[nodiscard]] node_id choose_owner(limit_key key, time_point now, output& out);
   [[nodiscard]] std::uint32_t lease_size() const;
 
   std::string name_;
   limit_rule rule_;
-  duration price_; // Of a token.
+  duration price_; // The time between two tokens.
   node_id self_{};
   std::map<node_id, front> fronts_{{self_, {}}};
   key_table keys_;
   std::map<limit_key, std::uint32_t> active_; // Only keys with requests in progress.
   std::map<ticket, waiter> waiters_;          // In the order of their deadlines, too.
   std::set<std::pair<limit_key, ticket>> waiters_by_key_;
-  std::uint64_t last_number_ = 0; // Of tickets and questions.
+  std::uint64_t last_number_ = 0; // Numbers both tickets and token requests.
   limit_counts counts_;
 };
 

@@ -1,13 +1,12 @@
-/// What the front needs of the response cache. Its part enters it in `gates`.
+/// The interfaces between the reverse proxy and its response cache. router/front/cache implements
+/// them, and registers itself in `gates`.
 #pragma once
 
 #include "router/front/proxy/request.hpp"
-#include "router/front/routes/forwarding.hpp"
 #include "router/front/routes/route_walk.hpp"
 
 #include <memory>
 #include <string>
-#include <string_view>
 
 namespace troupe::actors {
 class event_loop;
@@ -16,7 +15,7 @@ class event_loop;
 namespace troupe::router::front {
 
 /// A request at a route with a cache. Its *origin* is the route's group or service.
-class cache_client : public front_client {
+class cache_client : public downstream {
 public:
   [[nodiscard]] virtual const route_walk& walk() const = 0;
 
@@ -26,7 +25,7 @@ public:
   /// Returns an exchange that sends `head` to the origin for `other`, and may outlive this request.
   /// @pre `append_origin_key` succeeds.
   [[nodiscard]] virtual std::unique_ptr<http_exchange>
-  ask_origin_for(front_client& other, const request_head& head) const = 0;
+  ask_origin_for(downstream& other, const request_head& head) const = 0;
 
   /// Lets the origin answer. As `finish`, it must be the last action.
   /// @param status The line of Cache-Status.
@@ -67,7 +66,7 @@ public:
   cache(const cache&) = delete;
   cache& operator=(const cache&) = delete;
 
-  /// As `gate::rules_are`.
+  /// The proxy is about to use these rules. Requests may still come with the former ones.
   virtual void rules_are(const front::rules& rules) = 0;
 
   [[nodiscard]] virtual std::unique_ptr<cache_of_loop> open(actors::event_loop& loop) = 0;

@@ -1,10 +1,11 @@
-/// Answers requests to the front with calls of services.
+/// Answers requests to the load balancer with calls of services.
 ///
-/// The front does not know the cluster. It collects the body of a request, and passes the
-/// request to a `front_caller`, whose response it sends. Runs on the loop of the front.
+/// The load balancer does not know the cluster. It collects the body of a request, and passes the
+/// request to a `service_caller`, whose response it sends. Runs on the loop of the load balancer.
 #pragma once
 
 #include "actors/engine/asio_loop.hpp"
+#include "router/calls/external_calls_actor.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/routes/request_info.hpp"
 #include "router/http/exchange.hpp"
@@ -18,13 +19,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 namespace troupe::router::front {
 
 struct call {
   std::string service;
-  std::string method; ///< Of the service.
+  std::string method; ///< The service's method.
   http_request request;
   std::uint64_t body_bytes_max = 0; ///< That of the request, if it is too large.
   std::string trace;                ///< 32 hexadecimal digits.
@@ -41,14 +41,14 @@ struct call {
 };
 
 /// Must not block.
-using front_caller = std::function<void(call, http_responder)>;
+using service_caller = std::function<void(call, http_responder)>;
 
 class call_exchange final : public http_exchange {
 public:
   /// @pre the references outlive it, and the route of `client` has a service.
   call_exchange(
-    const front_caller& caller, std::atomic<std::size_t>& all_held_bytes,
-    actors::event_loop& loop, front_client& client)
+    const service_caller& caller, std::atomic<std::size_t>& all_held_bytes,
+    actors::event_loop& loop, downstream& client)
       : caller_{caller}, all_held_bytes_{all_held_bytes}, loop_{loop}, client_{client} {}
   ~call_exchange() override;
 
@@ -66,10 +66,10 @@ private:
   void call();
   void respond(const http_response& x);
 
-  const front_caller& caller_;
+  const service_caller& caller_;
   std::atomic<std::size_t>& all_held_bytes_; // Bodies in memory, of all exchanges.
   actors::event_loop& loop_;
-  front_client& client_;
+  downstream& client_;
   front::call call_;
   std::size_t held_bytes_ = 0;
   bool called_ = false;
@@ -77,5 +77,12 @@ private:
   /// Holds this exchange for responses, which may arrive when it is gone.
   std::shared_ptr<call_exchange*> self_ = std::make_shared<call_exchange*>(this);
 };
+
+// Calls the services that routes of the load balancer name.
+
+/// Calls the service of a route.
+void call_for_front(
+  const external_calls_actor& calls, call x, actors::client_identity who,
+  const http_responder& respond);
 
 } // namespace troupe::router::front

@@ -1,14 +1,47 @@
 #include "router/front/proxy/exchange_io.hpp"
 
-#include "router/front/proxy/login_connections_io.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/http/response.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <utility>
 
 namespace troupe::router::front {
+
+login_connections::~login_connections() {
+  for (const auto& x : all_)
+    if (const auto open = x.lock())
+      open->close();
+}
+
+std::shared_ptr<server_connection>
+login_connections::find(http_client& client, const upstream& group) {
+  if (const auto* place = client.attachment(); place != nullptr && *place)
+    for (const auto& x : dynamic_cast<login_connections&>(**place).all_)
+      if (auto own = x.lock(); own && own->is_open_to(group))
+        return own;
+  return nullptr;
+}
+
+bool login_connections::keep(
+  http_client& client, const std::shared_ptr<server_connection>& x) {
+  auto* place = client.attachment();
+  if (place == nullptr)
+    return false;
+  if (const auto former = find(client, x->group())) {
+    if (former == x)
+      return true;
+    former->close();
+  }
+  if (!*place)
+    *place = std::make_unique<login_connections>();
+  auto& all = dynamic_cast<login_connections&>(**place).all_;
+  std::erase_if(all, [](const auto& y) { return y.expired(); });
+  all.emplace_back(x);
+  return true;
+}
 
 namespace {
 
@@ -32,13 +65,10 @@ std::optional<duration> announced_idle_time(const response_head& x) {
     = field != x.fields.end() ? field->value.find(name) : std::string_view::npos;
   if (at == std::string_view::npos)
     return std::nullopt;
-  const auto digits = field->value.substr(at + name.size());
-  auto seconds = std::uint16_t{0};
-  if (
-    std::from_chars(digits.data(), digits.data() + digits.size(), seconds).ec
-    != std::errc{})
-    return std::nullopt;
-  return std::chrono::seconds{seconds};
+  auto digits = field->value.substr(at + name.size());
+  if (const auto seconds = take_number<std::uint16_t>(digits))
+    return std::chrono::seconds{*seconds};
+  return std::nullopt;
 }
 
 /// A query may have secrets, which the node's log must not.
@@ -49,7 +79,7 @@ std::string_view method_and_path(std::string_view request_line) {
 
 } // namespace
 
-exchange::exchange(front_client& client)
+exchange::exchange(downstream& client)
     : client_{client}, rule_{*client.about().where->rule},
       servers_{*client.about().where->servers} {}
 
@@ -83,7 +113,7 @@ void exchange::prepare(
     has_own_connection_ = true;
     bound_ = own->server();
   }
-  if (servers_.config().strategy == front_strategy::hash)
+  if (servers_.config().strategy == group_strategy::hash)
     key_ = hash_of(value_of(servers_.config().hash_key, head, about.client));
   has_chunks_ = head.body == body_kind::chunked;
   request_.reserve(head.bytes + 256);
@@ -189,7 +219,7 @@ void exchange::use(server_group::choice picked) {
   server_ = servers_.connect(asked_.server, *this);
 }
 
-std::shared_ptr<front_connection> exchange::take_kept() {
+std::shared_ptr<server_connection> exchange::take_kept() {
   auto own = has_own_connection_ ? login_connections::find(client_, servers_) : nullptr;
   if (!own || own->server() != asked_.server)
     return servers_.take_idle(asked_.server, *this);
@@ -198,7 +228,7 @@ std::shared_ptr<front_connection> exchange::take_kept() {
 }
 
 void exchange::release(
-  const std::shared_ptr<front_connection>& server, bool server_stays) {
+  const std::shared_ptr<server_connection>& server, bool server_stays) {
   if (binds_login_)
     server->make_private();
   server->release(
@@ -299,14 +329,14 @@ void exchange::take_head(std::string_view input) {
 }
 
 bool exchange::asks_another(unsigned status) {
-  if (std::ranges::find(rule_.retry_statuses, status) == rule_.retry_statuses.end())
+  if (!has_element(rule_.retry_statuses, status))
     return false;
   fresh_ = false;
   const auto& all = servers_.config().servers;
   for (std::size_t i = 0; i < all.size(); ++i)
     if (
       i != asked_.server && all[i].state == server_state::ready
-      && std::ranges::find(tried_, i) == tried_.end())
+      && !has_element(tried_, i))
       return may_repeat();
   return false;
 }

@@ -1,4 +1,5 @@
-/// Passes one request to a server of a group, and its response to the client.
+/// The reverse proxy's core: forwards one request to a backend server, and its response to the
+/// client.
 ///
 /// If a server fails, the request is repeated as often as its route allows: always if nothing
 /// of it was sent, and else only if its method is safe. It is never repeated after a part of
@@ -22,12 +23,31 @@
 
 namespace troupe::router::front {
 
+/// The connections to servers that belong to one connection of a client, because a server may
+/// have bound the client's login to them. There is at most one for each group.
+class login_connections final : public connection_attachment {
+public:
+  ~login_connections() override;
+
+  /// Returns the client's connection to this group, or null.
+  [[nodiscard]] static std::shared_ptr<server_connection>
+  find(http_client& client, const upstream& group);
+
+  /// Gives `x` to the client, and closes its former connection to that group. Returns false if
+  /// this client can have none.
+  [[nodiscard]] static bool
+  keep(http_client& client, const std::shared_ptr<server_connection>& x);
+
+private:
+  std::vector<std::weak_ptr<server_connection>> all_; // Their groups own them.
+};
+
 class exchange final : public http_exchange,
-                       public front_server_user,
+                       public connection_user,
                        public waiting_request {
 public:
   /// @pre the route of `client` has a group.
-  explicit exchange(front_client& client);
+  explicit exchange(downstream& client);
   ~exchange() override;
 
   /// Call it first. `from_proxy`: as `forwarded_client::trusted`.
@@ -63,27 +83,27 @@ private:
   void leave_response(
     const response_head& head, std::string_view rest, server_group::outcome how);
 
-  [[nodiscard]] std::shared_ptr<front_connection> take_kept();
-  void release(const std::shared_ptr<front_connection>& server, bool server_stays);
+  [[nodiscard]] std::shared_ptr<server_connection> take_kept();
+  void release(const std::shared_ptr<server_connection>& server, bool server_stays);
   [[nodiscard]] server_group::choice pick();
   [[nodiscard]] bool may_repeat() const;
   [[nodiscard]] bool asks_another(unsigned status);
 
-  front_client& client_;
+  downstream& client_;
   const route& rule_;
-  front_servers& servers_;
+  upstream& servers_;
 
-  std::shared_ptr<front_connection> server_; // Null before the first and after the last.
-  server_request asked_;                     // Of the latest server.
-  std::uint64_t key_ = 0;                    // For `front_strategy::hash`.
-  std::optional<std::size_t> bound_;         // The server of this client.
-  std::vector<std::size_t> tried_;           // Servers that have failed.
+  std::shared_ptr<server_connection> server_; // Null before the first and after the last.
+  server_request asked_;                      // The attempt at the latest server.
+  std::uint64_t key_ = 0;                     // For `group_strategy::hash`.
+  std::optional<std::size_t> bound_;          // The server of this client.
+  std::vector<std::size_t> tried_;            // Servers that have failed.
   std::size_t attempts_ = 0;
   bool has_own_connection_ = false; // It is among the `login_connections`.
   bool begun_ = false;
   bool waiting_ = false;   // For a server that has room.
   bool fresh_ = false;     // Use a new connection, because a kept one was closed.
-  bool connected_ = false; // To the present server.
+  bool connected_ = false; // The present server has accepted the connection.
   bool late_ = false;      // The last one that has failed took too long.
   bool sent_ = false;      // It may have received a part of the request.
 
@@ -97,7 +117,7 @@ private:
   bool has_chunks_ = false;
   bool request_complete_ = false;
 
-  std::string partial_head_; // Of the response.
+  std::string partial_head_; // The response's head, as far as it has arrived.
   unsigned interim_count_ = 0;
   body_reader body_;
   bool responding_ = false; // The client has received something.

@@ -1,5 +1,6 @@
-/// Connects the front of this node with the cluster: applies the rules in the catalog, follows the
-/// servers that register themselves, and exchanges with other nodes which servers are down.
+/// Connects the load balancer of this node with the cluster: applies the rules in the catalog,
+/// follows the servers that register themselves, and exchanges with other nodes which servers are
+/// down.
 #pragma once
 
 #include "actors/engine/behavior.hpp"
@@ -44,12 +45,12 @@ public:
   // These outlive the actor, which alone uses them.
   std::uint64_t used_version = 0;
   std::map<registry::owner_id, std::vector<front::registration>> registered;
-  std::vector<front::registration> added; ///< Those of the catalog.
+  std::vector<front::registration> added; ///< The servers that operators have added.
 
   /// Whether it uses the stored rules, or knows that there are none. It serves nobody before.
   std::atomic<bool> has_rules = false;
 
-  /// At first those of the file.
+  /// Returns the rules in use. At first, these are the rules of the file.
   [[nodiscard]] std::shared_ptr<const front::rules> used_rules() const {
     const auto lock = std::lock_guard{mutex_};
     return used_rules_;
@@ -66,45 +67,17 @@ public:
     return port_ != nullptr;
   }
 
-  void is(front_port* port) {
+  void is(proxy_port* port) {
     const auto lock = std::lock_guard{mutex_};
     port_ = port;
   }
 
-  // These do nothing if the port is closed.
-
-  void check(
-    front::rules rules, rules_origin origin,
-    std::function<void(expected<checked_rules_ptr>)> done) const {
+  /// Calls a member function of the port, unless the port is closed.
+  template <class Function, class... Arguments>
+  void if_open(Function function, Arguments&&... arguments) const {
     const auto lock = std::lock_guard{mutex_};
     if (port_ != nullptr)
-      port_->check(std::move(rules), origin, std::move(done));
-  }
-
-  void change(checked_rules_ptr rules) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->change(std::move(rules));
-  }
-
-  void suspect(const std::string& server) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->suspect(server);
-  }
-
-  /// As `front_port::vacate`.
-  void vacate(duration within, const std::function<void()>& done) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->vacate(within, done);
-  }
-
-  /// As `front_port::drain`.
-  void drain(duration within, const std::function<void()>& done) const {
-    const auto lock = std::lock_guard{mutex_};
-    if (port_ != nullptr)
-      port_->drain(within, done);
+      (port_->*function)(std::forward<Arguments>(arguments)...);
   }
 
   /// Empty if the port is closed.
@@ -115,7 +88,7 @@ public:
 
 private:
   mutable std::mutex mutex_;
-  front_port* port_ = nullptr;
+  proxy_port* port_ = nullptr;
   std::shared_ptr<const front::rules> used_rules_
     = std::make_shared<const front::rules>();
 };
@@ -128,8 +101,6 @@ struct rules_checked {
   std::uint64_t number = 0;
   std::shared_ptr<const expected<checked_rules_ptr>> result;
 };
-
-using front::server_health_news;
 
 using front_actor = caf::typed_actor<
   // Fails with ec::invalid_config if this node could not use the rules, or has doubts.
@@ -146,8 +117,8 @@ using front_actor = caf::typed_actor<
 struct actor_environment {
   const actors::actor_context* context = nullptr;
   registry::registry_actor registry;
-  std::shared_ptr<parts::alerts> troubles;
-  std::string node; ///< Its name.
+  std::shared_ptr<parts::alerts> alerts;
+  std::string node; ///< The node's name.
   open_front* front = nullptr;
   node_id self;
   bool has_port = false; ///< Otherwise the node only announces `servers`.
@@ -178,8 +149,9 @@ private:
   /// Rules as they were written, without registered servers.
   struct written_rules {
     front::rules rules;
-    std::uint64_t version = 0;                // 0 for those of the node's own file.
-    std::function<void(const error&)> done{}; // Of the document, until they are in use.
+    std::uint64_t version = 0; // 0 for those of the node's own file.
+    std::function<void(const error&)>
+      done{}; // Confirms the document once they are in use.
   };
 
   void announce();
@@ -197,7 +169,7 @@ private:
   written_rules used_;
   std::optional<written_rules> next_;
   std::optional<written_rules> checked_; // Their names are being looked up.
-  bool has_news_ = false;                // Since then.
+  bool has_news_ = false; // Rules or servers have changed during the look-up.
   bool will_read_again_ = false;
   std::uint64_t unusable_version_ = 0; // The latest.
   std::uint64_t check_count_ = 0;

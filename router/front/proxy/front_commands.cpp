@@ -1,5 +1,3 @@
-#include "router/front/proxy/front_commands.hpp"
-
 #include "actors/engine/in_worker.hpp"
 #include "actors/os/read_text.hpp"
 #include "actors/parts/part.hpp"
@@ -8,6 +6,7 @@
 #include "router/documents/document_commands.hpp"
 #include "router/front/proxy/admin.pb.h"
 #include "router/front/proxy/front_actor.hpp"
+#include "router/front/proxy/parts.hpp"
 #include "router/front/routes/explain.hpp"
 #include "router/front/routes/front_file.hpp"
 
@@ -27,46 +26,28 @@ namespace {
 using parts::tone;
 using receiver = parts::receiver<parts::shown>;
 
-error run_servers(
-  const parts::rpc_context& in, const parts::invocation&, const receiver& to) {
-  in.ask(
-    apps::v1::FrontServersQuery{},
-    [to](const expected<apps::v1::FrontServersQuery::Reply>& all) {
-      if (!all)
-        return to(all.error());
-      auto table = parts::text_table{
-        {{"GROUP"},
-         {"SERVER"},
-         {"STATE"},
-         {"WEIGHT", true},
-         {"ACTIVE", true},
-         {"ANSWERED", true},
-         {"FAILED", true},
-         {"P50", true},
-         {"P99", true}},
-        {},
-        "this node has no load balancer, or it has no servers"};
-      for (const auto& x : all->servers())
-        table.rows.push_back(
-          {{x.group()},
-           {x.server()},
-           {x.state(), x.state() == "ready"  ? tone::good
-                       : x.state() == "down" ? tone::bad
-                                             : tone::warning},
-           {std::to_string(x.weight())},
-           {std::to_string(x.active())},
-           {std::to_string(x.answered())},
-           {std::to_string(x.failed())},
-           {parts::readable_seconds(x.p50_seconds())},
-           {parts::readable_seconds(x.p99_seconds())}});
-      to(parts::shown{parts::to_json_array(all->servers()), std::move(table)});
-    });
-  return {};
+parts::shown
+view_servers(const apps::v1::FrontServersQuery::Reply& all, const parts::invocation&) {
+  auto table = parts::empty_table("this node has no load balancer, or it has no servers");
+  for (const auto& x : all.servers()) {
+    const auto unready = x.state() == "down" ? tone::bad : tone::warning;
+    table.add(
+      {{"GROUP", x.group()},
+       {"SERVER", x.server()},
+       {"STATE", x.state(), x.state() == "ready" ? tone::good : unready},
+       {"WEIGHT", x.weight()},
+       {"ACTIVE", x.active()},
+       {"ANSWERED", x.answered()},
+       {"FAILED", x.failed()},
+       {">P50", parts::readable_seconds(x.p50_seconds())},
+       {">P99", parts::readable_seconds(x.p99_seconds())}});
+  }
+  return {parts::to_json_array(all.servers()), std::move(table)};
 }
 
-constexpr auto front_document = catalog_document{
+constexpr auto routes_document = catalog_document{
   rules_key, "rules of the load balancer", "'front set FILE' writes them", false,
-  [](const parts::rpc_context& in) { return in.node->locator->get<file_text>().text; }};
+  [](const parts::rpc_context& in) { return in.get<file_text>().text; }};
 
 constexpr auto server_flag = std::string_view{"--server"};
 
@@ -103,14 +84,12 @@ error run_change(
     auto what = apps::v1::SetDocument{};
     what.set_name(std::string{registered_servers_name});
     what.set_expected(0);
-    auto wrong = error{};
     if (found->versions_size() > 0) {
       what.set_expected(found->versions(0).version());
-      wrong = troupe::read_value(found->versions(0).text(), all);
+      if (auto wrong = troupe::read_value(found->versions(0).text(), all))
+        return to(std::move(wrong));
     }
-    if (!wrong)
-      wrong = change(all, server, add);
-    if (wrong)
+    if (auto wrong = change(all, server, add))
       return to(std::move(wrong));
     what.set_text(troupe::print_value(all));
     in.ask(what, [=](const expected<apps::v1::SetDocument::Reply>& done) {
@@ -118,7 +97,7 @@ error run_change(
         return to(done.error());
       const auto text = (add ? "added " : "removed ") + print_value(server)
                         + "; 'front servers' shows what is used";
-      to(parts::shown{R"("OK")", {{{}}, {{{text}}}, {}}});
+      to(parts::shown{R"("OK")", parts::one_line(text)});
     });
   });
   return {};
@@ -129,15 +108,13 @@ constexpr auto client_flag = std::string_view{"--client"};
 constexpr auto field_flag = std::string_view{"--field"};
 
 parts::shown view_steps(const std::vector<explained_step>& steps) {
-  auto table = parts::text_table{{{}, {}}, {}, {}};
-  auto json = std::string{"["};
+  auto table = parts::empty_table();
+  auto json = std::vector<parts::raw_json>{};
   for (const auto& [step, text] : steps) {
-    table.rows.push_back({{step}, {text}});
-    json += fmt::format(
-      R"({}{{"step":{},"text":{}}})", json.size() > 1 ? "," : "", parts::json_text(step),
-      parts::json_text(text));
+    table.add({{"", step}, {"", text}});
+    json.push_back({parts::json_object({{"step", step}, {"text", text}})});
   }
-  return {json + "]", std::move(table)};
+  return {parts::json_array(json), std::move(table)};
 }
 
 // After this time, `front explain` takes the rules that the node uses.
@@ -170,7 +147,7 @@ error run_explain(
   auto query = apps::v1::DocumentQuery{};
   query.set_name(std::string{rules_key});
   query.set_limit(1);
-  const auto* front = in.node->locator->get<open_front*>();
+  const auto* front = in.get<open_front*>();
   request.is_for_viewer = in.is_viewer;
   const auto deadline = front->has_rules
                           ? std::min(in.deadline / 2, explain_catalog_deadline)
@@ -205,11 +182,11 @@ error run_explain(
 error run_front(
   const std::vector<front::action>& more, const parts::rpc_context& in,
   const parts::invocation& x, const receiver& to) {
-  if (const auto done = run_document_action(front_document, in, x, to))
+  if (const auto done = run_document_action(routes_document, in, x, to))
     return *done;
   const auto& action = x.arguments.front();
   if (action == "servers")
-    return run_servers(in, x, to);
+    return parts::showing<apps::v1::FrontServersQuery>(view_servers)(in, x, to);
   if (action == "explain")
     return run_explain(in, x, to);
   if (action == "add" || action == "remove")

@@ -16,14 +16,13 @@
 #include "router/data/data_client_actor.hpp"
 #include "router/front/proxy/address_actor.hpp"
 #include "router/front/proxy/admin.pb.h"
+#include "router/front/proxy/call_io.hpp"
 #include "router/front/proxy/files_io.hpp"
 #include "router/front/proxy/front_actor.hpp"
-#include "router/front/proxy/front_commands.hpp"
 #include "router/front/proxy/front_config.hpp"
 #include "router/front/proxy/parts.hpp"
 #include "router/front/proxy/plan_io.hpp"
 #include "router/front/proxy/port_io.hpp"
-#include "router/front/proxy/route_call_io.hpp"
 #include "router/front/routes/front_file.hpp"
 #include "storage/model/disk_room.hpp"
 
@@ -48,42 +47,28 @@ using namespace std::chrono_literals;
 
 // -- the port
 
-/// The node leaves: load balancers must not use its servers any more.
-void withdraw_servers(const parts::locator& locator) {
-  if (const auto registry = locator.get<registry::registry_actor>())
-    caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
-}
-
+/// A node without a load balancer has no `proxy_port`, but may have registered servers.
 class port_of_node final : public parts::port {
 public:
   port_of_node(
-    open_front& front, const parts::locator& locator, std::unique_ptr<front_port> opened)
+    open_front& front, const parts::locator& locator, std::unique_ptr<proxy_port> opened)
       : front_{front}, locator_{locator}, port_{std::move(opened)} {
     front_.is(port_.get());
   }
   ~port_of_node() override { front_.is(nullptr); }
   void drain(duration deadline, std::function<void()> done) override {
-    withdraw_servers(locator_);
+    // Load balancers must not use the servers of this node any more.
+    if (const auto registry = locator_.get<registry::registry_actor>())
+      caf::anon_send(registry, registry::erase_entry{registered_servers_key()});
+    if (!port_)
+      return done();
     drain_front(front_, locator_.get<address_actor>(), deadline, std::move(done));
   }
 
 private:
   open_front& front_;
   const parts::locator& locator_;
-  std::unique_ptr<front_port> port_;
-};
-
-/// The port of a node without a load balancer.
-class no_port final : public parts::port {
-public:
-  explicit no_port(const parts::locator& locator) : locator_{locator} {}
-  void drain(duration, std::function<void()> done) override {
-    withdraw_servers(locator_);
-    done();
-  }
-
-private:
-  const parts::locator& locator_;
+  std::unique_ptr<proxy_port> port_;
 };
 
 void prepare_front(parts::environment& in) {
@@ -96,14 +81,13 @@ void call_for_visitor(
   const parts::environment& in, call x, const http_responder& respond) {
   constexpr auto scheme = std::string_view{"Bearer "};
   const auto sent = x.request.field("authorization");
-  const auto gate = in.locator->get<std::shared_ptr<cluster::client_gate>>();
+  const auto gate = in.get<std::shared_ptr<cluster::client_gate>>();
   auto user = expected<std::string>{std::string{}};
   if (gate && sent.starts_with(scheme))
     user = gate->user_of(sent.substr(scheme.size()), "a client of the load balancer");
   if (user)
     call_for_front(
-      in.locator->get<external_calls_actor>(), std::move(x), {.name = std::move(*user)},
-      respond);
+      in.get<external_calls_actor>(), std::move(x), {.name = std::move(*user)}, respond);
   else
     respond(
       {401,
@@ -116,17 +100,17 @@ void call_for_visitor(
 void show_name(
   const parts::environment& in, const std::string& host, const std::string& failure) {
   constexpr auto condition = "front_name_unknown";
-  const auto troubles = parts::alerts_of(*in.locator);
+  const auto alerts = parts::alerts_of(*in.locator);
   if (failure.empty())
-    return troubles->end(condition, host);
+    return alerts->end(condition, host);
   in.context.log.warn("the name of a server is not known", "name", host, "why", failure);
-  troubles->raise(
+  alerts->raise(
     {.condition = condition,
      .subject = host,
      .text = fmt::format(
        "The load balancer of {} cannot look up the server {}: {}. It tries again every few "
        "seconds. Check the name and the name server.",
-       in.locator->get<parts::own_name>().text, host, failure)});
+       in.get<parts::own_name>().text, host, failure)});
 }
 
 bool lacks_rules(const parts::locator& locator) {
@@ -139,7 +123,7 @@ callbacks callbacks_of(const parts::environment& in) {
   return {
     .health_changed =
       [&in](const server_health_news& news) {
-        if (const auto actor = in.locator->get<front_actor>())
+        if (const auto actor = in.get<front_actor>())
           caf::anon_send(actor, news);
       },
     .name_failed
@@ -148,8 +132,8 @@ callbacks callbacks_of(const parts::environment& in) {
       [&in](front::call x, const http_responder& respond) {
         call_for_visitor(in, std::move(x), respond);
       },
-    .certificates = in.locator->get<site_certificates*>(),
-    .gates = *in.locator->get<front::gates*>(),
+    .certificates = in.get<site_certificates*>(),
+    .gates = *in.get<front::gates*>(),
     .is_held = [&in] { return lacks_rules(*in.locator); }};
 }
 
@@ -180,8 +164,9 @@ void tell_of_few_descriptors(
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<front::config>();
+  auto& shared = *in.get<open_front*>();
   if (!config.is_on())
-    return {std::make_unique<no_port>(*in.locator)};
+    return {std::make_unique<port_of_node>(shared, *in.locator, nullptr)};
   if (auto why = check_front_user(config.allow_root))
     return why;
   auto file = file_text{};
@@ -191,65 +176,56 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   if (!rules)
     return rules.error();
   in.locator->put(std::move(file));
-  auto& shared = *in.locator->get<open_front*>();
   shared.file_rules = *rules;
   shared.use(*rules);
   auto checked = check_rules(std::move(*rules), rules_origin::stored);
   if (!checked)
     return checked.error();
-  auto* budget = in.locator->get<actors::port_budget*>();
+  auto* budget = in.get<actors::port_budget*>();
   if (budget != nullptr)
     tell_of_few_descriptors(in, *budget);
-  auto port = front_port::open(
+  auto port = proxy_port::open(
     config, std::move(*checked),
     {.loops = start_threads(in, config.loops_for(actors::usable_core_count())),
      .clock = in.context.clock,
      .log = in.context.log,
      .account = actors::open_account(budget, actors::port_kind::front),
-     .buffer_folder = in.locator->get<parts::data_path>().folder,
+     .buffer_folder = in.get<parts::data_path>().folder,
      // Bodies of clients must not make the shards refuse writes.
      .disk_has_room =
-       [room = in.locator->get<storage::disk_room*>()] {
+       [room = in.get<storage::disk_room*>()] {
          return room == nullptr || room->level() == storage::disk_level::ample;
        }},
     *in.context.metrics, in.random(), callbacks_of(in));
   if (!port)
     return port.error();
-  return {std::make_unique<port_of_node>(
-    *in.locator->get<open_front*>(), *in.locator, std::move(*port))};
+  return {std::make_unique<port_of_node>(shared, *in.locator, std::move(*port))};
 }
 
 actors::child_spec address_holder(parts::environment& in) {
-  const auto start = [&in](caf::actor_system&) -> expected<actors::child_handle> {
-    const auto actor = in.spawn_blocking(
+  return in.child("public-address", [&in] {
+    return in.spawn_blocking(
       make_address_holder,
       address_environment{
-        &in.context, in.locator->get<data_client_actor>(),
-        in.locator->get<registry::registry_actor>(), in.config_of<address_config>(),
-        in.locator->get<cluster::stored_identity>().name.value(), in.random.fork()});
-    in.locator->put(actor);
-    return actors::child_handle{actor};
-  };
-  return {"public-address", start};
+        &in.context, in.get<data_client_actor>(), in.get<registry::registry_actor>(),
+        in.config_of<address_config>(), in.get<cluster::stored_identity>().name.value(),
+        in.random.fork()});
+  });
 }
 
-std::vector<actors::child_spec> front_children(parts::environment& in) {
+std::vector<actors::child_spec> proxy_children(parts::environment& in) {
   const auto& config = in.config_of<front::config>();
   if (in.loops == nullptr || (!config.is_on() && config.servers.empty()))
     return {};
-  const auto start
-    = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto actor = engine.spawn(
+  const auto spawn = [&in, &config] {
+    return in.engine->spawn(
       make_front,
       actor_environment{
-        &in.context, in.locator->get<registry::registry_actor>(),
-        parts::alerts_of(*in.locator), in.locator->get<parts::own_name>().text,
-        in.locator->get<open_front*>(), in.locator->get<cluster::stored_identity>().id,
-        config.is_on(), config.servers});
-    in.locator->put(actor);
-    return actors::child_handle{actor};
+        &in.context, in.get<registry::registry_actor>(), parts::alerts_of(*in.locator),
+        in.get<parts::own_name>().text, in.get<open_front*>(),
+        in.get<cluster::stored_identity>().id, config.is_on(), config.servers});
   };
-  auto result = std::vector<actors::child_spec>{{"front", start}};
+  auto result = std::vector{in.child("front", spawn)};
   if (config.is_on() && !in.config_of<address_config>().public_address.empty())
     result.push_back(address_holder(in));
   return result;
@@ -259,7 +235,7 @@ void servers(
   const parts::rpc_context& in, const apps::v1::FrontServersQuery&,
   const parts::answer<apps::v1::FrontServersQuery>& to) {
   auto reply = apps::v1::FrontServersQuery::Reply{};
-  for (const auto& x : in.node->locator->get<open_front*>()->servers()) {
+  for (const auto& x : in.get<open_front*>()->servers()) {
     auto& row = *reply.add_servers();
     row.set_group(x.group);
     row.set_server(x.server);
@@ -292,9 +268,7 @@ error check_site_certificates(const front::rules& rules) {
     if (route.how != front::route::match::rest)
       continue;
     const auto& tls = rules.sites[route.site].tls;
-    auto paths = std::vector{tls.certificate};
-    if (!tls.key.empty() && tls.key != tls.certificate)
-      paths.push_back(tls.key);
+    const auto paths = tls.paths();
     const auto is_there = [](const std::string& x) {
       auto failure = std::error_code{};
       return std::filesystem::exists(x, failure);
@@ -317,7 +291,7 @@ void check_front_text(
   const parts::rpc_context& in, const std::string& text,
   const std::function<void(const error&)>& done) {
   const auto front = in.node->config_of<config>().is_on() && !in.is_viewer
-                       ? in.node->locator->get<front_actor>()
+                       ? in.get<front_actor>()
                        : front_actor{};
   const auto read = [text, has_port = static_cast<bool>(front)] {
     auto rules = parse_front_rules(text, "front", true);
@@ -410,7 +384,7 @@ error check_front_files(const config_set& all) {
   return certificates ? error{} : certificates.error();
 }
 
-std::string_view front_port_setting(const config_set& config) {
+std::string_view proxy_port_setting(const config_set& config) {
   return config.of<front::config>().is_on() ? "front.listen" : "";
 }
 
@@ -423,12 +397,12 @@ parts::part front_part(std::vector<action> actions) {
     .needs = {"data"},
     .config = {schema_of<front::config>(), schema_of<address_config>()},
     .prepare = prepare_front,
-    .children = front_children,
+    .children = proxy_children,
     .open_port = open_port,
     .rpcs = {parts::for_viewers(parts::answering(servers))},
     .commands = {front_command(std::move(actions))},
     .documents = front_documents(),
-    .port_setting = front_port_setting,
+    .port_setting = proxy_port_setting,
     .check_files = check_front_files,
   };
 }

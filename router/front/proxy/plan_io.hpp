@@ -1,4 +1,5 @@
-/// One version of the rules, with everything that requests need of it.
+/// A *plan* is one version of the load balancer's routes, checked and ready for requests: with
+/// resolved names, TLS contexts and pools of servers.
 ///
 /// A request keeps the version that it began with, so rules can change at any time.
 #pragma once
@@ -16,7 +17,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,7 +34,7 @@ struct checked_rules {
   /// Why groups with TLS are missing in `tls`. Their servers are down.
   std::vector<std::string> unreadable{};
 
-  network_set real_ip_from{}; ///< Of `rules.real_ip`.
+  network_set real_ip_from{}; ///< The trusted proxies of `rules.real_ip`.
 };
 
 using checked_rules_ptr = std::shared_ptr<const checked_rules>;
@@ -62,7 +62,7 @@ void check_rules(
   const std::shared_ptr<actors::name_lookup>& lookup,
   std::function<void(expected<checked_rules_ptr>)> done);
 
-/// The same, but waits for the result.
+/// Checks the rules like the function above, but waits for the result.
 [[nodiscard]] expected<checked_rules_ptr> check_rules(
   front::rules rules, rules_origin origin = rules_origin::proposed,
   const std::shared_ptr<actors::name_lookup>& lookup = actors::name_lookup::of_process());
@@ -81,7 +81,7 @@ struct shared_plan {
 
 struct location {
   const route* rule = nullptr;
-  std::shared_ptr<front_servers> servers{}; ///< Null if the route has no group.
+  std::shared_ptr<upstream> servers{}; ///< Null if the route has no group.
   histogram* seconds = nullptr;
 };
 
@@ -93,8 +93,7 @@ public:
   plan(const plan&) = delete;
   plan& operator=(const plan&) = delete;
 
-  [[nodiscard]] const std::map<std::string, std::shared_ptr<front_servers>>&
-  groups() const {
+  [[nodiscard]] const std::map<std::string, std::shared_ptr<upstream>>& groups() const {
     return groups_;
   }
 
@@ -109,11 +108,11 @@ public:
   /// `route` is an index into `rules::routes`.
   [[nodiscard]] const location& at(std::size_t route) const { return locations_[route]; }
 
-  [[nodiscard]] bool uses(const std::shared_ptr<front_servers>& group) const;
+  [[nodiscard]] bool uses(const std::shared_ptr<upstream>& group) const;
 
 private:
   checked_rules_ptr checked_;
-  std::map<std::string, std::shared_ptr<front_servers>> groups_;
+  std::map<std::string, std::shared_ptr<upstream>> groups_;
   std::vector<location> locations_; // By the index of the route.
 };
 

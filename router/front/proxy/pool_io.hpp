@@ -1,5 +1,5 @@
-/// What all threads of a front share about one group: health and load of its servers, the turn
-/// of the balancer, and the order of the requests that wait.
+/// What all threads of a load balancer share about one group: health and load of its servers, the
+/// turn of the balancer, and the order of the requests that wait.
 ///
 /// Thread-safe. A request takes the lock twice, for a few instructions each.
 #pragma once
@@ -10,8 +10,6 @@
 #include "router/front/proxy/front_metrics.hpp"
 #include "router/front/proxy/tls_client_io.hpp"
 #include "router/front/routes/server_group.hpp"
-#include "router/front/routes/sticky_clients.hpp"
-#include "router/front/routes/waiting_requests.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -38,12 +36,12 @@ struct server_row {
   std::uint32_t weight = 0;
   std::uint32_t active = 0; ///< Requests in progress.
   std::uint64_t failed = 0;
-  histogram_snapshot seconds; ///< Of all requests that it has answered.
+  histogram_snapshot seconds; ///< The durations of its answered requests.
 };
 
 /// A server has gone down, or is up again.
 struct server_health_news {
-  std::string server; ///< As `front_server::name`.
+  std::string server; ///< As `server_config::name`.
   bool up = false;
   std::string cause{}; ///< Why it is down.
 };
@@ -80,12 +78,12 @@ public:
   /// @pre `config` comes from `server_names::resolved`. `tls` is null only if the group has no
   /// TLS or no usable server.
   server_pool(
-    const pool_environment& environment, std::string name, front_group config,
+    const pool_environment& environment, std::string name, group_config config,
     std::shared_ptr<const tls_client> tls, std::uint64_t seed, server_pool* former);
 
   // -- These never change.
 
-  [[nodiscard]] const front_group& config() const { return config_; }
+  [[nodiscard]] const group_config& config() const { return config_; }
   [[nodiscard]] const sticky_clients& sticky() const { return sticky_; }
   [[nodiscard]] const std::shared_ptr<const tls_client>& tls() const { return tls_; }
   [[nodiscard]] const endpoint& endpoint_of(std::size_t server) const {
@@ -97,7 +95,7 @@ public:
 
   // -- Requests and health. `cause` matters only for a failure.
 
-  [[nodiscard]] server_group::choice pick(const server_group::wish& x);
+  [[nodiscard]] server_group::choice pick(const server_group::pick_options& x);
   void ended(server_request x, server_group::outcome how, std::string_view cause);
   void probed(std::size_t server, bool passed, std::string_view cause);
   void confirmed_down(std::size_t server);
@@ -168,7 +166,7 @@ private:
 
   const pool_environment& environment_;
   const std::string name_;
-  const front_group config_;
+  const group_config config_;
   const std::shared_ptr<const tls_client> tls_;
   const sticky_clients sticky_;
   std::weak_ptr<server_pool> former_;

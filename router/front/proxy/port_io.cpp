@@ -1,23 +1,334 @@
 #include "router/front/proxy/port_io.hpp"
 
 #include "actors/engine/asio_loop.hpp"
+#include "actors/engine/node_clock.hpp"
 #include "actors/net/port_server_io.hpp"
-#include "router/front/proxy/departure_io.hpp"
-#include "router/front/proxy/thread_io.hpp"
-#include "router/http/certificates_io.hpp"
+#include "router/front/proxy/request_log_io.hpp"
+#include "router/front/proxy/service_io.hpp"
+#include "router/http/client_certificates_io.hpp"
 #include "router/http/connection_io.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <list>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
-#include <vector>
+
+#include <boost/asio/steady_timer.hpp>
 
 namespace troupe::router::front {
+
+/// The plan that all threads follow. Thread-safe.
+/// One thread of a front, with its own plan, kept connections, service and lines of the log.
+class published_plan {
+public:
+  void set(std::shared_ptr<const shared_plan> next) {
+    const auto lock = std::lock_guard{mutex_};
+    plan_.swap(next);
+    ++version_;
+  }
+
+  [[nodiscard]] std::shared_ptr<const shared_plan> get() const {
+    const auto lock = std::lock_guard{mutex_};
+    return plan_;
+  }
+
+  /// Changes with the plan. Takes no lock.
+  [[nodiscard]] std::uint64_t version() const { return version_; }
+
+private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<const shared_plan> plan_;
+  std::atomic<std::uint64_t> version_ = 0;
+};
+
+/// What the threads of a front share. It does not change while they run.
+struct commons {
+  front::config config;
+  front::host host;
+  metrics_registry& metrics;
+  front::callbacks callbacks;
+  network_set trusted{};
+  std::unique_ptr<log_writer> log{}; ///< May be null.
+  published_plan plan{};
+  mutable front::resources resources{};
+};
+
+/// Create and destroy it on another thread, and use it on its loop only.
+class proxy_thread {
+public:
+  /// The first thread probes the servers, and calls `tick` four times a second. The others
+  /// sleep while they have nothing with a deadline.
+  /// @pre `commons` outlives it.
+  proxy_thread(
+    const front::commons& commons, std::size_t number, random_source random,
+    std::function<void()> tick);
+  proxy_thread(const proxy_thread&) = delete;
+  proxy_thread& operator=(const proxy_thread&) = delete;
+
+  /// Switches to the published plan if it is new, and returns it.
+  /// @pre not closed, and a plan has been published.
+  const plan& follow();
+  void follow_if_open() {
+    if (!closed_)
+      follow();
+  }
+
+  [[nodiscard]] std::unique_ptr<http_exchange>
+  begin(const request_head& head, http_client& client, front::entrance entrance) {
+    follow();
+    return service_.begin(head, client, entrance);
+  }
+
+  /// As `http_service::rejected`.
+  void rejected(std::string_view client, unsigned status, std::string_view first_line) {
+    follow();
+    service_.rejected(client, status, first_line);
+  }
+
+  /// Closes all connections to servers, and writes the log.
+  /// @pre all clients are closed.
+  void close();
+
+  [[nodiscard]] actors::event_loop& loop() const { return loop_; }
+
+private:
+  void switch_to(std::shared_ptr<const plan> next);
+  void sweep_later();
+  void sweep();
+
+  const front::commons& commons_;
+  actors::event_loop& loop_;
+  std::function<void()> tick_;
+  environment groups_;
+  request_log log_;
+  proxy_service service_;
+  std::uint64_t version_ = 0;                      // Of the plan in use.
+  std::vector<std::shared_ptr<upstream>> retired_; // Until their last request.
+  boost::asio::steady_timer timer_;
+  bool closed_ = false;
+};
+
+namespace {
+
+constexpr auto group_sweep_interval = std::chrono::milliseconds{250};
+
+} // namespace
+
+proxy_thread::proxy_thread(
+  const front::commons& commons, std::size_t number, random_source random,
+  std::function<void()> tick)
+    : commons_{commons}, loop_{*commons.host.loops.at(number)}, tick_{std::move(tick)},
+      groups_{
+        .context = loop_.sockets(),
+        .clock = *commons.host.clock,
+        .metrics = commons.metrics,
+        .thread_count = commons.host.loops.size(),
+        .probes = number == 0,
+        .start_sweeping = [this] { sweep_later(); }},
+      log_{
+        commons.metrics, *commons.host.clock, commons.log.get(),
+        [this] { groups_.needs_sweeps(); }},
+      service_{
+        log_,
+        commons.resources,
+        commons.trusted,
+        commons.callbacks.call,
+        *commons.host.clock,
+        loop_,
+        random},
+      timer_{loop_.sockets()} {
+  groups_.poller.charge_to(commons.host.account);
+  service_.certificates = commons.callbacks.certificates;
+  service_.use(commons.callbacks.gates);
+  service_.use(commons.config);
+}
+
+const front::plan& proxy_thread::follow() {
+  if (const auto version = commons_.plan.version(); version != version_) {
+    version_ = version;
+    switch_to(
+      std::make_shared<front::plan>(groups_, *commons_.plan.get(), service_.plan.get()));
+    groups_.needs_sweeps();
+  }
+  return *service_.plan;
+}
+
+/// Groups that `next` does not have finish their requests.
+void proxy_thread::switch_to(std::shared_ptr<const front::plan> next) {
+  const auto former = std::exchange(service_.plan, std::move(next));
+  if (!former)
+    return;
+  for (const auto& [_, group] : former->groups())
+    if (!service_.plan || !service_.plan->uses(group)) {
+      group->retire();
+      retired_.push_back(group);
+    }
+}
+
+void proxy_thread::sweep_later() {
+  groups_.is_sweeping = true;
+  if (closed_)
+    return;
+  timer_.expires_after(group_sweep_interval);
+  timer_.async_wait([this](boost::system::error_code cancelled) {
+    // Cancelling does not stop a timer that has expired already.
+    if (!cancelled && !closed_)
+      sweep();
+  });
+}
+
+void proxy_thread::sweep() {
+  groups_.is_sweeping = false;
+  if (groups_.probes)
+    tick_();
+  // A copy, because the end of a request may begin another, which switches the plan.
+  auto all = retired_;
+  for (const auto& [_, group] : follow().groups())
+    all.push_back(group);
+  auto has_deadlines = false;
+  for (const auto& group : all)
+    has_deadlines = group->sweep() || has_deadlines;
+  all.clear();
+  // No function of the group is running here.
+  std::erase_if(retired_, [](const auto& x) { return x.use_count() == 1; });
+  log_.write_log();
+  if (groups_.probes || has_deadlines || !retired_.empty())
+    groups_.needs_sweeps();
+}
+
+void proxy_thread::close() {
+  closed_ = true;
+  timer_.cancel();
+  service_.close();
+  switch_to(nullptr);
+  for (const auto& x : retired_)
+    x->close();
+  groups_.poller.close();
+  log_.write_log();
+}
+
+/// Takes all addresses of a front out of service, so that no request fails.
+///
+/// A listener that closes resets the clients in its queue, and an IP address that moves resets all
+/// of its connections. So the system first ignores new clients, which repeat their attempt after
+/// a second. Thread-safe.
+class port_drainer {
+public:
+  using callback = std::function<void()>;
+
+  explicit port_drainer(const actors::node_clock& clock) : clock_{clock} {}
+
+  // Call these before the others.
+  void add(actors::port_server& x) { servers_.push_back(&x); }
+  void add(actors::event_loop& loop, http_connections& x) {
+    shares_.push_back({&loop, &x});
+  }
+
+  // These implement the functions of `proxy_port`.
+  void vacate(duration within, const callback& done);
+  void drain(duration within, const callback& done);
+
+  /// Begins no further step. Call it before anything that was added is destroyed.
+  void cancel();
+
+private:
+  using condition = bool (*)(http_connections&);
+
+  struct share {
+    actors::event_loop* loop = nullptr;
+    http_connections* clients = nullptr;
+  };
+
+  void ignore_new_clients(time_point until, const callback& next);
+
+  /// Asks all clients to leave. Calls `next` when each share has met `holds`, or at `until`.
+  void await(condition holds, time_point until, const callback& next);
+
+  const actors::node_clock& clock_;
+  std::mutex mutex_; // Guards both lists.
+  std::vector<actors::port_server*> servers_;
+  std::vector<share> shares_;
+};
+
+namespace {
+
+// A round trip to another continent, for the handshakes of TCP that have begun.
+constexpr auto last_handshakes_time = std::chrono::milliseconds{300};
+
+// No node takes new clients while the last requests end, so a long deadline does not extend that.
+constexpr auto last_requests_time = duration{std::chrono::seconds{3}};
+constexpr auto last_requests_time_max = duration{std::chrono::seconds{10}};
+
+std::function<void()> at_last_of(std::size_t count, const std::function<void()>& done) {
+  return [left = std::make_shared<std::atomic<std::size_t>>(count), done] {
+    if (--*left == 0)
+      done();
+  };
+}
+
+} // namespace
+
+// New clients are served while long requests end, because no other node can serve them yet.
+void port_drainer::vacate(duration within, const callback& done) {
+  const auto until = clock_.now() + within;
+  const auto has_only_new
+    = [](http_connections& x) { return !x.has_early_connections(); };
+  const auto has_only_endless = [](http_connections& x) { return x.are_all_endless(); };
+  const auto close_rest = [](http_connections& x) {
+    x.close_connections(); // Without the address, their clients would not hear of it.
+    return true;
+  };
+  await(has_only_new, until - std::min(within / 3, last_requests_time), [=, this] {
+    ignore_new_clients(until, [=, this] {
+      await(
+        has_only_endless, std::min(until, clock_.now() + last_requests_time_max),
+        [=, this] { await(close_rest, until, done); });
+    });
+  });
+}
+
+void port_drainer::drain(duration within, const callback& done) {
+  const auto until = clock_.now() + within;
+  ignore_new_clients(until, [this, until, done] {
+    const auto lock = std::lock_guard{mutex_};
+    const auto one_less = at_last_of(servers_.size(), done);
+    for (auto* x : servers_)
+      x->drain(until - clock_.now(), one_less);
+  });
+}
+
+void port_drainer::cancel() {
+  const auto lock = std::lock_guard{mutex_};
+  servers_.clear();
+  shares_.clear();
+}
+
+void port_drainer::ignore_new_clients(time_point until, const callback& next) {
+  auto lock = std::unique_lock{mutex_};
+  for (auto* x : servers_)
+    x->ignore_new_clients();
+  lock.unlock();
+  await(
+    [](http_connections&) { return false; },
+    std::min(until, clock_.now() + last_handshakes_time), next);
+}
+
+void port_drainer::await(condition holds, time_point until, const callback& next) {
+  const auto lock = std::lock_guard{mutex_};
+  const auto one_less = at_last_of(shares_.size(), next);
+  for (const auto& x : shares_)
+    x.loop->post([=, &clients = *x.clients] {
+      clients.leave();
+      clients.await(
+        [=, &clients] { return holds(clients) || clients.now() >= until; }, one_less);
+    });
+}
 
 namespace {
 
@@ -97,7 +408,7 @@ struct open_address {
 
 using check_callback = std::function<void(expected<checked_rules_ptr>)>;
 
-class asio_front final : public front_port {
+class asio_front final : public proxy_port {
 public:
   asio_front(
     const front::config& config, const front::host& host, metrics_registry& metrics,
@@ -132,7 +443,7 @@ public:
       if (auto wrong = commons_.trusted.add(x))
         return wrong;
     if (!config.access_log.empty()) {
-      auto opened = front_log::open(config.access_log);
+      auto opened = log_writer::open(config.access_log);
       if (!opened)
         return opened.error();
       commons_.log = std::move(*opened);
@@ -249,7 +560,7 @@ private:
     }
     if (!certificates_) {
       const auto& config = commons_.config;
-      auto opened = front_certificates::open(
+      auto opened = certificate_files::open(
         config.certificates, config.certificates_interval, commons_.host.log);
       if (!opened)
         return opened.error();
@@ -348,22 +659,22 @@ private:
 
   actors::port_budget no_budget_{{.limit = std::size_t{1} << 30}, std::size_t{1} << 40};
   std::optional<actors::client_quota> quota_;
-  std::unique_ptr<front_certificates> certificates_;
+  std::unique_ptr<certificate_files> certificates_;
   std::vector<std::unique_ptr<proxy_thread>> threads_;
-  front_departure departure_{*commons_.host.clock};
+  port_drainer departure_{*commons_.host.clock};
   std::list<open_address> addresses_;
 };
 
 } // namespace
 
-expected<std::unique_ptr<front_port>> front_port::open(
+expected<std::unique_ptr<proxy_port>> proxy_port::open(
   const front::config& config, checked_rules_ptr rules, const front::host& host,
   metrics_registry& metrics, std::uint64_t seed, front::callbacks callbacks) {
   auto port
     = std::make_unique<asio_front>(config, host, metrics, seed, std::move(callbacks));
   if (auto why = port->start(std::move(rules)))
     return why;
-  return std::unique_ptr<front_port>{std::move(port)};
+  return std::unique_ptr<proxy_port>{std::move(port)};
 }
 
 } // namespace troupe::router::front

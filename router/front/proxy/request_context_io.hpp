@@ -1,6 +1,6 @@
-/// One request at the front, from its head to the line in the log.
+/// One request at the load balancer, from its head to the line in the log.
 ///
-/// A visit follows the routes (`route_walk`), waits for a password or a file, and then lets an
+/// The context follows the routes (`route_walk`), waits for a password or a file, and then lets an
 /// exchange answer: one for servers, a file or a service. It stands between that exchange and the
 /// client, so it can collect the body, change and compress the response, and let an error page or
 /// another route answer instead. Runs on one loop.
@@ -14,8 +14,8 @@
 #include "router/front/proxy/logins_io.hpp"
 #include "router/front/proxy/output_io.hpp"
 #include "router/front/proxy/request.hpp"
-#include "router/front/routes/kept_head.hpp"
 #include "router/front/routes/own_answer.hpp"
+#include "router/front/routes/request_info.hpp"
 #include "router/front/routes/route_walk.hpp"
 
 #include <cstddef>
@@ -27,11 +27,11 @@
 
 namespace troupe::router::front {
 
-/// What the visits of one loop share. Outlives them.
-struct visit_tools {
+/// What the requests of one loop share. Outlives them.
+struct request_tools {
   front::reporter& reporter;
   resources& shared;
-  const front_caller caller;
+  const service_caller caller;
   const actors::node_clock& clock;
   actors::event_loop& loop;
   worker files{loop, "troupe-files"};
@@ -40,7 +40,7 @@ struct visit_tools {
   std::unique_ptr<cache_of_loop> cache{}; ///< May be null.
 };
 
-struct visit_origin {
+struct request_origin {
   front::entrance entrance;
   bool from_proxy = false;   ///< What the sender says about its own client is true.
   bool names_scheme = false; ///< Its X-Forwarded-Proto counts for the routes.
@@ -49,8 +49,8 @@ struct visit_origin {
 class request_context final : public http_exchange, public cache_client {
 public:
   request_context(
-    visit_tools& tools, front::request request, const request_head& head,
-    http_client& client, const visit_origin& origin);
+    request_tools& tools, front::request request, const request_head& head,
+    http_client& client, const request_origin& origin);
   ~request_context() override;
 
   // Call one of them first.
@@ -92,7 +92,7 @@ public:
   [[nodiscard]] const route_walk& walk() const override { return walk_; }
   [[nodiscard]] bool append_origin_key(std::string& key) const override;
   [[nodiscard]] std::unique_ptr<http_exchange>
-  ask_origin_for(front_client& other, const request_head& head) const override;
+  ask_origin_for(downstream& other, const request_head& head) const override;
   void pass_cache(std::string status) override;
   void sends_stored_page() override { is_stream_ = true; }
 
@@ -105,7 +105,7 @@ private:
     aborted,
   };
 
-  /// Runs `step`. Only then tells the client what may destroy the visit, so that no step and no
+  /// Runs `step`. Only then tells the client what may destroy the context, so that no step and no
   /// exchange has to fear that.
   template <class Step>
   void guarded(const Step& step);
@@ -117,11 +117,11 @@ private:
   [[nodiscard]] bool has_login_at_server();
   void report_memory();
 
-  // The way through the routes, in request_context_routing_io.cpp:
+  // Routing:
   void enter(const route_refusal& refusal);
   void check_password();
   void find_file();
-  void search(std::shared_ptr<front_file> file, void (request_context::*after)());
+  void search(std::shared_ptr<served_file> file, void (request_context::*after)());
   void take_file();
   void take_page_file();
   void send_file();
@@ -137,17 +137,17 @@ private:
   void use(std::unique_ptr<http_exchange> exchange);
   [[nodiscard]] std::weak_ptr<void> life();
 
-  // In request_context_cache_io.cpp:
+  // The response cache:
   void ask_cache();
 
-  // In request_context_gates_io.cpp:
+  // Rate limits and waiting rooms:
   void pass_gates(unsigned denial);
   void pass_room();
   void ask_gate(front::gate& gate, unsigned denial);
   void take_verdict(const gate_verdict& x);
   void answer_for_room(const gate_verdict& x);
 
-  visit_tools& tools_;
+  request_tools& tools_;
   front::request about_; // Keeps the rules.
   front::report report_{about_};
   http_client& client_;
@@ -155,14 +155,14 @@ private:
   route_walk walk_;
   const bool from_proxy_;
   phase phase_ = phase::routing;
-  unsigned depth_ = 0;               // Of `guarded`.
+  unsigned depth_ = 0;               // Counts nested calls of `guarded`.
   mutable bool owes_resume_ = false; // `wants_body` has told the connection to wait.
   bool has_client_ended_ = false;
   bool has_met_room_ = false;
   unsigned met_limits_ = 0;
   std::vector<std::shared_ptr<void>> held_; // For the limits: permits and timers.
-  std::shared_ptr<bool> life_;              // Of the present wait for a worker.
-  std::shared_ptr<front_file> file_;
+  std::shared_ptr<bool> life_; // Lives as long as the present wait for a worker.
+  std::shared_ptr<served_file> file_;
 
   spool body_;
   std::uint64_t body_bytes_ = 0;
@@ -184,7 +184,7 @@ private:
   bool is_from_server_ = false;
   bool is_stream_ = false;   // Nothing must keep the body for a slow client.
   std::string cache_status_; // The line for the response of an origin.
-  front_output output_;
+  response_output output_;
 
   std::unique_ptr<http_exchange> exchange_; // Last, because it uses the others.
 };

@@ -1,23 +1,60 @@
-/// The access log and the metrics of a front. Each of its threads has a book.
+/// Records finished requests in the load balancer's access log and metrics. Each thread has its own
+/// `request_log`, and all share one `log_writer`.
 #pragma once
 
+#include "actors/base/error.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "router/front/proxy/front_metrics.hpp"
-#include "router/front/proxy/log_io.hpp"
 #include "router/front/proxy/request.hpp"
 #include "router/front/routes/access_line.hpp"
 
+#include <condition_variable>
 #include <functional>
+#include <memory>
+#include <mutex>
 #include <string>
+#include <thread>
 #include <utility>
 
 namespace troupe::router::front {
+
+/// Writes the access log of a front, with a thread of its own, because a slow disk must not
+/// delay requests.
+///
+/// The file is opened again for each batch of lines, so log rotation can simply rename it.
+class log_writer {
+public:
+  /// Fails with ec::system if the file cannot be written.
+  [[nodiscard]] static expected<std::unique_ptr<log_writer>>
+  open(const std::string& path);
+
+  explicit log_writer(std::string path);
+  log_writer(const log_writer&) = delete;
+  log_writer& operator=(const log_writer&) = delete;
+
+  /// Writes what is left.
+  ~log_writer();
+
+  /// Passes whole lines to the thread, and empties `lines`. Drops them if the disk is too
+  /// slow. Returns false in that case. Any thread may call this.
+  [[nodiscard]] bool write(std::string& lines);
+
+private:
+  void run();
+
+  std::string path_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::string waiting_;
+  bool ended_ = false;
+  std::thread thread_;
+};
 
 class request_log final : public reporter {
 public:
   /// `log` may be null. `has_lines` asks for a call of `write_log`, soon.
   request_log(
-    metrics_registry& metrics, const actors::node_clock& clock, front_log* log,
+    metrics_registry& metrics, const actors::node_clock& clock, log_writer* log,
     std::function<void()> has_lines)
       : clock_{clock}, metrics_{metrics}, log_{log}, has_lines_{std::move(has_lines)} {}
 
@@ -31,7 +68,7 @@ private:
   front::metrics metrics_;
   access_clock times_;
   std::string lines_;
-  front_log* log_;
+  log_writer* log_;
   std::function<void()> has_lines_;
 };
 

@@ -1,6 +1,7 @@
 #include "router/front/room/gate_io.hpp"
 
-#include "router/front/room/session.hpp"
+#include "actors/base/containers.hpp"
+#include "router/front/room/ticket.hpp"
 #include "router/http/cookies.hpp"
 
 #include <cstddef>
@@ -9,7 +10,7 @@
 namespace troupe::router::front {
 
 shared_room::shared_room(
-  std::string name, room_machine desk, const actors::node_clock& clock,
+  std::string name, room_machine machine, const actors::node_clock& clock,
   metrics_registry& metrics)
     : name_{std::move(name)}, cookie_{cookie_of_room(name_)}, clock_{clock},
       waiting_{metrics.own_gauge(
@@ -23,7 +24,7 @@ shared_room::shared_room(
       waits_{metrics.make_counter(
         "troupe_router_front_room_waits_total",
         "Responses with the status 503 that tell a visitor to wait for a turn.")},
-      desk_{std::move(desk)} {
+      machine_{std::move(machine)} {
   constexpr auto outcomes
     = std::array{"passed", "admitted", "waiting", "early", "unavailable"};
   for (std::size_t i = 0; i < outcomes.size(); ++i)
@@ -34,7 +35,7 @@ shared_room::shared_room(
 
 void shared_room::rule_is(const room_rule& x) {
   const auto lock = std::lock_guard{mutex_};
-  desk_.rule_is(x);
+  machine_.rule_is(x);
 }
 
 gate_verdict shared_room::verdict_of(const room_decision& x, const room_client& client) {
@@ -56,11 +57,11 @@ std::optional<gate_verdict> shared_room::check(const gate_request& x, bool can_h
   auto lock = std::unique_lock{mutex_};
   if (has_ended_)
     return gate_verdict{};
-  const auto session = session_of(head, desk_.rule().session_cookie);
+  const auto session = session_of(head, machine_.rule().session_cookie);
   const auto visitor = room_visitor{cookie_of(head, cookie_), session};
   const auto at = moment();
-  const auto decision = desk_.decide(visitor, at);
-  if (const auto id = !decision && can_hold ? desk_.hold(visitor, at) : std::nullopt) {
+  const auto decision = machine_.decide(visitor, at);
+  if (const auto id = !decision && can_hold ? machine_.hold(visitor, at) : std::nullopt) {
     held_.emplace(*id, waiting_client{client, x.wait()});
     return std::nullopt;
   }
@@ -73,8 +74,8 @@ room_machine::output shared_room::take(const event& x) {
   if (has_ended_)
     return {};
   const auto at = moment();
-  auto result = x(desk_, at);
-  if (const auto* line = desk_.line(at.now)) {
+  auto result = x(machine_, at);
+  if (const auto* line = machine_.line(at.now)) {
     waiting_->set(static_cast<double>(line->waiting()));
     active_->set(static_cast<double>(line->active()));
   }
@@ -101,10 +102,10 @@ void shared_room::end() {
 room_status shared_room::status() {
   const auto lock = std::lock_guard{mutex_};
   const auto now = clock_.now();
-  auto result = room_status{desk_.rule()};
-  if (const auto* line = desk_.line(now))
+  auto result = room_status{machine_.rule()};
+  if (const auto* line = machine_.line(now))
     result.line = *line;
-  if (const auto heard = desk_.heard_at())
+  if (const auto heard = machine_.heard_at())
     result.age = now - *heard;
   return result;
 }
@@ -135,11 +136,10 @@ void room_gate::rules_are(const front::rules& rules) {
 
 std::optional<gate_verdict> room_gate::check(const gate_request& x) {
   auto lock = std::unique_lock{mutex_};
-  const auto found = rooms_.find(x.route.room);
-  if (found == rooms_.end()) // The request has the former rules.
-    return gate_verdict{};
-  const auto room = found->second;
+  const auto room = find_or(rooms_, x.route.room);
   lock.unlock();
+  if (!room) // The request has the former rules.
+    return gate_verdict{};
   auto result = room->check(x, has_actor_);
   if (!result)
     wake();

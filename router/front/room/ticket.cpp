@@ -1,7 +1,9 @@
 #include "router/front/room/ticket.hpp"
 
+#include "actors/base/text.hpp"
+#include "router/front/routes/request_info.hpp"
+
 #include <array>
-#include <charconv>
 #include <cstddef>
 
 #include <fmt/format.h>
@@ -38,10 +40,10 @@ std::optional<room_ticket> read_ticket(std::string_view text, const sip_key& key
       return std::nullopt;
     rest.remove_prefix(1);
     signed_part = text.substr(0, text.size() - rest.size());
-    const auto read = std::from_chars(rest.data(), rest.data() + rest.size(), word, 16);
-    if (read.ec != std::errc{})
+    const auto number = take_number<std::uint64_t>(rest, 16);
+    if (!number)
       return std::nullopt;
-    rest.remove_prefix(static_cast<std::size_t>(read.ptr - rest.data()));
+    word = *number;
   }
   if (!rest.empty() || words[3] != sip_hash(key, signed_part))
     return std::nullopt;
@@ -61,6 +63,14 @@ std::optional<std::string> with_claim(std::string row, const room_claim& x) {
   if (row.size() / (word_digits + 1) >= x.sessions_max)
     return std::nullopt;
   return row + entry;
+}
+
+std::string session_of(const request_head& x, std::string_view name) {
+  auto result = std::string{};
+  if (!name.empty())
+    for (const auto value : cookie_values(x, name))
+      result.append(result.empty() ? "" : ";").append(value);
+  return result;
 }
 
 } // namespace troupe::router::front

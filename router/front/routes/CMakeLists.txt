@@ -4,7 +4,6 @@ troupe_library(NAME router_front_routes
     address_lease.cpp
     forwarding.cpp
     group.cpp
-    kept_head.cpp
     own_answer.cpp
     passwords.cpp
     path.cpp
@@ -17,15 +16,11 @@ troupe_library(NAME router_front_routes
     response_fields.cpp
     route.cpp
     route_finder.cpp
-    route_guards.cpp
     route_template.cpp
     route_walk.cpp
     server_group.cpp
-    server_health.cpp
     server_names.cpp
     static_file.cpp
-    sticky_clients.cpp
-    waiting_requests.cpp
   COLD
     cache_file.cpp
     explain.cpp

@@ -1,6 +1,4 @@
-#include "router/front/routes/cache_file.hpp"
 
-#include "router/front/routes/route_file.hpp"
 #include "router/front/routes/table_file.hpp"
 
 #include <chrono>
@@ -15,8 +13,6 @@
 namespace troupe::router::front {
 
 namespace {
-
-using front::cache_rule;
 
 const std::vector<config_key>& keys_of_cache() {
   using namespace std::chrono_literals;

@@ -1,5 +1,5 @@
-#include "router/front/routes/group_file.hpp"
 
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
@@ -8,16 +8,12 @@
 #include <chrono>
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include <fmt/format.h>
 
 namespace troupe::router::front {
 
 namespace {
-
-using front::front_group;
-using front::front_server;
 
 // The size of `sockaddr_un::sun_path` without the final zero.
 constexpr auto socket_path_bytes_max = std::size_t{107};
@@ -26,13 +22,10 @@ constexpr auto socket_path_bytes_max = std::size_t{107};
 bool is_server_host(std::string_view text) {
   const auto is_ipv6 = std::ranges::count(text, ':') >= 2;
   const auto marks = std::string_view{is_ipv6 ? ":.%-_" : ".-_"};
-  const auto fits = [&](char x) {
-    return (x >= 'a' && x <= 'z') || (x >= '0' && x <= '9')
-           || marks.find(x) != std::string_view::npos;
-  };
+  const auto fits = [&](char x) { return is_alnum(x) || has_element(marks, x); };
   // The resolver would read 8080 as the address 0.0.31.144.
   return text.find_first_not_of("0123456789") != std::string_view::npos
-         && std::ranges::all_of(lower_case(text), fits);
+         && std::ranges::all_of(text, fits);
 }
 
 actors::address read_socket_address(const toml_entry& x, std::string_view path) {
@@ -45,7 +38,7 @@ actors::address read_socket_address(const toml_entry& x, std::string_view path) 
 }
 
 actors::address read_server_address(
-  const toml_entry& x, const front_group& group, std::vector<std::string>& doubts) {
+  const toml_entry& x, const group_config& group, std::vector<std::string>& doubts) {
   const auto written = x.text();
   const auto text = std::string{trimmed(written)};
   if (text.empty())
@@ -62,7 +55,7 @@ actors::address read_server_address(
     return *result;
   if (lower_case(text).starts_with(unix_socket_prefix))
     return read_socket_address(x, text.substr(unix_socket_prefix.size()));
-  if (text.find("://") != std::string::npos)
+  if (has_substring(text, "://"))
     x.reject(fmt::format(
       "write the server '{}' without scheme and path; for https, set tls = true", text));
   result = actors::parse_address(text + (group.tls ? ":443" : ":80"));
@@ -73,16 +66,17 @@ actors::address read_server_address(
   return *result;
 }
 
-front_server read_server_settings(const toml_entry& x) {
+server_config read_server_settings(const toml_entry& x) {
   const auto is_address = [](const toml_entry& y) { return y.key() == "address"; };
-  return read_table<front_server>(x, front_group::server_keys(), {"address"}, is_address);
+  return read_table<server_config>(
+    x, group_config::server_keys(), {"address"}, is_address);
 }
 
-front_server read_server(
-  const toml_entry& x, const front_group& group, std::vector<std::string>& doubts) {
+server_config read_server(
+  const toml_entry& x, const group_config& group, std::vector<std::string>& doubts) {
   if (!x.is_text() && !x.is_table())
     x.reject(R"(write a server as "host:80" or as {address = "host:80"})");
-  auto result = x.is_text() ? front_server{} : read_server_settings(x);
+  auto result = x.is_text() ? server_config{} : read_server_settings(x);
   const auto address = x.is_text() ? std::optional{x} : x.find("address");
   if (!address)
     x.reject("a server needs an address");
@@ -94,7 +88,7 @@ front_server read_server(
 }
 
 /// What all servers get that register themselves.
-front_server read_registered(const toml_entry& x) {
+server_config read_registered(const toml_entry& x) {
   auto result = read_server_settings(x);
   if (const auto address = x.find("address"); address && !address->text().empty())
     x.reject("registered servers tell their addresses themselves");
@@ -103,7 +97,7 @@ front_server read_registered(const toml_entry& x) {
 }
 
 void doubt_group(
-  const toml_entry& x, const front_group& group, std::vector<std::string>& doubts) {
+  const toml_entry& x, const group_config& group, std::vector<std::string>& doubts) {
   using namespace std::chrono_literals;
   // Only what the file says can be doubted.
   const auto expect = [&](std::string_view key, bool good, std::string_view sentence) {
@@ -112,7 +106,7 @@ void doubt_group(
   };
   const auto& cookie = group.sticky_cookie;
   expect(
-    "sticky_cookie", cookie.empty() || router::is_token(cookie),
+    "sticky_cookie", cookie.empty() || is_token(cookie),
     "is not the name of a cookie; use letters, digits, - and _");
   expect(
     "sticky_for", group.sticky_for == 0s || !cookie.empty(),
@@ -126,12 +120,11 @@ void doubt_group(
     R"(has no effect without strategy = "consistent_hash")");
   expect(
     "hash_key",
-    key.name.empty() || router::is_token(key.name)
-      || (key.which == request_key::part::argument && router::is_target(key.name)),
+    key.name.empty() || is_token(key.name)
+      || (key.which == request_key::part::argument && is_target(key.name)),
     "has a name that no request can have");
   expect(
-    "probe_path",
-    group.probe_path.starts_with('/') && router::is_target(group.probe_path),
+    "probe_path", group.probe_path.starts_with('/') && is_target(group.probe_path),
     "must begin with a slash, and have no blanks; write a blank as %20");
   expect("probe_host", is_host(group.probe_host), "is not the name of a host");
   for (const auto* name : {"probe_path", "probe_host", "probe_interval"})
@@ -142,9 +135,9 @@ void doubt_group(
 
 } // namespace
 
-front_group read_group(const toml_entry& x, std::vector<std::string>& doubts) {
-  auto result = read_table<front_group>(
-    x, front_group::keys(), {"servers", "registered"},
+group_config read_group(const toml_entry& x, std::vector<std::string>& doubts) {
+  auto result = read_table<group_config>(
+    x, group_config::keys(), {"servers", "registered"},
     [](const toml_entry& y) { return y.key() == "servers" || y.key() == "registered"; });
   x.check(
     "tls_name",

@@ -1,9 +1,13 @@
-/// What conditions and templates can read of a request, on its way from route to route.
+/// The state of an HTTP request while the load balancer routes it. The conditions and templates of
+/// routes read it.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "router/front/routes/site.hpp"
+#include "router/http/characters.hpp"
 #include "router/http/head.hpp"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,7 +23,7 @@ struct request_info {
   const request_head* head = nullptr;
   front::entrance entrance{};
   bool is_encrypted = false; ///< As the first client has sent it, before any proxy.
-  std::string_view client{}; ///< Its address, behind all trusted proxies.
+  std::string_view client{}; ///< The client's address, behind all trusted proxies.
   std::string_view trace{};
   const value_maps* maps = nullptr;
   mutable std::shared_ptr<const kept_map_value> map_values{};
@@ -50,5 +54,50 @@ struct basic_login {
 };
 
 [[nodiscard]] std::optional<basic_login> login_of(const request_head& x);
+
+// Reads a cookie as the most lenient server would, for checks that a client wants to evade.
+
+/// The values of all cookies with this name, in any case and without blanks and tabs around them.
+[[nodiscard]] inline std::vector<std::string_view>
+cookie_values(const request_head& x, std::string_view name) {
+  const auto bare = [](std::string_view text) { return trimmed(text, " \t"); };
+  auto result = std::vector<std::string_view>{};
+  for (const auto& field : x.fields) {
+    if (!equals_ignoring_case(field.name, "cookie"))
+      continue;
+    for (auto rest = field.value; !rest.empty();) {
+      const auto item = take_item(rest, ';');
+      const auto equals = item.find('=');
+      if (
+        equals != std::string_view::npos
+        && equals_ignoring_case(bare(item.substr(0, equals)), name))
+        result.push_back(bare(item.substr(equals + 1)));
+    }
+  }
+  return result;
+}
+
+/// A copy of the head of a request, for steps that follow after its input is gone.
+class kept_head {
+public:
+  explicit kept_head(const request_head& x);
+  kept_head(const kept_head&) = delete;
+  kept_head& operator=(const kept_head&) = delete;
+
+  [[nodiscard]] const request_head& get() const { return head_; }
+
+  /// The body has been collected, so its length is known.
+  void body_has(std::uint64_t bytes);
+
+  /// Makes it a GET without a body. A HEAD stays one.
+  void drop_body();
+
+  /// Removes the fields that ask for a part, or for an answer only on a condition.
+  void drop_conditions();
+
+private:
+  std::string text_;
+  request_head head_; // Its views point into `text_`.
+};
 
 } // namespace troupe::router::front

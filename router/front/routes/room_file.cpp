@@ -1,8 +1,7 @@
-#include "router/front/routes/room_file.hpp"
-
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "router/front/routes/re2_pattern.hpp"
+#include "router/front/routes/table_file.hpp"
 #include "router/http/characters.hpp"
 
 #include <chrono>
@@ -102,7 +101,7 @@ room_rule read_room_rule(const toml_entry& x, toml_entry::names known) {
     result.opens = read_opening(*opens);
   if (const auto cookie = x.find("session_cookie")) {
     result.session_cookie = cookie->text();
-    if (!router::is_token(result.session_cookie))
+    if (!is_token(result.session_cookie))
       cookie->reject("session_cookie is the name of a cookie, such as \"JSESSIONID\"");
   }
   if (const auto most = x.find("sessions_max")) {

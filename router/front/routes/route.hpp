@@ -1,4 +1,5 @@
-/// A route: which requests it takes, who answers them, and what changes on the way.
+/// A route of the load balancer, a `location` in nginx: which requests it takes, who answers them,
+/// and what changes on the way.
 ///
 /// docs/proxy/routes.md describes each member by its key. The defaults are those of the short
 /// form [[routes]].
@@ -6,8 +7,7 @@
 
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
-#include "router/front/routes/cache_rule.hpp"
-#include "router/front/routes/client_limits.hpp"
+#include "router/front/routes/limit_rule.hpp"
 #include "router/front/routes/posix_address_rules.hpp"
 #include "router/front/routes/re2_pattern.hpp"
 #include "router/front/routes/route_template.hpp"
@@ -21,6 +21,32 @@
 #include <vector>
 
 namespace troupe::router::front {
+
+// What a route says about the response cache. docs/proxy/cache.md describes each member by key.
+
+struct cache_rule {
+  // These three apply where the response does not name the time.
+  std::chrono::milliseconds fresh_for{0}; ///< The key `for`.
+  std::chrono::milliseconds stale{0};
+  std::chrono::milliseconds stale_if_error{0};
+
+  /// The statuses to which `fresh_for` applies.
+  std::vector<std::uint32_t> statuses{200, 203, 204, 300, 301, 308, 404, 410};
+
+  std::chrono::milliseconds wait_max{5'000};
+  byte_size page_max = mib(8);
+  bool with_cookies = false;
+  bool strict_purges = true;
+  std::vector<route_template> tags{};
+
+  /// A route to a service has the key itself, and so says that its methods only read. A key that
+  /// it has inherited says nothing about them.
+  bool is_for_service = false;
+
+  /// Differs for each route, and after each change of routes or sites. Part of the key of a page,
+  /// so that no page is sent under other rules than those that have fetched it.
+  std::string version{};
+};
 
 struct field_template {
   std::string name;
@@ -46,7 +72,7 @@ struct error_page {
   route_template go_to{};
   route_template redirect{};
   unsigned status = 0;     ///< 0: that of the error, or 302 for a redirect.
-  bool own_status = false; ///< That of the route which `go_to` finds.
+  bool own_status = false; ///< Uses the status of the route that `go_to` finds.
 };
 
 using error_pages = std::map<unsigned, error_page>;
@@ -135,8 +161,9 @@ struct route {
   // -- The other answers: at most one of `group`, `service`, `redirect`, `status` and `go_to`
 
   std::string group{};
-  std::string service{}; ///< Of the cluster: interface, or group/interface:version.
-  std::string method{};  ///< Of the service. Empty: the path after the prefix names it.
+  std::string service{}; ///< The service's interface, or group/interface:version.
+  std::string
+    method{}; ///< The service's method. Empty: the path after the prefix names it.
   std::vector<std::string> attached_fields{}; ///< In lower case.
   bool whole_request = false; ///< The method has the messages of troupe/http.proto.
   route_template redirect{};
@@ -178,7 +205,7 @@ struct route {
   std::vector<std::string> gzip_types = usual_gzip_types();
   byte_size gzip_min = kib(1);
   std::uint32_t gzip_level = 4;
-  error_pages error_pages{};
+  front::error_pages error_pages{};
   bool replace_errors = false;
   std::optional<cache_rule> cache{};
 

@@ -1,12 +1,12 @@
-/// What the operator of a front has configured: groups of servers, and the routes to them.
+/// The parsed routes file of the load balancer: groups of backend servers, and the routes to them.
 #pragma once
 
 #include "router/front/routes/group.hpp"
 #include "router/front/routes/limit_rule.hpp"
 #include "router/front/routes/room_rule.hpp"
 #include "router/front/routes/route.hpp"
+#include "router/front/routes/route_template.hpp"
 #include "router/front/routes/site.hpp"
-#include "router/front/routes/value_map.hpp"
 
 #include <map>
 #include <memory>
@@ -24,7 +24,7 @@ struct real_ip_table {
 };
 
 struct rules {
-  std::map<std::string, front_group> groups;
+  std::map<std::string, group_config> groups;
   std::vector<site> sites;
   std::vector<route> routes;
 
@@ -35,7 +35,7 @@ struct rules {
   std::optional<real_ip_table> real_ip{};
 
   /// For requests that no route takes. Each route has its own copy.
-  error_pages error_pages;
+  front::error_pages error_pages;
 
   /// What a release accepted, but cannot be what was meant: "FILE:LINE: sentence". New rules
   /// must have none. Stored ones are used, and raise an alert.

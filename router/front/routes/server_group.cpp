@@ -1,38 +1,99 @@
 #include "router/front/routes/server_group.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/balance/consistent_hash.hpp"
 #include "router/balance/least_active.hpp"
 #include "router/balance/p2c.hpp"
 #include "router/balance/random.hpp"
 #include "router/balance/round_robin.hpp"
 #include "router/balance/shortest_response.hpp"
+#include "router/balance/target_set.hpp"
 #include "router/balance/weighted_least_conn.hpp"
+#include "router/http/cookies.hpp"
+#include "router/http/response.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
+#include <fmt/format.h>
+
 namespace troupe::router::front {
+
+void server_health::resume(const server_health& former) {
+  up_ = former.up_;
+  down_since_ = former.down_since_;
+  fails_ = former.fails_;
+  first_fail_ = former.first_fail_;
+  if (!up_ && !is_probed_)
+    trial_at_ = down_since_ + fail_timeout_;
+}
+
+bool server_health::go_up() {
+  up_ = true;
+  trial_at_ = time_point::max();
+  fails_ = 0;
+  probes_in_row_ = 0;
+  return true;
+}
+
+bool server_health::go_down(time_point now) {
+  up_ = false;
+  down_since_ = now;
+  trial_at_ = is_probed_ ? time_point::max() : now + fail_timeout_;
+  probes_in_row_ = 0;
+  return true;
+}
+
+bool server_health::answered(time_point asked) {
+  return !up_ && asked >= down_since_ && go_up();
+}
+
+bool server_health::failed(time_point now) {
+  if (max_fails_ == 0)
+    return false;
+  if (!up_) {
+    if (!is_probed_)
+      trial_at_ = now + fail_timeout_;
+    return false;
+  }
+  if (fails_ == 0 || now - first_fail_ > fail_timeout_) {
+    fails_ = 0;
+    first_fail_ = now;
+  }
+  return ++fails_ >= max_fails_ && go_down(now);
+}
+
+bool server_health::probed(bool passed, time_point now) {
+  if (passed == up_) {
+    probes_in_row_ = 0;
+    return false;
+  }
+  if (++probes_in_row_ < (up_ ? probe_fails_ : probe_passes_))
+    return false;
+  return up_ ? go_down(now) : go_up();
+}
 
 namespace {
 
 // The balancers of services expect weights around 100.
 constexpr std::uint32_t weight_unit = 100;
 
-balancer balancer_of(front_strategy x) {
+balancer balancer_of(group_strategy x) {
   switch (x) {
-    case front_strategy::round_robin:
+    case group_strategy::round_robin:
       return pick_round_robin;
-    case front_strategy::random:
+    case group_strategy::random:
       return pick_random;
-    case front_strategy::least_connections:
+    case group_strategy::least_connections:
       return pick_least_active;
-    case front_strategy::weighted_least_connections:
+    case group_strategy::weighted_least_connections:
       return pick_weighted_least_conn;
-    case front_strategy::fair:
+    case group_strategy::fair:
       return pick_shortest_response;
-    case front_strategy::two_choices:
+    case group_strategy::two_choices:
       return pick_p2c;
-    case front_strategy::hash:
+    case group_strategy::hash:
       return pick_consistent_hash;
   }
   return pick_round_robin;
@@ -54,13 +115,13 @@ health_config no_ejections() {
 }
 
 bool contains(std::span<const std::size_t> all, std::size_t x) {
-  return std::ranges::find(all, x) != all.end();
+  return has_element(all, x);
 }
 
 } // namespace
 
 server_group::server_group(
-  const front_group& config, std::uint64_t seed, const server_group* former,
+  const group_config& config, std::uint64_t seed, const server_group* former,
   time_point now)
     : how_{balancer_of(config.strategy)}, random_{seed},
       loads_{std::make_shared<target_group>(balancing(), no_ejections())},
@@ -75,7 +136,7 @@ server_group::server_group(
 }
 
 std::vector<server_group::member> server_group::make_members(
-  const front_group& config, const server_group* former, time_point now) const {
+  const group_config& config, const server_group* former, time_point now) const {
   auto result = std::vector<member>{};
   for (const auto& x : config.servers) {
     auto& added = result.emplace_back(member{x, server_health{x, config}, nullptr});
@@ -112,7 +173,7 @@ std::vector<target> server_group::make_targets() const {
 
 // -- choice
 
-server_group::choice server_group::pick(const wish& x) {
+server_group::choice server_group::pick(const pick_options& x) {
   if (x.bound && !contains(x.tried, *x.bound)) {
     const auto& own = members_[*x.bound];
     if (own.health.is_up() && own.config.state != server_state::maint)
@@ -154,7 +215,7 @@ bool server_group::has_room(std::optional<std::size_t> bound) const {
 }
 
 /// Returns a server that is down and should be tried with this request.
-std::optional<std::size_t> server_group::due_trial(const wish& x) {
+std::optional<std::size_t> server_group::due_trial(const pick_options& x) {
   auto result = std::optional<std::size_t>{};
   next_trial_ = time_point::max();
   const auto needs_backups = std::ranges::none_of(members_, [](const member& y) {
@@ -176,7 +237,7 @@ std::optional<std::size_t> server_group::due_trial(const wish& x) {
 }
 
 /// @param use_all Also servers that are down.
-std::optional<std::size_t> server_group::balance(const wish& x, bool use_all) {
+std::optional<std::size_t> server_group::balance(const pick_options& x, bool use_all) {
   auto excluded = std::vector<std::shared_ptr<target_load>>{}; // Is mostly empty.
   for (const auto i : x.tried)
     excluded.push_back(members_[i].load);
@@ -252,6 +313,65 @@ void server_group::health_changed(member& x, time_point now) {
   for (const auto& y : members_)
     next_trial_ = std::min(next_trial_, y.health.trial_at());
   refresh(x);
+}
+
+sticky_clients::sticky_clients(const group_config& config)
+    : cookie_{config.sticky_cookie}, attributes_{"; Path=/; HttpOnly; SameSite=Lax"} {
+  if (!enabled())
+    return;
+  const auto life = std::chrono::duration_cast<std::chrono::seconds>(config.sticky_for);
+  if (life.count() > 0)
+    attributes_ += "; Max-Age=" + std::to_string(life.count());
+  for (const auto& x : config.servers)
+    values_.push_back(fmt::format("{:x}", hash_of(x.name())));
+}
+
+std::optional<std::size_t> sticky_clients::server_of(const request_head& x) const {
+  if (!enabled())
+    return std::nullopt;
+  const auto found = std::ranges::find(values_, cookie_of(x, cookie_));
+  if (found == values_.end())
+    return std::nullopt;
+  return static_cast<std::size_t>(found - values_.begin());
+}
+
+void sticky_clients::append_cookie(
+  std::size_t server, bool encrypted, std::string& result) const {
+  append_field(
+    "Set-Cookie",
+    cookie_ + "=" + values_[server] + attributes_ + (encrypted ? "; Secure" : ""),
+    result);
+}
+
+std::uint64_t
+waiting_requests::add(std::size_t thread, std::optional<std::size_t> bound) {
+  all_.emplace_hint(all_.end(), ++last_ticket_, entry{thread, bound});
+  return last_ticket_;
+}
+
+bool waiting_requests::begin_round() {
+  if (all_.empty())
+    return false;
+  repeats_round_ = std::exchange(is_in_round_, true);
+  return !repeats_round_;
+}
+
+std::optional<waiting_requests::turn>
+waiting_requests::next_turn(const room_check& has_room) {
+  const auto is_any_free = has_room(std::nullopt);
+  const auto fits = [&](const auto& x) {
+    return x.second.bound ? has_room(x.second.bound) : is_any_free;
+  };
+  auto next = std::find_if(all_.upper_bound(last_turn_), all_.end(), fits);
+  if (next == all_.end() && std::exchange(repeats_round_, false))
+    next = std::ranges::find_if(all_, fits);
+  if (next == all_.end()) {
+    is_in_round_ = false;
+    last_turn_ = 0;
+    return std::nullopt;
+  }
+  last_turn_ = next->first;
+  return turn{next->first, next->second.thread};
 }
 
 } // namespace troupe::router::front

@@ -1,4 +1,5 @@
-/// Chooses a server of a group for each request.
+/// Chooses a backend server of a group for each request to the load balancer: by health, sticky
+/// cookie and load. Requests queue while all servers are full.
 ///
 /// A client that has a server of its own gets that one. Otherwise one of the balancers of
 /// router/balance chooses among the servers that are up and have room, backups last. If all
@@ -12,16 +13,73 @@
 #include "router/balance/balancer.hpp"
 #include "router/balance/target_group.hpp"
 #include "router/front/routes/group.hpp"
-#include "router/front/routes/server_health.hpp"
+#include "router/http/head.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace troupe::router::front {
+
+/// Decides whether a server of a group is up.
+///
+/// Failed requests and failed probes take it down. A server that is probed comes up again
+/// after enough successful probes. Any other one is tried with a single request after
+/// `fail_timeout`. In both cases, it is also up as soon as it answers a request that it was
+/// sent while it was down.
+///
+/// Does no I/O and is not thread-safe.
+class server_health {
+public:
+  server_health(const server_config& server, const group_config& group)
+      : max_fails_{server.fail_timeout.count() > 0 ? server.max_fails : 0},
+        fail_timeout_{server.fail_timeout}, probe_fails_{group.probe_fails},
+        probe_passes_{group.probe_passes}, is_probed_{group.probe != probe_kind::none} {}
+
+  /// Takes over what a former configuration has learned about the same server.
+  void resume(const server_health& former);
+
+  [[nodiscard]] bool is_up() const { return up_; }
+
+  /// When the server should be tried with a request.
+  [[nodiscard]] time_point trial_at() const { return trial_at_; }
+
+  /// A request tries it. Others wait for the outcome.
+  void trial_began(time_point now) { trial_at_ = now + fail_timeout_; }
+
+  // These return whether `is_up` has changed.
+
+  /// It has answered a request of the time `asked`.
+  [[nodiscard]] bool answered(time_point asked);
+  [[nodiscard]] bool failed(time_point now);
+  [[nodiscard]] bool probed(bool passed, time_point now);
+
+  /// Another front has found it down, and a probe of ours has failed too.
+  [[nodiscard]] bool confirmed_down(time_point now) { return up_ && go_down(now); }
+
+private:
+  bool go_up();
+  bool go_down(time_point now);
+
+  std::uint32_t max_fails_;
+  duration fail_timeout_;
+  std::uint32_t probe_fails_;
+  std::uint32_t probe_passes_;
+  bool is_probed_;
+
+  bool up_ = true;
+  time_point down_since_{};
+  time_point trial_at_ = time_point::max();
+  std::uint32_t fails_ = 0; // Since `first_fail_`.
+  time_point first_fail_{};
+  std::uint32_t probes_in_row_ = 0; // Those that speak against the present state.
+};
 
 /// A request that a server has.
 struct server_request {
@@ -35,12 +93,12 @@ public:
   /// `former` is the same group in the previous configuration, or null. Servers that it
   /// has too keep their health and their load.
   server_group(
-    const front_group& config, std::uint64_t seed, const server_group* former,
+    const group_config& config, std::uint64_t seed, const server_group* former,
     time_point now);
 
-  struct wish {
+  struct pick_options {
     time_point now{};
-    std::uint64_t key = 0; ///< For `front_strategy::hash`: `hash_of` the key.
+    std::uint64_t key = 0; ///< For `group_strategy::hash`: `hash_of` the key.
     std::optional<std::size_t> bound{};   ///< The server of this client.
     std::span<const std::size_t> tried{}; ///< They have failed with this request.
     bool has_turn = false;                ///< It has waited in the queue.
@@ -57,10 +115,10 @@ public:
     server_request request{};
   };
 
-  [[nodiscard]] choice pick(const wish& x);
+  [[nodiscard]] choice pick(const pick_options& x);
 
   /// Whether a request that was refused as `busy` can have a server now.
-  /// `bound` is as in its wish.
+  /// `bound` is as in its `pick_options`.
   [[nodiscard]] bool has_room(std::optional<std::size_t> bound = {}) const;
 
   enum class outcome : std::uint8_t {
@@ -95,7 +153,7 @@ public:
 
 private:
   struct member {
-    front_server config;
+    server_config config;
     server_health health;
     std::shared_ptr<target_load> load;
 
@@ -105,10 +163,10 @@ private:
   };
 
   [[nodiscard]] std::vector<member> make_members(
-    const front_group& config, const server_group* former, time_point now) const;
+    const group_config& config, const server_group* former, time_point now) const;
   [[nodiscard]] std::vector<target> make_targets() const;
-  [[nodiscard]] std::optional<std::size_t> due_trial(const wish& x);
-  [[nodiscard]] std::optional<std::size_t> balance(const wish& x, bool use_all);
+  [[nodiscard]] std::optional<std::size_t> due_trial(const pick_options& x);
+  [[nodiscard]] std::optional<std::size_t> balance(const pick_options& x, bool use_all);
   [[nodiscard]] choice take(std::size_t server, time_point now);
   void health_changed(member& x, time_point now);
 
@@ -126,6 +184,92 @@ private:
   target_list targets_;
   time_point next_trial_ = time_point::max();
   bool retired_ = false;
+};
+
+/// Binds clients to servers with a cookie.
+///
+/// Its value is a hash of the server's name. So all nodes agree about it, and clients
+/// learn nothing about the network behind the front.
+class sticky_clients {
+public:
+  explicit sticky_clients(const group_config& config);
+
+  /// Returns the server that the client of `x` is bound to.
+  [[nodiscard]] std::optional<std::size_t> server_of(const request_head& x) const;
+
+  /// Whether clients are bound at all.
+  [[nodiscard]] bool enabled() const { return !cookie_.empty(); }
+
+  /// Appends a field that binds the client. `encrypted`: browsers must not send the cookie
+  /// without TLS.
+  void append_cookie(std::size_t server, bool encrypted, std::string& result) const;
+
+private:
+  std::string cookie_;
+  std::string attributes_;
+  std::vector<std::string> values_; // By server.
+};
+
+/// The order of the requests that wait until a server has room, on all threads of a front.
+///
+/// When there may be room, a *round* begins: each request for which a server has room gets a
+/// turn, the oldest first. A request may still find no server in its turn, because that one has
+/// failed it before. It keeps its place then.
+///
+/// Not thread-safe.
+class waiting_request {
+public:
+  waiting_request() = default;
+  waiting_request(const waiting_request&) = delete;
+  waiting_request& operator=(const waiting_request&) = delete;
+
+  /// Asks for a server again. Returns false if there is still none.
+  virtual bool try_again() = 0;
+
+  /// It has waited for too long.
+  virtual void give_up() = 0;
+
+protected:
+  ~waiting_request() = default;
+};
+
+class waiting_requests {
+public:
+  struct turn {
+    std::uint64_t ticket = 0;
+    std::size_t thread = 0;
+  };
+
+  /// Returns the ticket of a new request of this thread. Tickets grow.
+  /// `bound` is the server that a cookie binds it to.
+  [[nodiscard]] std::uint64_t
+  add(std::size_t thread, std::optional<std::size_t> bound = {});
+  void remove(std::uint64_t ticket) { all_.erase(ticket); }
+  [[nodiscard]] std::size_t size() const { return all_.size(); }
+
+  /// Returns true if the caller must now call `next_turn` until that returns none. A round that
+  /// is under way is repeated instead.
+  [[nodiscard]] bool begin_round();
+
+  [[nodiscard]] bool is_in_round() const { return is_in_round_; }
+
+  /// Whether a request that is bound to this server, or to none, could have one now.
+  using room_check = std::function<bool(std::optional<std::size_t> bound)>;
+
+  /// Returns none at the end of the round.
+  [[nodiscard]] std::optional<turn> next_turn(const room_check& has_room);
+
+private:
+  struct entry {
+    std::size_t thread = 0;
+    std::optional<std::size_t> bound;
+  };
+
+  std::map<std::uint64_t, entry> all_; // By ticket.
+  std::uint64_t last_ticket_ = 0;
+  std::uint64_t last_turn_ = 0; // Its ticket.
+  bool is_in_round_ = false;
+  bool repeats_round_ = false;
 };
 
 } // namespace troupe::router::front

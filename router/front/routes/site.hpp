@@ -1,4 +1,5 @@
-/// A site: the hosts and ports that share routes, and where their certificate comes from.
+/// A site (virtual host) of the load balancer: the hosts and ports that share routes, and where
+/// their certificate comes from.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,11 @@ struct site_tls {
   /// Paths of PEM files on each node. Both empty: the site names none.
   std::string certificate{};
   std::string key{}; ///< Empty: the file of the certificate has it.
+
+  [[nodiscard]] std::vector<std::string> paths() const {
+    return key.empty() || key == certificate ? std::vector{certificate}
+                                             : std::vector{certificate, key};
+  }
 
   friend bool operator==(const site_tls&, const site_tls&) = default;
 };

@@ -1,4 +1,4 @@
-/// Decides how to answer a request for a file: with all of it, a part, or not at all.
+/// Decides how the load balancer answers a conditional or range request for a static file.
 ///
 /// Source: RFC 9110, sections 13 and 14. Several ranges at once are answered with the whole
 /// file, as the RFC allows.
@@ -37,12 +37,12 @@ enum class tag_comparison : std::uint8_t { strong, weak };
 lists_tag(std::string_view list, std::string_view tag, tag_comparison how);
 
 /// What matters of the request. Outlives its head.
-struct file_wish {
-  file_wish() = default;
-  explicit file_wish(const request_head& x);
+struct file_request {
+  file_request() = default;
+  explicit file_request(const request_head& x);
 
   bool is_head = false;
-  std::string known_tags;  ///< Of the fields If-None-Match, ...
+  std::string known_tags;  ///< The fields If-None-Match, ...
   std::string known_date;  ///< If-Modified-Since,
   std::string condition;   ///< If-Range,
   std::string range;       ///< Range,
@@ -59,12 +59,12 @@ struct file_info {
 
 struct file_answer {
   unsigned status = 200;
-  std::uint64_t first = 0; ///< Of the bytes to send.
+  std::uint64_t first = 0; ///< The offset of the bytes to send.
   std::uint64_t bytes = 0; ///< 0 for HEAD too.
   std::string fields;      ///< All that the response needs, whole lines.
 };
 
-[[nodiscard]] file_answer answer_with_file(const file_wish& x, const file_info& file);
+[[nodiscard]] file_answer answer_with_file(const file_request& x, const file_info& file);
 
 /// "text/html" for "index.html", in any letter case. Knows all endings that nginx knows.
 [[nodiscard]] std::string_view type_of_file(std::string_view path);

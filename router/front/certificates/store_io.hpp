@@ -1,5 +1,5 @@
-/// The certificates that a node has loaded from all sources, and what is wrong with them.
-/// Not thread-safe. Times are in seconds since 1970.
+/// The TLS certificates that a load balancer has loaded from files and from the catalog, and the
+/// alerts about them. Not thread-safe. Times are in seconds since 1970.
 #pragma once
 
 #include "actors/net/tls_io.hpp"
@@ -22,7 +22,7 @@ namespace troupe::router::front {
 [[nodiscard]] std::optional<known_certificate>
 describe_entry(const storage::catalog_entry& x, const sealer& seals);
 
-class certificate_shelf {
+class certificate_store {
 public:
   /// Reads the files of `front.certificates` and of the sites. Where that fails, the former
   /// certificate stays. Blocks. Returns whether anything has changed.
@@ -50,7 +50,7 @@ private:
 
   struct entry_item {
     item content;
-    std::string key_id{}; // Of the sealer that has read it.
+    std::string key_id{}; // The key of the sealer that has read it.
     std::vector<std::string> chain{};
   };
 
@@ -64,7 +64,7 @@ private:
   std::map<std::string, entry_item> of_catalog_;
 };
 
-struct shelf_info {
+struct alert_settings {
   std::string node;
   std::set<std::string> automatic{}; ///< The hosts of the sites with `tls = "auto"`.
   std::chrono::seconds warning{};
@@ -73,6 +73,6 @@ struct shelf_info {
 
 /// Says which certificates cannot be used, cannot be ordered, or expire soon.
 [[nodiscard]] std::vector<parts::alert>
-certificate_troubles(const std::vector<known_certificate>& all, const shelf_info& info);
+certificate_alerts(const std::vector<known_certificate>& all, const alert_settings& info);
 
 } // namespace troupe::router::front

@@ -1,5 +1,6 @@
-#include "router/front/certificates/shelf_io.hpp"
+#include "router/front/certificates/store_io.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/front/certificates/upkeep.hpp"
 
 #include <algorithm>
@@ -14,7 +15,7 @@ constexpr auto lost_key_problem
   = "its key is sealed with a cluster key that this node does not have";
 
 std::optional<parts::alert>
-problem_failure(const known_certificate& x, const shelf_info& info) {
+problem_alert(const known_certificate& x, const alert_settings& info) {
   if (x.problem.empty())
     return std::nullopt;
   const auto is_usable = x.summary && x.summary->is_valid_at(info.now);
@@ -42,7 +43,7 @@ problem_failure(const known_certificate& x, const shelf_info& info) {
 
 // The monitor watches the files of `front.certificates` itself.
 std::optional<parts::alert>
-expiry_failure(const known_certificate& x, const shelf_info& info) {
+expiry_alert(const known_certificate& x, const alert_settings& info) {
   if (!x.summary || x.source == certificate_source::setting)
     return std::nullopt;
   auto warning = info.warning.count();
@@ -96,7 +97,7 @@ describe_entry(const storage::catalog_entry& x, const sealer& seals) {
   return result;
 }
 
-bool certificate_shelf::read_set(
+bool certificate_store::read_set(
   file_set& x, const std::vector<std::string>& paths, const known_certificate& form) {
   auto texts = actors::read_pem_files(paths);
   if (texts && *texts == x.texts)
@@ -128,7 +129,7 @@ bool certificate_shelf::read_set(
   return std::exchange(x.problem, sentence_of(why)) != sentence_of(why);
 }
 
-bool certificate_shelf::read_files(
+bool certificate_store::read_files(
   const std::vector<std::string>& paths, const std::vector<front::site>& sites) {
   auto has_changed
     = !paths.empty()
@@ -140,25 +141,22 @@ bool certificate_shelf::read_files(
     if (tls.certificate.empty() || of_sites_.contains(place))
       continue;
     of_sites_.insert(former.extract(place));
-    auto files = std::vector{tls.certificate};
-    if (!tls.key.empty() && tls.key != tls.certificate)
-      files.push_back(tls.key);
     const auto form = known_certificate{
       .source = certificate_source::site, .name = tls.certificate, .named_by = tls};
-    has_changed = read_set(of_sites_[place], files, form) || has_changed;
+    has_changed = read_set(of_sites_[place], tls.paths(), form) || has_changed;
   }
   return has_changed || !former.empty();
 }
 
-bool certificate_shelf::read_entries(const tls_entries& entries, const sealer& seals) {
+bool certificate_store::read_entries(const tls_entries& entries, const sealer& seals) {
   auto has_changed
     = std::erase_if(
         of_catalog_, [&](const auto& x) { return !entries.contains(x.first); })
       > 0;
   for (const auto& [key, entry] : entries) {
-    if (const auto found = of_catalog_.find(key);
-        found != of_catalog_.end() && found->second.content.known.version == entry.version
-        && found->second.key_id == seals.key_id())
+    if (auto* found = find_or_null(of_catalog_, key);
+        found != nullptr && found->content.known.version == entry.version
+        && found->key_id == seals.key_id())
       continue;
     auto known = describe_entry(entry, seals);
     if (!known)
@@ -187,7 +185,7 @@ bool certificate_shelf::read_entries(const tls_entries& entries, const sealer& s
   return has_changed;
 }
 
-std::vector<const certificate_shelf::item*> certificate_shelf::items() const {
+std::vector<const certificate_store::item*> certificate_store::items() const {
   auto result = std::vector<const item*>{};
   for (const auto& x : of_setting_.items)
     result.push_back(&x);
@@ -199,14 +197,14 @@ std::vector<const certificate_shelf::item*> certificate_shelf::items() const {
   return result;
 }
 
-std::vector<known_certificate> certificate_shelf::all() const {
+std::vector<known_certificate> certificate_store::all() const {
   auto result = std::vector<known_certificate>{};
   for (const auto* x : items())
     result.push_back(x->known);
   return result;
 }
 
-actors::tls_offer certificate_shelf::offer(const certificate_choice& choice) const {
+actors::tls_offer certificate_store::offer(const certificate_choice& choice) const {
   const auto loaded = items();
   auto result = actors::tls_offer{};
   for (const auto& [host, position] : choice.by_host)
@@ -216,13 +214,13 @@ actors::tls_offer certificate_shelf::offer(const certificate_choice& choice) con
   return result;
 }
 
-std::vector<parts::alert>
-certificate_troubles(const std::vector<known_certificate>& all, const shelf_info& info) {
+std::vector<parts::alert> certificate_alerts(
+  const std::vector<known_certificate>& all, const alert_settings& info) {
   auto result = std::vector<parts::alert>{};
   for (const auto& x : all) {
     if (x.source == certificate_source::automatic && !info.automatic.contains(x.name))
       continue;
-    for (const auto& found : {problem_failure(x, info), expiry_failure(x, info)})
+    for (const auto& found : {problem_alert(x, info), expiry_alert(x, info)})
       if (found)
         result.push_back(*found);
   }
