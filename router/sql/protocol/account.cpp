@@ -64,7 +64,7 @@ account read_sql_account(const std::vector<sql_row>& rows) {
 }
 
 void credentials::set_password(std::string_view x) {
-  key = planning::key(x);
+  key = password_key(x);
   password = x;
 }
 

@@ -177,7 +177,7 @@ mysql_login::step mysql_login::take_password(const info& x) {
   }
   if (password_.empty() || password_.size() > password_bytes_max)
     return refused{denial(), true};
-  return check(x, {planning::key(password_), password_});
+  return check(x, {password_key(password_), password_});
 }
 
 mysql_login::step mysql_login::check(const info& x, const known_password& secret) const {

@@ -32,7 +32,7 @@ std::string from_hex(std::string_view text) {
 
 } // namespace
 
-std::string key(std::string_view password) {
+std::string password_key(std::string_view password) {
   return password.empty() ? std::string{} : sha1(password);
 }
 

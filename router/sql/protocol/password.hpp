@@ -15,7 +15,7 @@ namespace troupe::sql {
 inline constexpr std::size_t challenge_bytes = 20;
 
 /// SHA1(password), 20 bytes; empty for an account without a password.
-[[nodiscard]] std::string key(std::string_view password);
+[[nodiscard]] std::string password_key(std::string_view password);
 
 /// The client's answer to a challenge.
 [[nodiscard]] std::string sql_proof(std::string_view key, std::string_view challenge);

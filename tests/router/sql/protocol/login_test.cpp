@@ -22,7 +22,7 @@ const auto first_challenge = std::string(challenge_bytes, 'x');
 const auto second_challenge = std::string(challenge_bytes, 'y');
 
 TEST_CASE("sql login: a proof for one server gives the proof for another") {
-  const auto key = planning::key("a");
+  const auto key = password_key("a");
   const auto proof = sql_proof(key, first_challenge);
   const auto found = proven_key(proof, first_challenge, stored);
   REQUIRE(found);
@@ -30,10 +30,10 @@ TEST_CASE("sql login: a proof for one server gives the proof for another") {
 }
 
 TEST_CASE("sql login: a wrong proof gives nothing") {
-  const auto proof = sql_proof(planning::key("b"), first_challenge);
+  const auto proof = sql_proof(password_key("b"), first_challenge);
   CHECK_FALSE(proven_key(proof, first_challenge, stored));
   CHECK_FALSE(
-    proven_key(sql_proof(planning::key("a"), first_challenge), second_challenge, stored));
+    proven_key(sql_proof(password_key("a"), first_challenge), second_challenge, stored));
   CHECK_FALSE(proven_key("", first_challenge, stored));
   CHECK_FALSE(proven_key("", first_challenge, "invalid"));
   CHECK_FALSE(proven_key(proof, first_challenge, ""));

@@ -135,7 +135,7 @@ struct mysql_door {
     auto challenge = std::string(challenge_bytes, 'x');
     const auto proof = [&](std::string_view method) {
       return method == sha2_method ? sha2_proof(password, challenge)
-                                   : sql_proof(planning::key(password), challenge);
+                                   : sql_proof(password_key(password), challenge);
     };
     auto login = mysql_login{
       {{sql_plugin_login, 255, user, proof(first_method), {}, first_method},
@@ -158,7 +158,7 @@ struct mysql_door {
       if (std::holds_alternative<mysql_login::wait_for_turn>(next))
         return result + "waits";
       if (const auto* x = std::get_if<mysql_login::ask_server>(&next)) {
-        if (x->credentials.key != planning::key(user == "empty_one" ? "" : "a"))
+        if (x->credentials.key != password_key(user == "empty_one" ? "" : "a"))
           return result + "server refuses";
         const auto entry = known_password{
           x->credentials.key, x->credentials.password, account.hosts.at(0).host};
