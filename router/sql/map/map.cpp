@@ -1,5 +1,6 @@
 #include "router/sql/map/map.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
@@ -22,17 +23,13 @@ const table_column* table_layout::id_column() const {
 }
 
 const sharded_database* sharding_map::find(std::string_view database) const {
-  const auto found = sharded.find(database);
-  return found == sharded.end() ? nullptr : &found->second;
+  return find_or_null(sharded, database);
 }
 
 const table_layout*
 sharding_map::find(std::string_view database, std::string_view table) const {
   const auto* all = find(database);
-  if (all == nullptr)
-    return nullptr;
-  const auto found = all->tables.find(table);
-  return found == all->tables.end() ? nullptr : &found->second;
+  return all == nullptr ? nullptr : find_or_null(all->tables, table);
 }
 
 std::string_view sharding_map::group_of(std::string_view schema) const {
@@ -55,7 +52,7 @@ std::vector<std::string> sharding_map::schemas_of(std::string_view database) con
   for (std::uint32_t i = 0; i < all->slots; ++i)
     result.push_back(slot_schema(database, i, all->slots));
   for (const auto& x : all->tables)
-    if (!x.second.schema.empty() && std::ranges::count(result, x.second.schema) == 0)
+    if (!x.second.schema.empty() && !has_element(result, x.second.schema))
       result.push_back(x.second.schema);
   return result;
 }

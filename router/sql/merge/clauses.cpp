@@ -2,7 +2,6 @@
 
 #include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
-#include "router/sql/protocol/digits.hpp"
 #include "router/sql/syntax/query.hpp"
 
 #include <algorithm>
@@ -48,7 +47,7 @@ std::optional<row_limit> read_limit(const token_list& words, const block& x) {
     return is_there;
   };
   const auto number = [&](std::uint64_t of_parameter) {
-    const auto value = parse_sql_number(words.raw(at));
+    const auto value = parse_number<std::uint64_t>(words.raw(at));
     result.is_faulty |= !value;
     is_valid &= value || words.is(at, "?");
     ++at;

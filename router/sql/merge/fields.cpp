@@ -1,6 +1,7 @@
 #include "router/sql/merge/fields.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -94,7 +95,7 @@ std::optional<std::string> encode_number(std::string_view value) {
 }
 
 std::optional<std::string> encode_real(std::string_view value) {
-  const auto number = parse_sql_number<double>(value);
+  const auto number = parse_number<double>(value);
   if (!number || !consists_of(value, "0123456789+-.e"))
     return std::nullopt;
   return *number == 0 ? "0" : fmt::format("{}", *number);
@@ -175,7 +176,7 @@ std::optional<std::string> encode(field::form how, std::string_view value) {
     case field::form::real:
       return encode_real(value);
     case field::form::hex:
-      return hex_digits(value);
+      return to_hex(value);
     case field::form::moment:
     case field::form::address:
       break;

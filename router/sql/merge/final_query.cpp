@@ -1,8 +1,8 @@
 #include "router/sql/merge/final_query.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/type_checks.hpp"
-#include "router/sql/protocol/digits.hpp"
 
 #include <chrono>
 #include <map>
@@ -22,12 +22,11 @@ using type_kind = value_type::kind;
 bool is_storable_date(std::string_view text, bool takes_zeros) {
   if (text.size() < 10)
     return false;
-  const auto month = parse_sql_number<unsigned>(text.substr(5, 2)).value_or(0);
-  const auto day = parse_sql_number<unsigned>(text.substr(8, 2)).value_or(0);
+  const auto month = parse_number<unsigned>(text.substr(5, 2)).value_or(0);
+  const auto day = parse_number<unsigned>(text.substr(8, 2)).value_or(0);
   if (month == 0 || day == 0)
     return takes_zeros && text.starts_with("0000-00-00");
-  const auto year
-    = std::chrono::year{parse_sql_number<int>(text.substr(0, 4)).value_or(0)};
+  const auto year = std::chrono::year{parse_number<int>(text.substr(0, 4)).value_or(0)};
   return (year / std::chrono::month{month} / std::chrono::day{day}).ok();
 }
 
@@ -424,8 +423,7 @@ bool restore_choices(
 void fix_scale(query_result& result, std::size_t column, std::size_t scale) {
   for (auto& row : result.rows)
     if (
-      const auto number
-      = row[column] ? parse_sql_number<double>(*row[column]) : std::nullopt)
+      const auto number = row[column] ? parse_number<double>(*row[column]) : std::nullopt)
       row[column] = fmt::format("{:.{}f}", *number, scale);
 }
 
@@ -465,7 +463,7 @@ std::variant<sql_error, std::vector<sql_values>> read_final_result(
   auto answer = std::vector<sql_values>{};
   answer.reserve(result.rows.size());
   for (auto& row : result.rows) {
-    const auto number = parse_sql_number<std::size_t>(row[0].value_or("")).value_or(0);
+    const auto number = parse_number<std::size_t>(row[0].value_or("")).value_or(0);
     if (number == 0 || number > rows.size() || rows[number - 1].empty())
       return unexpected_result();
     auto& values = answer.emplace_back(std::exchange(rows[number - 1], {}));

@@ -7,7 +7,6 @@
 #include "router/sql/merge/shape.hpp"
 #include "router/sql/merge/slot_queries.hpp"
 #include "router/sql/merge/type_checks.hpp"
-#include "router/sql/protocol/digits.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -39,11 +38,12 @@ dialect dialect_of(const merge_query& x) {
   const auto is_known = std::ranges::find(names, "sql_mode") != names.end();
   return {
     .is_mysql = x.syntax.is_mysql,
-    .checks_groups = !is_known || mode.find("ONLY_FULL_GROUP_BY") != mode.npos,
-    .checks_zero_dates = !is_known || mode.find("NO_ZERO_") != mode.npos,
+    .checks_groups = !is_known || has_substring(mode, "ONLY_FULL_GROUP_BY"),
+    .checks_zero_dates = !is_known || has_substring(mode, "NO_ZERO_"),
     .quotient_digits
-    = parse_sql_number(x.settings.get("div_precision_increment")).value_or(4),
-    .sort_bytes = parse_sql_number(x.settings.get("max_sort_length")).value_or(1024),
+    = parse_number<std::uint64_t>(x.settings.get("div_precision_increment")).value_or(4),
+    .sort_bytes
+    = parse_number<std::uint64_t>(x.settings.get("max_sort_length")).value_or(1024),
     .results = std::string{x.settings.get("character_set_results")},
   };
 }
@@ -80,8 +80,8 @@ public:
         items_{select_->items} {
     task_ = {select_.get(), &items_, dialect_of(x), select_->limit};
     if (!task_.limit.is_written && !outer_)
-      task_.limit.count
-        = parse_sql_number(x.settings.get("sql_select_limit")).value_or(all_rows);
+      task_.limit.count = parse_number<std::uint64_t>(x.settings.get("sql_select_limit"))
+                            .value_or(all_rows);
     for (const auto& from : select_->sources) {
       known_.names.insert(from.columns.begin(), from.columns.end());
       known_.is_complete &= !from.columns.empty();
@@ -435,8 +435,9 @@ private:
   }
 
   std::optional<sql_error> take_count(const query_result& x) {
-    const auto count
-      = x.rows.size() == 1 ? parse_sql_number(x.rows[0][0].value_or("")) : std::nullopt;
+    const auto count = x.rows.size() == 1
+                         ? parse_number<std::uint64_t>(x.rows[0][0].value_or(""))
+                         : std::nullopt;
     if (!count)
       return unexpected_result();
     counted_ = counted_.value_or(0) + *count;

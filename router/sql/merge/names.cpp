@@ -1,6 +1,6 @@
 #include "router/sql/merge/names.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/text.hpp"
 
 #include <utility>
 
@@ -42,7 +42,8 @@ name_resolver::name_resolver(
 }
 
 std::optional<tokens> name_resolver::by_position(tokens xs) const {
-  const auto position = xs.size() == 1 ? parse_sql_number(xs[0].raw).value_or(0) : 0;
+  const auto position
+    = xs.size() == 1 ? parse_number<std::uint64_t>(xs[0].raw).value_or(0) : 0;
   if (position == 0 || position > items_.size())
     return std::nullopt;
   return unwrapped(items_[position - 1].value);

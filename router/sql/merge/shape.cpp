@@ -1,5 +1,7 @@
 #include "router/sql/merge/shape.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -116,7 +118,7 @@ private:
     const auto has_it = [&](const source& x) {
       if (!alias.empty())
         return x.alias == alias;
-      return x.columns.empty() || std::ranges::find(x.columns, name) != x.columns.end();
+      return x.columns.empty() || has_element(x.columns, name);
     };
     const auto found = std::ranges::find_if(sources_, has_it);
     if (found == sources_.end() || found->key != name)
@@ -334,7 +336,7 @@ private:
       const auto i = add_plain(x.value);
       to_.operands[i].is_grouped = true;
       to_.operands[i].needs_key |= to_.regroups;
-      if (to_.regroups && std::ranges::find(to_.groups, i) == to_.groups.end())
+      if (to_.regroups && !has_element(to_.groups, i))
         to_.groups.push_back(i);
     }
     for (const auto& x : items_) {

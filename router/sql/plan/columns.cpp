@@ -1,6 +1,6 @@
 #include "router/sql/plan/columns.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 
@@ -166,7 +166,7 @@ bool columns::keeps_keys_apart(std::size_t block, std::size_t source) {
     return !x.has_aggregate;
   const auto has_positions = std::ranges::none_of(items, has_star);
   return std::ranges::any_of(words_.split(x.group), [&](range part) {
-    const auto position = parse_sql_number(words_.raw(part));
+    const auto position = parse_number<std::uint64_t>(words_.raw(part));
     if (!position)
       return is_key_of(part, block, source);
     return has_positions && *position - 1 < items.size() && is_key(items[*position - 1]);

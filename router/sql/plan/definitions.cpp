@@ -1,4 +1,5 @@
 // CREATE, ALTER, DROP, RENAME and TRUNCATE.
+#include "actors/base/containers.hpp"
 #include "router/sql/plan/edits.hpp"
 #include "router/sql/plan/rows.hpp"
 #include "router/sql/plan/statements.hpp"
@@ -198,7 +199,7 @@ private:
         words_.is(i + 1, ".") && words_.is(i + 3, ".") && words_.name(i) == main.database)
         edits.replace({i, i + 3}, quoted_name(words_.name(i + 2)));
     for (const auto& x : targets_)
-      if (std::ranges::count(result.tables, x.name) == 0)
+      if (!has_element(result.tables, x.name))
         result.tables.emplace_back(x.name);
     result.pieces.push_back({trial_schema(main.database), edits.text({})});
     return result;

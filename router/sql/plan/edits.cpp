@@ -1,5 +1,7 @@
 #include "router/sql/plan/edits.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -134,7 +136,7 @@ void edits::write_behind(std::string& result) const {
   if (rest.find_first_not_of(" \t\r\n") == rest.npos)
     return;
   result.append(rest);
-  if (rest.find('#') != rest.npos || rest.find("--") != rest.npos)
+  if (rest.find('#') != rest.npos || has_substring(rest, "--"))
     result += '\n'; // The caller may append to it.
 }
 

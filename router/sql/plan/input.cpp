@@ -1,5 +1,6 @@
 #include "router/sql/plan/input.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
@@ -67,8 +68,7 @@ std::string described(const named_table& x) {
 void add_sql_database(sql::plan& plan, std::string_view database) {
   if (
     !database.empty() && !is_sql_server_database(database)
-    && plan.databases.size() < databases_max
-    && std::ranges::find(plan.databases, database) == plan.databases.end())
+    && plan.databases.size() < databases_max && !has_element(plan.databases, database))
     plan.databases.emplace_back(database);
 }
 
@@ -79,7 +79,7 @@ void add_sql_mentions(sql::plan& plan, const token_list& words) {
     if (!words.is_text(i) || words.raw(i).size() > literal_bytes_max)
       continue;
     auto text = words.unescaped(i);
-    if (!text.empty() && std::ranges::count(plan.mentioned, text) == 0)
+    if (!text.empty() && !has_element(plan.mentioned, text))
       plan.mentioned.push_back(std::move(text));
   }
 }

@@ -1,4 +1,5 @@
 // INSERT and REPLACE into split and global tables.
+#include "actors/base/text.hpp"
 #include "router/sql/plan/keys.hpp"
 #include "router/sql/plan/rows.hpp"
 
@@ -262,8 +263,8 @@ private:
       return std::nullopt;
     if (is_default(to.id))
       return refused_id();
-    auto number = std::uint64_t{0}; // It stays so for a negative one.
-    std::from_chars(id.value.data(), id.value.data() + id.value.size(), number);
+    auto digits = std::string_view{id.value};
+    const auto number = take_number<std::uint64_t>(digits).value_or(0); // 0 if negative.
     has_positive_ids_ = has_positive_ids_ && number > 0;
     highest_id_ = std::max(highest_id_, number);
     if (key_ == id_)

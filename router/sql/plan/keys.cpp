@@ -1,7 +1,7 @@
 #include "router/sql/plan/keys.hpp"
 
+#include "actors/base/encoding.hpp"
 #include "actors/base/text.hpp"
-#include "router/sql/protocol/digits.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -32,7 +32,7 @@ struct text_literal {
 
 /// Drivers for JavaScript send each number as a DOUBLE. Below 2^53, only one integer equals it.
 std::optional<std::uint64_t> double_value(std::string_view text) {
-  const auto value = parse_sql_number<double>(text);
+  const auto value = parse_number<double>(text);
   if (
     !value || text.find_first_of("eE") == text.npos || *value >= 0x1p53
     || *value != std::floor(*value))
@@ -66,7 +66,7 @@ number_literal(const plan_input& in, range x, bool may_have_point) {
       may_have_point && point != digits.npos && digits.size() <= exact_digits_max
       && digits.find_first_not_of('0', point + 1) == digits.npos)
       digits = digits.substr(0, point);
-    size = parse_sql_number(digits);
+    size = parse_number<std::uint64_t>(digits);
     if (!size && may_have_point)
       size = double_value(digits);
   }
@@ -96,7 +96,8 @@ std::optional<text_literal> read_text_literal(const token_list& words, range x) 
     = is_quoted_hex
       || (x.size() == 1 && words[x.first].what == lexeme::kind::number && last.starts_with("0x"));
   if (result.is_hex) {
-    auto bytes = hex_bytes(is_quoted_hex ? words.name(x.end - 1) : last.substr(2));
+    const auto hex = is_quoted_hex ? words.name(x.end - 1) : last.substr(2);
+    auto bytes = from_hex(std::string(hex.size() % 2, '0').append(hex));
     if (!bytes)
       return std::nullopt;
     result.bytes = std::move(*bytes);
@@ -164,7 +165,7 @@ std::optional<whole_number> integer_key(const plan_input& in, range x, bool is_s
   auto digits = std::string_view{text->bytes};
   const auto is_negative = digits.starts_with('-');
   digits.remove_prefix(is_negative || digits.starts_with('+') ? 1 : 0);
-  const auto size = parse_sql_number(digits);
+  const auto size = parse_number<std::uint64_t>(digits);
   // MySQL may compare both as doubles. MariaDB compares them as decimals.
   constexpr auto exact_max = (std::uint64_t{1} << 53) - 1;
   constexpr auto decimal_since = 100'903;

@@ -190,7 +190,7 @@ plan plan_sql(std::string_view text, const plan_context& context) {
   const auto mode = context.settings.get("sql_mode");
   auto syntax = context.syntax;
   // Only MariaDB has this in the status of its answers.
-  if (syntax.is_mysql && mode.find("ANSI_QUOTES") != mode.npos)
+  if (syntax.is_mysql && has_substring(mode, "ANSI_QUOTES"))
     syntax.has_ansi_quotes = true;
   const auto words = token_list{text, syntax, context.takes_many && context.is_whole};
   auto result = plan{};

@@ -1,5 +1,6 @@
 #include "router/sql/plan/rows.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/plan/keys.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
@@ -372,7 +373,7 @@ sql::plan routing::plan(sql::plan::kind what) const {
     .writes = is_write(query),
     .locks = query.has_lock};
   for (const auto& x : query.sources)
-    if (x.is_table() && std::ranges::count(result.tables, x.table.name) == 0)
+    if (x.is_table() && !has_element(result.tables, x.table.name))
       result.tables.emplace_back(x.table.name);
   return result;
 }

@@ -165,7 +165,7 @@ void look_at_assignment(const plan_input& in, range x, sql::plan& plan) {
   const auto name = words.find(x, {"=", ":"}) - 1;
   const auto scope = lower_case(words.raw({x.first, name + 1}));
   const auto has_scope
-    = [&scope](const char* word) { return scope.find(word) != scope.npos; };
+    = [&scope](const char* word) { return has_substring(scope, word); };
   if (
     words[name].what == lexeme::kind::variable || has_scope("global")
     || has_scope("persist"))

@@ -1,4 +1,5 @@
 // LOCK TABLES, FLUSH, and statements such as ANALYZE TABLE.
+#include "actors/base/containers.hpp"
 #include "router/sql/plan/statements.hpp"
 
 #include <algorithm>
@@ -58,7 +59,7 @@ plan divide_list(
           "This list has sharded tables of {}, and tables of another database",
           quoted_name(database)),
         "Name the tables of one database only");
-    if (x.table.layout && std::ranges::count(result.tables, x.table.name) == 0)
+    if (x.table.layout && !has_element(result.tables, x.table.name))
       result.tables.emplace_back(x.table.name);
   }
   auto schemas = in.map.schemas_of(database);

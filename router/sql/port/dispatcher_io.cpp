@@ -1,6 +1,7 @@
 // Takes a command apart, and sends its answer. Part of `dispatcher`.
 #include "router/sql/port/dispatcher_io.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/errors.hpp"
 
@@ -140,9 +141,8 @@ void dispatcher::describe(client_row& row) const {
     return;
   row.is_executing = true;
   row.statement = now_.text.substr(0, listed_bytes_max);
-  row.milliseconds = static_cast<std::uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(groups_.now() - now_.since)
-      .count());
+  row.milliseconds
+    = static_cast<std::uint64_t>(to_milliseconds(groups_.now() - now_.since));
 }
 
 std::size_t dispatcher::held_bytes() const {
@@ -222,7 +222,7 @@ void dispatcher::take_rest(std::optional<sql_error> why) {
   now_.uses_relay = false;
   now_.text = {};
   auto header = std::string{};
-  put_sql_integer(header, size_, sql_header_bytes);
+  append_little_endian(header, size_, sql_header_bytes);
   upload_.begin(sql::upload::ending::short_packet, 0);
   auto ignored = std::string{};
   static_cast<void>(upload_.take(header.append(payload_), ignored));

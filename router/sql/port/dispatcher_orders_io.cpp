@@ -1,7 +1,7 @@
 // Executes statements whose answers the client does not get. Part of `dispatcher`.
+#include "actors/base/text.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
-#include "router/sql/protocol/digits.hpp"
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
@@ -201,7 +201,7 @@ void dispatcher::find_insert_id(
       if (x.failure)
         return fail(*x.failure);
       const auto text = x.rows.empty() ? std::string{} : x.rows[0][0].value_or("");
-      const auto value = parse_sql_number(text).value_or(0);
+      const auto value = parse_number<std::uint64_t>(text).value_or(0);
       const auto stamp = at->ids.stamp_of(value);
       at->ids.add(value, stamp); // So a later CALL is not taken for its cause.
       if (stamp > insert_id_stamp_) {

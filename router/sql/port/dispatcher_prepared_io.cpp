@@ -1,5 +1,6 @@
 // Prepared statements. A plain one is prepared in each group that executes it. Any other is
 // prepared on the models, and executed as a text with its values. Part of `dispatcher`.
+#include "actors/base/bytes.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 
@@ -100,7 +101,7 @@ void dispatcher::close_prepared(std::size_t from) {
     return conclude(false);
   }
   auto payload = std::string{static_cast<char>(command::close_statement)};
-  put_sql_integer(payload, number_, 4);
+  append_little_endian(payload, number_, 4);
   branches_[from]->ask(
     payload, 0, [this, from](const auto&) { close_prepared(from + 1); });
 }

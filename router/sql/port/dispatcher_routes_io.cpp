@@ -1,5 +1,6 @@
 // Finds the groups of a statement, and passes one on that needs no change. Part of
 // `dispatcher`.
+#include "actors/base/containers.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
@@ -143,7 +144,7 @@ bool dispatcher::admits_targets() {
     }
   }
   for (const auto& x : targets_)
-    if (std::ranges::find(touched_, x.schema) == touched_.end())
+    if (!has_element(touched_, x.schema))
       touched_.push_back(x.schema);
   return true;
 }

@@ -1,4 +1,5 @@
 // Executes the pieces of a statement on tables of the map. Part of `dispatcher`.
+#include "actors/base/containers.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
@@ -36,7 +37,7 @@ sql_access::kind access_of(const plan& x, std::string_view schema) {
 std::vector<sql::branch*> dispatcher::branches_of_targets() const {
   auto result = std::vector<sql::branch*>{};
   for (const auto& x : targets_)
-    if (std::ranges::count(result, x.branch) == 0)
+    if (!has_element(result, x.branch))
       result.push_back(x.branch);
   return result;
 }

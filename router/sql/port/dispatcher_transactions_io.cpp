@@ -1,7 +1,8 @@
 // Keeps the branches of a transaction together. Part of `dispatcher`.
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
-#include "router/sql/protocol/digits.hpp"
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
@@ -100,7 +101,7 @@ void dispatcher::judge_function() {
       return ask(*leader_, write_counts_query, judge);
     ask(*leader_, "SELECT FOUND_ROWS() LIMIT 1", [this, judge](const query_result& x) {
       if (!x.rows.empty())
-        last_.found_rows = parse_sql_number(x.rows[0][0].value_or(""));
+        last_.found_rows = parse_number<std::uint64_t>(x.rows[0][0].value_or(""));
       ask(*leader_, write_counts_query, judge);
     });
   });
@@ -300,7 +301,7 @@ void dispatcher::begin_transaction() {
     all.push_back(&home());
   if (plan_.takes_snapshot)
     for (const auto& schema : map.schemas_of(database_))
-      if (auto* x = branch_of(map.group_of(schema)); x && std::ranges::count(all, x) == 0)
+      if (auto* x = branch_of(map.group_of(schema)); x && !has_element(all, x))
         all.push_back(x);
   join(all, false, [this](const std::optional<sql_error>& why) {
     if (why)

@@ -1,5 +1,7 @@
 #include "router/sql/port/errors.hpp"
 
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 
 #include <algorithm>
@@ -23,8 +25,8 @@ bool is_sql_nothing_to_change(const sql_error& x) {
   // No such column, grant, table or routine.
   constexpr auto missing = std::array{1054, 1141, 1146, 1147, 1305, 1403};
   constexpr auto operation_failed = 1396;
-  return std::ranges::count(missing, x.code) > 0
-         || (x.code == operation_failed && x.text.find("DROP ") != std::string::npos);
+  return has_element(missing, x.code)
+         || (x.code == operation_failed && has_substring(x.text, "DROP "));
 }
 
 bool is_sql_missing_schema(std::uint16_t code) {
@@ -60,9 +62,9 @@ std::optional<sql_error> failure_before_commit(const sql_error& x) {
   constexpr auto after_parser = std::array{1050, 1142, 1146, 1295};
   // The syntax, an unknown type, a lost transaction.
   constexpr auto without_commit = std::array{1064, 4161, 1213};
-  if (std::ranges::count(after_parser, x.code) > 0)
+  if (has_element(after_parser, x.code))
     return std::nullopt;
-  return std::ranges::count(without_commit, x.code) > 0
+  return has_element(without_commit, x.code)
            ? x
            : may_end_unseen(fmt::format(" ({})", x.text));
 }

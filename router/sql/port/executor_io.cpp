@@ -1,5 +1,7 @@
 #include "router/sql/port/executor_io.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"
 
@@ -146,7 +148,7 @@ bool executor::answers_without_server() {
     return true;
   }
   if (is_interrupted_ && request_.executes()) {
-    refuse({1317, "70100", "Query execution was interrupted"});
+    refuse(sql_interrupted());
     return true;
   }
   if (reader_.connection && session_.needs_saved_reader(request_)) {
@@ -211,7 +213,7 @@ void executor::forward() {
     if (size != size_ && size >= sql_payload_max)
       return end(sql_too_long());
     auto header = std::string{};
-    put_sql_integer(header, size, sql_header_bytes);
+    append_little_endian(header, size, sql_header_bytes);
     upload_.begin(sql::upload::ending::short_packet, 0);
     static_cast<void>(upload_.take(header.append(payload), bytes));
   }
@@ -303,7 +305,7 @@ void executor::go_on() {
 bool executor::try_elsewhere(const sql_outcome& x) {
   if (active_ == &writer_) {
     const auto is_refused = x.failure && x.failure->code == refuses_writes
-                            && x.failure->text.find("read-only") != std::string::npos;
+                            && has_substring(x.failure->text, "read-only");
     if (is_refused)
       master_is_gone();
     return is_refused;
@@ -415,9 +417,7 @@ void executor::describe(client_row& row) const {
   row.user = credentials().user;
   row.database = session_.database();
   row.is_executing = is_busy_;
-  row.milliseconds = static_cast<std::uint64_t>(
-    std::chrono::duration_cast<std::chrono::milliseconds>(servers_.now() - since_)
-      .count());
+  row.milliseconds = static_cast<std::uint64_t>(to_milliseconds(servers_.now() - since_));
   if (is_busy_ && !opening_)
     row.statement = session_.text_of(request_, payload_).substr(0, listed_bytes_max);
   if (writer_.connection)

@@ -19,8 +19,6 @@ namespace {
 
 constexpr auto proxy_refused = std::uint16_t{1130};
 
-double seconds_of(duration x) { return std::chrono::duration<double>{x}.count(); }
-
 bool serves(sql_server_state x) {
   return x == sql_server_state::master || x == sql_server_state::slave;
 }
@@ -528,7 +526,7 @@ void servers::roles_changed(
   for (std::size_t i = 0; i < states.size(); ++i) {
     const auto& row = group_.row(i);
     metrics_[i].serves.set(serves(row.state) ? 1 : 0);
-    metrics_[i].lag_seconds.set(seconds_of(row.lag.value_or(duration{0})));
+    metrics_[i].lag_seconds.set(to_seconds(row.lag.value_or(duration{0})));
     if (row.state == states[i])
       continue;
     if (serves(row.state))

@@ -114,7 +114,7 @@ void prepare(parts::environment& in) { in.locator->put(in.make<open_sql>()); }
 
 expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
   const auto& config = in.config_of<sql::config>();
-  auto& open = *in.locator->get<open_sql*>();
+  auto& open = *in.get<open_sql*>();
   if (!config.is_on())
     return {std::make_unique<port_of_node>(open, nullptr)};
   auto password = read_sql_password(config.password_file);
@@ -132,8 +132,8 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
      .password = std::move(*password),
      .certificates = std::move(*certificates),
      .seed = in.random(),
-     .account = actors::open_account(
-       in.locator->get<actors::port_budget*>(), actors::port_kind::sql),
+     .account
+     = actors::open_account(in.get<actors::port_budget*>(), actors::port_kind::sql),
      .ask_all =
        [&in](const clients_query& x, auto done) {
          auto query = to_wire(x);
@@ -163,19 +163,16 @@ std::vector<actors::child_spec> children(parts::environment& in) {
   const auto& config = in.config_of<sql::config>();
   if (in.loops == nullptr || !config.is_on() || config.group.empty())
     return {};
-  const auto start
-    = [&in, &config](caf::actor_system& engine) -> expected<actors::child_handle> {
-    const auto* open = in.locator->get<open_sql*>();
-    return actors::child_handle{engine.spawn(
-      make_sql_follower, &in.context, in.locator->get<registry::registry_actor>(),
-      config.group,
+  return {in.child("sql-follower", [&in, &config] {
+    const auto* open = in.get<open_sql*>();
+    return in.engine->spawn(
+      make_sql_follower, &in.context, in.get<registry::registry_actor>(), config.group,
       follower_callbacks{
         [open](std::string group, published_roles x) {
           open->follow(std::move(group), std::move(x));
         },
-        [open](std::shared_ptr<const sharding_map> x) { open->follow(std::move(x)); }})};
-  };
-  return {{"sql-follower", start}};
+        [open](std::shared_ptr<const sharding_map> x) { open->follow(std::move(x)); }});
+  })};
 }
 
 // -- other nodes
@@ -185,7 +182,7 @@ void list_clients(
   const parts::answer<sql::v1::ClientsQuery>& to) {
   using reply = sql::v1::ClientsQuery::Reply;
   if (!x.of_cluster())
-    return to(to_wire(in.node->locator->get<open_sql*>()->clients(from_wire(x))));
+    return to(to_wire(in.get<open_sql*>()->clients(from_wire(x))));
   auto local = x;
   local.set_of_cluster(false);
   const auto all = std::make_shared<reply>();
@@ -206,11 +203,11 @@ void list_clients(
 void find_range(
   const parts::rpc_context& in, const sql::v1::NumbersQuery&,
   const parts::answer<sql::v1::NumbersQuery>& to) {
-  const auto membership = in.node->locator->get<cluster::membership_actor>();
+  const auto membership = in.get<cluster::membership_actor>();
   if (!membership)
     return to.fail(fail(ec::wrong_state, "this node has not joined its cluster yet"));
   const auto hash_of = [](const node_id& x) { return sql_id(to_string(x.value())); };
-  const auto own = hash_of(in.node->locator->get<cluster::stored_identity>().id);
+  const auto own = hash_of(in.get<cluster::stored_identity>().id);
   in.self->request(membership, in.deadline, cluster::atom::members_v)
     .then(
       [to, own, hash_of](const std::vector<cluster::member>& members) {
@@ -228,8 +225,7 @@ void count_users(
   const parts::rpc_context& in, const sql::v1::SqlUsersQuery& query,
   const parts::answer<sql::v1::SqlUsersQuery>& to) {
   auto reply = sql::v1::SqlUsersQuery::Reply{};
-  const auto users
-    = in.node->locator->get<open_sql*>()->held_users(ids_from_wire(query.ids()));
+  const auto users = in.get<open_sql*>()->held_users(ids_from_wire(query.ids()));
   reply.set_has_port(users && !in.node->config_of<config>().group.empty());
   if (users) {
     reply.set_serves_all(in.node->config_of<config>().group == all_groups);
@@ -246,12 +242,12 @@ void status(
   const parts::rpc_context& in, const sql::v1::StatusQuery&,
   const parts::answer<sql::v1::StatusQuery>& to) {
   auto reply = sql::v1::StatusQuery::Reply{};
-  for (const auto& x : in.node->locator->get<open_sql*>()->status()) {
+  for (const auto& x : in.get<open_sql*>()->status()) {
     auto& row = *reply.add_servers();
     row.set_server(x.server);
     row.set_state(x.state);
     if (x.lag)
-      row.set_lag_seconds(std::chrono::duration<double>{*x.lag}.count());
+      row.set_lag_seconds(to_seconds(*x.lag));
     row.set_connections(x.connections);
     row.set_reads(x.reads);
     row.set_writes(x.writes);
@@ -294,7 +290,7 @@ expected<std::string> read_sql_password(const std::string& path) {
 }
 
 parts::part sql_part() {
-  auto questions = std::vector{
+  auto rpcs = std::vector{
     parts::for_viewers(parts::answering(status)),
     parts::among_nodes(parts::answering(list_clients)),
     parts::among_nodes(parts::answering(find_range)),
@@ -307,7 +303,7 @@ parts::part sql_part() {
     .prepare = prepare,
     .children = children,
     .open_port = open_port,
-    .rpcs = std::move(questions),
+    .rpcs = std::move(rpcs),
     .port_setting = [](const config_set& x) -> std::string_view {
       return x.of<sql::config>().is_on() ? "sql.listen" : "";
     },

@@ -1,5 +1,6 @@
 #include "router/sql/port/statements.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/map/refusal.hpp"
 
 #include <algorithm>
@@ -25,8 +26,7 @@ std::size_t long_bytes_of(const parameter_state& x) {
 } // namespace
 
 prepared_statements::entry* prepared_statements::find(std::uint32_t number) {
-  const auto found = all_.find(number);
-  return found == all_.end() ? nullptr : &found->second;
+  return find_or_null(all_, number);
 }
 
 void prepared_statements::close(std::uint32_t number) {

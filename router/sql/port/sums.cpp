@@ -1,5 +1,6 @@
 #include "router/sql/port/sums.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/session.hpp"
@@ -131,7 +132,7 @@ query_result sum_sql_writes(
 sql_error failure_of_piece(const sql_error& x, std::string_view sql_mode) {
   constexpr auto cannot_be_null = 1048;
   // Without a strict mode, this fails an INSERT of one row, but is a warning among several.
-  if (x.code != cannot_be_null || sql_mode.find("STRICT_") != std::string_view::npos)
+  if (x.code != cannot_be_null || has_substring(sql_mode, "STRICT_"))
     return x;
   return sql_refusal(x.text + " in a row that is alone in its slot", "Give it a value");
 }

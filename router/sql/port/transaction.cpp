@@ -217,7 +217,7 @@ std::string sql_transaction::level(const sql::settings& settings) const {
   auto result = lower_case(settings.get("tx_isolation"))
                 + lower_case(settings.get("transaction_isolation"));
   for (const auto& x : next_)
-    if (auto text = lower_case(x); text.find("isolation") != text.npos)
+    if (auto text = lower_case(x); has_substring(text, "isolation"))
       result = std::move(text);
   return result;
 }
@@ -225,13 +225,13 @@ std::string sql_transaction::level(const sql::settings& settings) const {
 bool sql_transaction::locks_reads(const sql::settings& settings) const {
   // A level that is given as a number or as DEFAULT has no name.
   const auto text = level(settings);
-  return locks_reads_ || text.find("serializable") != text.npos
-         || (!text.empty() && text.find("read") == text.npos);
+  return locks_reads_ || has_substring(text, "serializable")
+         || (!text.empty() && !has_substring(text, "read"));
 }
 
 bool sql_transaction::locks_gaps(const sql::settings& settings) const {
   const auto has
-    = [text = level(settings)](const char* word) { return text.find(word) != text.npos; };
+    = [text = level(settings)](const char* word) { return has_substring(text, word); };
   return !lacks_gap_locks_ && !has("committed")
          && (has("repeatable") || has("serializable"));
 }

@@ -1,5 +1,6 @@
 #include "router/sql/protocol/account.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/sha2_password.hpp"
@@ -152,7 +153,7 @@ client_login::change_user(std::string_view payload, std::uint8_t number) {
 std::variant<credentials, sql_error>
 client_login::check(const account& x, std::string_view address, bool may_need_tls) const {
   for (const auto& stored : x.passwords) {
-    if (!may_need_tls && std::ranges::count(x.tls_passwords, stored) > 0)
+    if (!may_need_tls && has_element(x.tls_passwords, stored))
       continue;
     if (const auto key = proven_key(login_.proof, challenge_, stored))
       return sql_credentials_of(login_, *key, x);

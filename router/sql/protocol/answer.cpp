@@ -1,5 +1,6 @@
 #include "router/sql/protocol/answer.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/gtid.hpp"
 
 #include <algorithm>
@@ -147,7 +148,7 @@ void sql_answer::take(std::string& out) {
   } else if (kind_ == answer_kind::prepared) {
     take_prepared(payload);
     auto renumbered = std::string{};
-    put_sql_integer(renumbered, client_statement_, 4);
+    append_little_endian(renumbered, client_statement_, 4);
     out += held_.replace(sql_header_bytes + 1, renumbered.size(), renumbered);
   } else {
     take_ok(payload, out);

@@ -65,10 +65,7 @@ read_sql_kill(std::string_view text, const sql::syntax& syntax, std::uint32_t ow
   } else if (x.is("connection_id")) {
     result.number = own;
   } else if (x.what == lexeme::kind::number || x.what == lexeme::kind::text) {
-    const auto* end = x.inner.data() + x.inner.size();
-    const auto [rest, wrong] = std::from_chars(x.inner.data(), end, result.number);
-    if (wrong != std::errc{} || rest != end)
-      return std::nullopt;
+    result.number = parse_number<std::uint32_t>(x.inner).value_or(0);
   }
   do
     x = words.next();

@@ -1,5 +1,6 @@
 #include "router/sql/protocol/compression.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <zlib.h>
@@ -57,9 +58,9 @@ std::string compressor::pack(std::string_view bytes) {
              reinterpret_cast<const Bytef*>(part.data()), part.size(), Z_BEST_SPEED)
              == Z_OK;
     const auto content = is_packed ? std::string_view{packed}.substr(0, size) : part;
-    put_sql_integer(result, content.size(), 3);
-    put_sql_integer(result, ++number_, 1);
-    put_sql_integer(result, is_packed ? part.size() : 0, 3);
+    append_little_endian(result, content.size(), 3);
+    append_little_endian(result, ++number_, 1);
+    append_little_endian(result, is_packed ? part.size() : 0, 3);
     result += content;
   }
   return result;

@@ -1,5 +1,7 @@
 #include "router/sql/protocol/dialect.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <fmt/format.h>
 
 namespace troupe::sql {
@@ -9,8 +11,7 @@ std::string_view to_string(sql_dialect x) {
 }
 
 sql_dialect sql_dialect_of(std::string_view version) {
-  return version.find("MariaDB") == std::string_view::npos ? sql_dialect::mysql
-                                                           : sql_dialect::mariadb;
+  return !has_substring(version, "MariaDB") ? sql_dialect::mysql : sql_dialect::mariadb;
 }
 
 std::string version_failure(sql_dialect x, std::string_view version) {

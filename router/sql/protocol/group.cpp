@@ -1,5 +1,7 @@
 #include "router/sql/protocol/group.hpp"
 
+#include "actors/base/containers.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +12,7 @@ namespace troupe::sql {
 namespace {
 
 bool has_number(const std::vector<std::size_t>& all, std::size_t x) {
-  return std::ranges::find(all, x) != all.end();
+  return has_element(all, x);
 }
 
 } // namespace
@@ -136,9 +138,8 @@ bool replica_group::is_duplicate(std::size_t i) const {
 bool replica_group::is_foreign(const entry& x) const {
   if (!roles_.master && x.row.state != sql_server_state::foreign)
     return false;
-  const auto is_source = [&x](const entry& other) {
-    return std::ranges::find(x.info.sources, other.info.id) != x.info.sources.end();
-  };
+  const auto is_source
+    = [&x](const entry& other) { return has_element(x.info.sources, other.info.id); };
   return !x.info.sources.empty() && std::ranges::none_of(servers_, is_source);
 }
 

@@ -1,5 +1,7 @@
 #include "router/sql/protocol/gtid.hpp"
 
+#include "actors/base/text.hpp"
+
 #include <algorithm>
 #include <charconv>
 #include <system_error>
@@ -11,13 +13,10 @@ namespace {
 /// Reads a number and the character after it.
 template <class Number>
 bool take(std::string_view& text, Number& result) {
-  const auto* end = text.data() + text.size();
-  const auto [rest, wrong] = std::from_chars(text.data(), end, result);
-  if (wrong != std::errc{})
-    return false;
-  text.remove_prefix(
-    std::min(text.size(), static_cast<std::size_t>(rest - text.data()) + 1));
-  return true;
+  const auto number = take_number<Number>(text);
+  result = number.value_or(0);
+  text.remove_prefix(text.empty() ? 0 : 1);
+  return number.has_value();
 }
 
 } // namespace

@@ -1,6 +1,6 @@
 #include "router/sql/protocol/gtid_set.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -31,11 +31,11 @@ std::optional<std::array<std::uint64_t, 2>> server_uuid_in(std::string_view text
     text.size() != uuid_text_bytes || text[8] != '-' || text[13] != '-' || text[18] != '-'
     || text[23] != '-')
     return std::nullopt;
-  const auto a = parse_sql_number(text.substr(0, 8), 16);
-  const auto b = parse_sql_number(text.substr(9, 4), 16);
-  const auto c = parse_sql_number(text.substr(14, 4), 16);
-  const auto d = parse_sql_number(text.substr(19, 4), 16);
-  const auto e = parse_sql_number(text.substr(24), 16);
+  const auto a = parse_number<std::uint64_t>(text.substr(0, 8), 16);
+  const auto b = parse_number<std::uint64_t>(text.substr(9, 4), 16);
+  const auto c = parse_number<std::uint64_t>(text.substr(14, 4), 16);
+  const auto d = parse_number<std::uint64_t>(text.substr(19, 4), 16);
+  const auto e = parse_number<std::uint64_t>(text.substr(24), 16);
   if (!a || !b || !c || !d || !e)
     return std::nullopt;
   return std::array{*a << 32 | *b << 16 | *c, *d << 48 | *e};
@@ -83,8 +83,8 @@ bool gtid_set::read_part(std::string_view text) {
       continue;
     }
     const auto is_range = field.find('-') != std::string_view::npos;
-    const auto first = parse_sql_number(take_gtid_field(field, '-'), 10);
-    const auto last = is_range ? parse_sql_number(field, 10) : first;
+    const auto first = parse_number<std::uint64_t>(take_gtid_field(field, '-'), 10);
+    const auto last = is_range ? parse_number<std::uint64_t>(field, 10) : first;
     if (!first || !last || *first == 0 || *last < *first || *last > number_max)
       return false;
     intervals_.push_back({from, *first, *last});

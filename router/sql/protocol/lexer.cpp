@@ -1,6 +1,7 @@
 #include "router/sql/protocol/lexer.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -8,9 +9,6 @@
 namespace troupe::sql {
 
 namespace {
-
-bool is_blank(char x) { return x == ' ' || (x >= '\t' && x <= '\r'); }
-bool is_digit(char x) { return x >= '0' && x <= '9'; }
 
 /// Removes the digits at the beginning, and returns their value.
 std::uint32_t take_digits(std::string_view& text, std::size_t count_max) {
@@ -77,7 +75,7 @@ std::size_t sql_character_bytes(std::string_view text, syntax::pairs charset) {
 
 void lexer::skip_blanks() {
   do
-    while (!rest_.empty() && is_blank(rest_.front()))
+    while (!rest_.empty() && is_space(rest_.front()))
       rest_.remove_prefix(1);
   while (!rest_.empty() && !is_sql_name_byte(rest_.front()) && skip_comment());
 }
@@ -134,7 +132,7 @@ bool lexer::skip_code_mark() {
   if (code.size() >= 5 && std::ranges::all_of(code.substr(0, 5), is_digit)) {
     const auto takes_six
       = !syntax_.is_mysql
-        || (syntax_.version >= 80'034 && code.size() > 6 && is_blank(code[6]));
+        || (syntax_.version >= 80'034 && code.size() > 6 && is_space(code[6]));
     const auto least = take_digits(code, takes_six ? 6 : 5);
     const auto is_foreign
       = !syntax_.is_mysql && is_for_all && least >= 50'700 && least <= 99'999;
@@ -252,7 +250,7 @@ std::optional<sql_reads> read_sql_reads(std::string_view word) {
 }
 
 std::string sql_literal(std::string_view text) {
-  return "_utf8mb4 X'" + hex_digits(text) + "'";
+  return "_utf8mb4 X'" + to_hex(text) + "'";
 }
 
 std::uint32_t version_number(std::string_view version) {

@@ -4,6 +4,7 @@
 /// Optimizer hints are comments. A prefix, as in `X'1f'` or `_utf8'a'`, is a word of its own.
 #pragma once
 
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/reads.hpp"
 
 #include <cstddef>
@@ -113,8 +114,7 @@ private:
 
 /// Whether it may be a part of a name without quotes.
 [[nodiscard]] inline bool is_sql_name_byte(char x) {
-  return (x >= 'a' && x <= 'z') || (x >= 'A' && x <= 'Z') || (x >= '0' && x <= '9')
-         || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
+  return is_alnum(x) || x == '_' || x == '$' || static_cast<unsigned char>(x) >= 0x80;
 }
 
 [[nodiscard]] bool is_sql_ascii(std::string_view text);

@@ -1,5 +1,6 @@
 #include "router/sql/protocol/login.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/password.hpp"
 
@@ -52,17 +53,17 @@ std::string greeting_payload(const greeting& x) {
   if (x.dialect == sql_dialect::mysql)
     features = (features & common_features) | sql_is_mysql;
   auto result = std::string{};
-  put_sql_integer(result, protocol_version, 1);
+  append_little_endian(result, protocol_version, 1);
   result += x.version + '\0';
-  put_sql_integer(result, x.connection, 4);
+  append_little_endian(result, x.connection, 4);
   result += x.challenge.substr(0, first_part_bytes) + '\0';
-  put_sql_integer(result, features & 0xffff, 2);
-  put_sql_integer(result, x.charset, 1);
-  put_sql_integer(result, x.status, 2);
-  put_sql_integer(result, features >> 16, 2);
-  put_sql_integer(result, challenge_bytes + 1, 1);
+  append_little_endian(result, features & 0xffff, 2);
+  append_little_endian(result, x.charset, 1);
+  append_little_endian(result, x.status, 2);
+  append_little_endian(result, features >> 16, 2);
+  append_little_endian(result, challenge_bytes + 1, 1);
   result.append(greeting_reserved_bytes, '\0');
-  put_sql_integer(result, features >> 32, 4);
+  append_little_endian(result, features >> 32, 4);
   result += x.challenge.substr(first_part_bytes) + '\0';
   result += x.method.empty() ? login_method : x.method;
   return result + '\0';
@@ -144,18 +145,18 @@ std::string tls_request_payload(const sql_login& x) {
   if (!x.database.empty())
     features |= sql_with_database;
   auto result = std::string{};
-  put_sql_integer(result, features, 4);
-  put_sql_integer(result, packet_bytes_max, 4);
-  put_sql_integer(result, x.charset, 1);
+  append_little_endian(result, features, 4);
+  append_little_endian(result, packet_bytes_max, 4);
+  append_little_endian(result, x.charset, 1);
   result.append(login_reserved_bytes, '\0');
-  put_sql_integer(result, features >> 32, 4);
+  append_little_endian(result, features >> 32, 4);
   return result;
 }
 
 std::string login_payload(const sql_login& x) {
   auto result = tls_request_payload(x);
   result += x.user + '\0';
-  put_sql_integer(result, x.proof.size(), 1);
+  append_little_endian(result, x.proof.size(), 1);
   result += x.proof;
   if (!x.database.empty())
     result += x.database + '\0';

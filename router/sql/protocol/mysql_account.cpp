@@ -1,6 +1,6 @@
 #include "router/sql/protocol/mysql_account.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 
 #include <algorithm>
@@ -42,7 +42,7 @@ constexpr auto mysql_account_text = std::string_view{
   "ORDER BY u.Host"};
 
 std::optional<std::uint32_t> small_number_in(std::string_view text, std::uint32_t most) {
-  const auto result = parse_sql_number<std::uint32_t>(text);
+  const auto result = parse_number<std::uint32_t>(text);
   return result <= most ? result : std::nullopt;
 }
 

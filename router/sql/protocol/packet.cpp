@@ -1,5 +1,7 @@
 #include "router/sql/protocol/packet.hpp"
 
+#include "actors/base/bytes.hpp"
+
 #include <algorithm>
 
 namespace troupe::sql {
@@ -26,13 +28,7 @@ std::string_view reader::bytes(std::size_t count) {
 }
 
 std::uint64_t reader::integer(std::size_t count) {
-  auto result = std::uint64_t{0};
-  auto shift = 0;
-  for (const auto x : bytes(count)) {
-    result |= std::uint64_t{static_cast<unsigned char>(x)} << shift;
-    shift += 8;
-  }
-  return result;
+  return load_little_endian(bytes(count));
 }
 
 std::optional<std::uint64_t> reader::length() {
@@ -68,19 +64,14 @@ std::string_view reader::text_to_zero() {
   return result;
 }
 
-void put_sql_integer(std::string& to, std::uint64_t value, std::size_t bytes) {
-  for (std::size_t i = 0; i < bytes; ++i)
-    to += static_cast<char>(value >> 8 * i & 0xff);
-}
-
 void put_sql_length(std::string& to, std::uint64_t value) {
   if (value < null_mark)
-    return put_sql_integer(to, value, 1);
+    return append_little_endian(to, value, 1);
   const auto mark = value <= 0xffff      ? two_bytes_mark
                     : value <= 0xff'ffff ? three_bytes_mark
                                          : eight_bytes_mark;
-  put_sql_integer(to, mark, 1);
-  put_sql_integer(to, value, mark == eight_bytes_mark ? 8 : mark - null_mark + 1);
+  append_little_endian(to, mark, 1);
+  append_little_endian(to, value, mark == eight_bytes_mark ? 8 : mark - null_mark + 1);
 }
 
 void put_sql_text(std::string& to, std::string_view text) {
@@ -95,8 +86,8 @@ std::string sql_packet(std::uint8_t number, std::string_view payload) {
   result.reserve(sql_header_bytes + payload.size());
   for (auto is_last = false; !is_last; ++number) {
     const auto count = std::min(payload.size(), sql_payload_max);
-    put_sql_integer(result, count, 3);
-    put_sql_integer(result, number, 1);
+    append_little_endian(result, count, 3);
+    append_little_endian(result, number, 1);
     result += payload.substr(0, count);
     payload.remove_prefix(count);
     is_last = count < sql_payload_max;
@@ -106,22 +97,22 @@ std::string sql_packet(std::uint8_t number, std::string_view payload) {
 
 std::string error_packet(std::uint8_t number, const sql_error& x) {
   auto payload = std::string{'\xff'};
-  put_sql_integer(payload, x.code, 2);
+  append_little_endian(payload, x.code, 2);
   payload += '#' + x.state + x.text;
   return sql_packet(number, payload);
 }
 
 std::string refusal_packet(const sql_error& x) {
   auto payload = std::string{'\xff'};
-  put_sql_integer(payload, x.code, 2);
+  append_little_endian(payload, x.code, 2);
   return sql_packet(0, payload + x.text);
 }
 
 std::string
 ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes) {
   auto payload = std::string(3, '\0'); // No rows changed, no id was generated.
-  put_sql_integer(payload, status, 2);
-  put_sql_integer(payload, 0, 2); // Warnings.
+  append_little_endian(payload, status, 2);
+  append_little_endian(payload, 0, 2); // Warnings.
   if (!changes.empty()) {
     put_sql_text(payload, {}); // A message.
     put_sql_text(payload, changes);
@@ -131,8 +122,8 @@ ok_packet(std::uint8_t number, std::uint16_t status, std::string_view changes) {
 
 std::string eof_packet(std::uint8_t number, std::uint16_t status) {
   auto payload = std::string{'\xfe'};
-  put_sql_integer(payload, 0, 2); // Warnings.
-  put_sql_integer(payload, status, 2);
+  append_little_endian(payload, 0, 2); // Warnings.
+  append_little_endian(payload, status, 2);
   return sql_packet(number, payload);
 }
 

@@ -4,6 +4,8 @@
 /// next packet. Source: mariadb.com/kb/en/clientserver-protocol.
 #pragma once
 
+#include "actors/base/bytes.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -68,7 +70,6 @@ private:
   bool failed_ = false;
 };
 
-void put_sql_integer(std::string& to, std::uint64_t value, std::size_t bytes);
 void put_sql_length(std::string& to, std::uint64_t value);
 void put_sql_text(std::string& to, std::string_view text);
 

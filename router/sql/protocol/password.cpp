@@ -1,6 +1,6 @@
 #include "router/sql/protocol/password.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/encoding.hpp"
 
 #include <algorithm>
 
@@ -27,7 +27,7 @@ std::string exclusive_or(std::string_view left, std::string right) {
 /// Returns nothing if `text` is not a stored password.
 std::string from_hex(std::string_view text) {
   const auto is_hash = text.size() == 1 + 2 * challenge_bytes && text.front() == '*';
-  return is_hash ? hex_bytes(text.substr(1)).value_or("") : "";
+  return is_hash ? from_hex(text.substr(1)).value_or("") : "";
 }
 
 } // namespace

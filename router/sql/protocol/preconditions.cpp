@@ -160,12 +160,11 @@ wrong_arguments_in(sql_dialect x, const std::vector<std::string>& command) {
 }
 
 std::string to_string(const sql_wrong_settings& all) {
-  auto result = std::string{};
-  for (const auto& [wanted, value] : all)
-    result += fmt::format(
-      "{}{} = {:.100} (needs {})", result.empty() ? "" : ", ", wanted.name, value,
-      wanted.value.empty() ? "none" : wanted.value);
-  return result;
+  return join(all, ", ", [](const wrong_setting& x) {
+    return fmt::format(
+      "{} = {:.100} (needs {})", x.wanted.name, x.value,
+      x.wanted.value.empty() ? "none" : x.wanted.value);
+  });
 }
 
 } // namespace troupe::sql

@@ -1,5 +1,6 @@
 #include "router/sql/protocol/prepared.hpp"
 
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/packet.hpp"
 
@@ -73,7 +74,7 @@ text_parameters(std::string_view payload, const prepared& statement) {
 std::string
 sql_payload_there(std::string_view payload, prepared& statement, prepared_there& there) {
   auto number = std::string{};
-  put_sql_integer(number, there.number, 4);
+  append_little_endian(number, there.number, 4);
   auto result = std::string{payload};
   if (payload.size() < flags_at) // The server refuses it.
     return result;

@@ -1,5 +1,7 @@
 #include "router/sql/protocol/result.hpp"
 
+#include "actors/base/bytes.hpp"
+
 #include <utility>
 
 namespace troupe::sql {
@@ -58,8 +60,8 @@ std::string ok_payload_of(const query_result& x) {
   auto result = std::string(1, '\0');
   put_sql_length(result, x.affected);
   put_sql_length(result, x.insert_id);
-  put_sql_integer(result, x.status, 2);
-  put_sql_integer(result, x.warnings, 2);
+  append_little_endian(result, x.status, 2);
+  append_little_endian(result, x.warnings, 2);
   if (!x.info.empty())
     put_sql_text(result, x.info);
   return result;
@@ -93,12 +95,12 @@ std::string column_payload(const column_definition& x) {
   if (x.extended)
     put_sql_text(result, *x.extended);
   put_sql_length(result, fixed_column_bytes);
-  put_sql_integer(result, x.collation, 2);
-  put_sql_integer(result, x.length, 4);
-  put_sql_integer(result, x.type, 1);
-  put_sql_integer(result, x.flags, 2);
-  put_sql_integer(result, x.decimals, 1);
-  put_sql_integer(result, 0, 2);
+  append_little_endian(result, x.collation, 2);
+  append_little_endian(result, x.length, 4);
+  append_little_endian(result, x.type, 1);
+  append_little_endian(result, x.flags, 2);
+  append_little_endian(result, x.decimals, 1);
+  append_little_endian(result, 0, 2);
   return result;
 }
 
@@ -150,8 +152,8 @@ std::string print_sql_result(const query_result& x) {
   for (const auto& column : x.columns)
     add(column_payload(column));
   auto end = std::string{'\xfe'};
-  put_sql_integer(end, x.warnings, 2);
-  put_sql_integer(end, x.status, 2);
+  append_little_endian(end, x.warnings, 2);
+  append_little_endian(end, x.status, 2);
   add(end);
   for (const auto& row : x.rows) {
     payload.clear();

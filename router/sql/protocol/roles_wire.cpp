@@ -1,5 +1,6 @@
 #include "router/sql/protocol/roles_wire.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/record.pb.h"
 
 #include <algorithm>
@@ -72,7 +73,7 @@ std::string print_sql_roles(const published_roles& x) {
     member.set_port(server.port);
     if (x.master == server)
       record.set_master(member.id());
-    else if (std::ranges::find(x.readers, server) == x.readers.end())
+    else if (!has_element(x.readers, server))
       member.set_task(GroupMember::COPY);
   }
   return record.SerializeAsString();

@@ -1,7 +1,9 @@
 #include "router/sql/protocol/session.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/arguments.hpp"
-#include "router/sql/protocol/digits.hpp"
 #include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/packet.hpp"
 
@@ -149,8 +151,7 @@ request client_session::read(std::string_view payload, bool is_whole) const {
 }
 
 const sql::prepared* client_session::prepared_of(const request& x) const {
-  const auto found = prepared_.find(x.prepared);
-  return found == prepared_.end() ? nullptr : &found->second;
+  return find_or_null(prepared_, x.prepared);
 }
 
 std::string_view
@@ -203,7 +204,7 @@ std::optional<std::string> client_session::saved_answer(const request& x) {
   answered_itself();
   last_.row_count = -1;
   auto result = last_.warnings.substr(0, last_.warnings.size() - 2);
-  put_sql_integer(result, status_, 2);
+  append_little_endian(result, status_, 2);
   return x.what.has(sql_shows_errors) ? filter_sql_rows(result, "Error") : result;
 }
 
@@ -335,7 +336,7 @@ void client_session::take_reports(const sql_outcome& out, connection_state& ther
   const auto is_first = settings_.empty();
   for (const auto& [name, value] : out.variables) {
     if (name == "last_insert_id" || name == "identity")
-      there.insert_id = insert_id_ = parse_sql_number(value).value_or(0);
+      there.insert_id = insert_id_ = parse_number<std::uint64_t>(value).value_or(0);
     else if (
       name.starts_with("session_track")
       || ((has_restored_ || writer_.clock == sql_clock::stopped_by_hint) && name == "timestamp"))
@@ -439,7 +440,7 @@ void client_session::take_state(
     sequence_ == sequence_value::none && !what.is_harmless() && !is_boundary(what.verb))
     sequence_ = sequence_value::possible;
   for (const auto each : what.routines)
-    if (routines_.size() < routines_max && std::ranges::count(routines_, each) == 0)
+    if (routines_.size() < routines_max && !has_element(routines_, each))
       routines_.push_back(each);
   // A duplicate key shows a row of another client, which the slaves may lack.
   if (
@@ -653,7 +654,7 @@ std::optional<std::chrono::seconds> client_session::timeout(std::string_view nam
   const auto value = settings_.get(name);
   if (value.empty())
     return std::nullopt;
-  return std::chrono::seconds{parse_sql_number<std::int64_t>(value).value_or(0)};
+  return std::chrono::seconds{parse_number<std::int64_t>(value).value_or(0)};
 }
 
 std::string client_session::welcome(std::uint8_t number) const {

@@ -1,5 +1,6 @@
 // What a session does differently before MySQL. docs/internals/sql-port.md has the reasons.
 
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/session.hpp"
 
@@ -47,7 +48,7 @@ void client_session::look_for_time_hint(const request& x, std::string_view paylo
     x.command != sql::command::query || writer_.clock == sql_clock::set_by_client
     || x.what.is_harmless())
     return;
-  if (payload.find(time_hint) != std::string_view::npos) {
+  if (has_substring(payload, time_hint)) {
     writer_.clock = sql_clock::stopped_by_hint;
     writer_.chores.add(sql::chores::report);
   }

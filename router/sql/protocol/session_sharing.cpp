@@ -1,5 +1,6 @@
 // What passes between the sessions that one client has in several groups.
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/session.hpp"
 
 #include <utility>
@@ -37,8 +38,7 @@ void client_session::share(std::uint32_t number, sql::prepared statement) {
 }
 
 const sql::prepared* client_session::prepared(std::uint32_t number) const {
-  const auto found = prepared_.find(number);
-  return found == prepared_.end() ? nullptr : &found->second;
+  return find_or_null(prepared_, number);
 }
 
 sql::last_answer client_session::last_answer() const {

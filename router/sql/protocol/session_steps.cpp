@@ -2,6 +2,8 @@
 //
 // Each query has a LIMIT, because the session may have set `sql_select_limit`.
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/rewrite.hpp"
 #include "router/sql/protocol/session.hpp"
@@ -211,7 +213,7 @@ std::optional<sql_step> client_session::prepare_step(
     if (found->second.rewritten == hash || !x.executes())
       return std::nullopt;
     auto payload = payload_of(command::close_statement);
-    put_sql_integer(payload, found->second.number, 4);
+    append_little_endian(payload, found->second.number, 4);
     return sql_step{step_kind::close_statement, payload, answer_kind::none, x.prepared};
   }
   if (
@@ -366,7 +368,7 @@ void client_session::stepped(
     return chore_failed(there, side);
   if (
     start_.is_mysql && x.payload.starts_with("\3SET ")
-    && x.payload.find("session_track_gtids=") != std::string::npos)
+    && has_substring(x.payload, "session_track_gtids="))
     there.reports_gtids = x.what != step_kind::client_tracking;
   switch (x.what) {
     case step_kind::login_names:

@@ -1,5 +1,6 @@
 #include "router/sql/protocol/statement.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>
@@ -517,7 +518,7 @@ private:
 
   [[nodiscard]] bool may_show_tracking() const {
     return (!next_.is("like") && !next_.is("where")) || text_.find('%') != text_.npos
-           || text_.find("_track_") != text_.npos;
+           || has_substring(text_, "_track_");
   }
 
   std::string_view text_;

@@ -1,5 +1,6 @@
 #include "router/sql/protocol/table.hpp"
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/result.hpp"
 
 #include <cstddef>
@@ -30,8 +31,7 @@ std::string filter_sql_rows(std::string_view answer, std::string_view value) {
 }
 
 std::string value_of(const sql_row& row, std::string_view column) {
-  const auto found = row.find(column);
-  return found == row.end() ? std::string{} : found->second;
+  return find_or(row, column);
 }
 
 } // namespace troupe::sql

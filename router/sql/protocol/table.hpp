@@ -1,7 +1,7 @@
 /// The result of a query that troupe itself has made.
 #pragma once
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/text.hpp"
 
 #include <map>
 #include <optional>
@@ -28,7 +28,7 @@ filter_sql_rows(std::string_view answer, std::string_view value);
 template <class Number>
 [[nodiscard]] std::optional<Number>
 number_of(const sql_row& row, std::string_view column) {
-  return parse_sql_number<Number>(value_of(row, column));
+  return parse_number<Number>(value_of(row, column));
 }
 
 } // namespace troupe::sql

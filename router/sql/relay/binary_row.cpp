@@ -1,5 +1,7 @@
 #include "router/sql/relay/binary_row.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <algorithm>
@@ -16,9 +18,9 @@ constexpr std::size_t first_null_bit = 2;
 
 template <class Number>
 bool read_whole_number(std::string_view text, Number& to) {
-  const auto* end = text.data() + text.size();
-  const auto [rest, wrong] = std::from_chars(text.data(), end, to);
-  return wrong == std::errc{} && rest == end;
+  const auto number = parse_number<Number>(text);
+  to = number.value_or(to);
+  return number.has_value();
 }
 
 bool put_binary_integer(std::string& to, std::string_view text, std::size_t bytes) {
@@ -26,7 +28,7 @@ bool put_binary_integer(std::string& to, std::string_view text, std::size_t byte
   auto value = std::uint64_t{0};
   if (!read_whole_number(text.substr(is_negative ? 1 : 0), value))
     return false;
-  put_sql_integer(to, is_negative ? 0 - value : value, bytes);
+  append_little_endian(to, is_negative ? 0 - value : value, bytes);
   return bytes == 8 || value >> 8 * bytes == 0;
 }
 
@@ -35,7 +37,7 @@ bool put_binary_real(std::string& to, std::string_view text) {
   auto value = Real{};
   if (!read_whole_number(text, value))
     return false;
-  put_sql_integer(to, std::bit_cast<Bits>(value), sizeof(Bits));
+  append_little_endian(to, std::bit_cast<Bits>(value), sizeof(Bits));
   return true;
 }
 
@@ -86,11 +88,11 @@ bool put_binary_date(std::string& to, std::string_view text) {
                      : (year | month | day) != 0     ? 4U
                                                      : 0U;
   const auto end = to.size() + 1 + bytes;
-  put_sql_integer(to, bytes, 1);
-  put_sql_integer(to, year, 2);
+  append_little_endian(to, bytes, 1);
+  append_little_endian(to, year, 2);
   for (const auto x : {month, day, hour, minute, second})
-    put_sql_integer(to, x, 1);
-  put_sql_integer(to, micro, 4);
+    append_little_endian(to, x, 1);
+  append_little_endian(to, micro, 4);
   to.resize(end);
   return in.is_valid();
 }
@@ -104,12 +106,12 @@ bool put_binary_time(std::string& to, std::string_view text) {
   const auto micro = in.microseconds();
   const auto bytes = micro != 0 ? 12U : (hours | minute | second) != 0 ? 8U : 0U;
   const auto end = to.size() + 1 + bytes;
-  put_sql_integer(to, bytes, 1);
-  put_sql_integer(to, is_negative ? 1 : 0, 1);
-  put_sql_integer(to, hours / 24, 4);
+  append_little_endian(to, bytes, 1);
+  append_little_endian(to, is_negative ? 1 : 0, 1);
+  append_little_endian(to, hours / 24, 4);
   for (const auto x : {hours % 24, minute, second})
-    put_sql_integer(to, x, 1);
-  put_sql_integer(to, micro, 4);
+    append_little_endian(to, x, 1);
+  append_little_endian(to, micro, 4);
   to.resize(end);
   return in.is_valid();
 }

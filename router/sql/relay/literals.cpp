@@ -1,6 +1,7 @@
 #include "router/sql/relay/literals.hpp"
 
-#include "router/sql/protocol/digits.hpp"
+#include "actors/base/encoding.hpp"
+#include "actors/base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -74,10 +75,10 @@ literal_outcome put_decimal_literal(std::string& to, std::string_view text) {
   auto exponent = std::int16_t{0};
   if (const auto at = text.find_first_of("eE"); at != text.npos) {
     const auto power = text.substr(at + (text.substr(at + 1).starts_with('+') ? 2 : 1));
-    const auto* end = power.data() + power.size();
-    const auto [rest, wrong] = std::from_chars(power.data(), end, exponent);
-    if (wrong != std::errc{} || rest != end)
+    const auto parsed = parse_number<std::int16_t>(power);
+    if (!parsed)
       return literal_fault::inexpressible;
+    exponent = *parsed;
     text = text.substr(0, at);
   }
   const auto whole = text.substr(0, text.find('.'));
@@ -115,7 +116,7 @@ void put_text_literal(std::string& to, std::string_view text, const sql::syntax&
 }
 
 void put_blob_literal(std::string& to, std::string_view bytes) {
-  to.append("_binary X'").append(hex_digits(bytes)).append("'");
+  to.append("_binary X'").append(to_hex(bytes)).append("'");
 }
 
 struct time_of_day {

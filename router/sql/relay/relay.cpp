@@ -1,5 +1,7 @@
 #include "router/sql/relay/relay.hpp"
 
+#include "actors/base/bytes.hpp"
+#include "actors/base/text.hpp"
 #include "router/sql/map/refusal.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/relay/binary_row.hpp"
@@ -28,8 +30,6 @@ char byte_of(std::size_t value, std::size_t index) {
   return static_cast<char>(value >> 8 * index & 0xff);
 }
 
-bool is_decimal_digit(char x) { return x >= '0' && x <= '9'; }
-
 /// The length of "__07", "__t1" or "__try" at the beginning, if the name ends there. Or 0.
 std::size_t slot_suffix_bytes(std::string_view text) {
   if (!text.starts_with("__"))
@@ -42,7 +42,7 @@ std::size_t slot_suffix_bytes(std::string_view text) {
   const auto digits = word.substr(is_apart ? 1 : 0);
   const auto is_numbered
     = (is_apart ? !digits.empty() : digits.size() == 2 || digits.size() == 3)
-      && std::ranges::all_of(digits, is_decimal_digit);
+      && std::ranges::all_of(digits, is_digit);
   return is_numbered || word == "try" ? end : 0;
 }
 
@@ -370,8 +370,8 @@ private:
     out += '\0';
     put_sql_length(out, affected);
     put_sql_length(out, affected > 0 && part_.insert_id != 0 ? part_.insert_id : id);
-    put_sql_integer(out, status_for_client(status), 2);
-    put_sql_integer(out, *total, 2);
+    append_little_endian(out, status_for_client(status), 2);
+    append_little_endian(out, *total, 2);
     out += in.rest();
     end_packet(at, out);
   }

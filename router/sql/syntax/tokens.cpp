@@ -1,5 +1,6 @@
 #include "router/sql/syntax/tokens.hpp"
 
+#include "actors/base/text.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <utility>
@@ -273,8 +274,8 @@ std::string token_list::text_without_marks() const {
   auto before = sql_token{};
   for (const auto& x : all_) {
     const auto gap = text_.substr(before.end, x.begin - before.end);
-    const auto has_mark = before.is_in_code != x.is_in_code || gap.find("/*!") != gap.npos
-                          || gap.find("/*M!") != gap.npos;
+    const auto has_mark = before.is_in_code != x.is_in_code || has_substring(gap, "/*!")
+                          || has_substring(gap, "/*M!");
     if (const auto first = gap.find_first_not_of(blank_characters);
         has_mark && first != gap.npos) {
       if (result.ends_with("--")) // With a blank, it would begin a comment.

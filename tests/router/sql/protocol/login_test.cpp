@@ -1,3 +1,4 @@
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/login.hpp"
 #include "router/sql/protocol/packet.hpp"
@@ -54,7 +55,7 @@ TEST_CASE("sql login: a greeting is read as it is written") {
 
 TEST_CASE("sql login: a client asks for TLS before it logs in") {
   auto request = std::string{};
-  put_sql_integer(request, sql_protocol_41 | sql_with_tls, 4);
+  append_little_endian(request, sql_protocol_41 | sql_with_tls, 4);
   request.resize(32);
   request = sql_packet(1, request);
   REQUIRE(request.size() == tls_request_bytes);

@@ -1,3 +1,4 @@
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/result.hpp"
 #include "router/sql/relay/binary_row.hpp"
 #include "router/sql/relay/parameters.hpp"
@@ -35,7 +36,7 @@ parameter counted(wire_type type, std::string_view bytes) {
 
 parameter real(double value) {
   auto result = parameter{float64, {}};
-  put_sql_integer(result.bytes, std::bit_cast<std::uint64_t>(value), 8);
+  append_little_endian(result.bytes, std::bit_cast<std::uint64_t>(value), 8);
   return result;
 }
 

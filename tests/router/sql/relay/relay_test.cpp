@@ -1,3 +1,4 @@
+#include "actors/base/bytes.hpp"
 #include "router/sql/protocol/result.hpp"
 #include "router/sql/relay/binary_row.hpp"
 #include "router/sql/relay/relay.hpp"
@@ -42,8 +43,8 @@ column(std::string schema = "shop", wire_type type = var_string, std::string nam
 
 std::string eof(std::uint16_t warnings = 0, std::uint16_t status = sql_autocommit) {
   auto result = "\xfe"s;
-  put_sql_integer(result, warnings, 2);
-  put_sql_integer(result, status, 2);
+  append_little_endian(result, warnings, 2);
+  append_little_endian(result, status, 2);
   return result;
 }
 
@@ -53,8 +54,8 @@ std::string ok(
   auto result = "\0"s;
   put_sql_length(result, affected);
   put_sql_length(result, id);
-  put_sql_integer(result, status, 2);
-  put_sql_integer(result, warnings, 2);
+  append_little_endian(result, status, 2);
+  append_little_endian(result, warnings, 2);
   return result;
 }
 
