@@ -1,7 +1,7 @@
 #include "router/sql/merge/clauses.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/syntax/query.hpp"
 
 #include <algorithm>

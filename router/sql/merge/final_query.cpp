@@ -1,8 +1,8 @@
 #include "router/sql/merge/final_query.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/type_checks.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <chrono>
 #include <map>

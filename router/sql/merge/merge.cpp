@@ -1,12 +1,12 @@
 #include "router/sql/merge/merge.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/clauses.hpp"
 #include "router/sql/merge/final_query.hpp"
 #include "router/sql/merge/shape.hpp"
 #include "router/sql/merge/slot_queries.hpp"
 #include "router/sql/merge/type_checks.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <deque>

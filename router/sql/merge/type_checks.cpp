@@ -1,6 +1,6 @@
 #include "router/sql/merge/type_checks.hpp"
 
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <set>
 #include <string>

@@ -1,7 +1,7 @@
 #include "router/sql/plan/input.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>

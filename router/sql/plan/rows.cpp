@@ -1,8 +1,8 @@
 #include "router/sql/plan/rows.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/plan/keys.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>

@@ -3,11 +3,8 @@ troupe_library(NAME router_sql_port
     branch_io.cpp
     checker_io.cpp
     client_io.cpp
-    client_mysql_io.cpp
     clients_io.cpp
-    commit.cpp
     connection_io.cpp
-    directory_io.cpp
     dispatcher_ids_io.cpp
     dispatcher_io.cpp
     dispatcher_orders_io.cpp
@@ -20,8 +17,6 @@ troupe_library(NAME router_sql_port
     executor_choice_io.cpp
     executor_connections_io.cpp
     executor_io.cpp
-    follower_actor.cpp
-    login_keys_io.cpp
     password_checks_io.cpp
     groups_io.cpp
     ids.cpp
@@ -29,9 +24,8 @@ troupe_library(NAME router_sql_port
     port_io.cpp
     server_tls_io.cpp
     servers_io.cpp
-    sql_metrics.cpp
     statements.cpp
     sums.cpp
     transaction.cpp
-  COLD clients_wire.cpp dispatcher_jobs_io.cpp keeper_rpcs.cpp sql_part.cpp
+  COLD dispatcher_jobs_io.cpp sql_part.cpp
   DEPS troupe::registry troupe::router_http troupe::router_sql_plan troupe::router_sql_relay)

@@ -5,7 +5,7 @@
 #include "actors/net/asio_name_lookup.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/protocol/group.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <cstddef>
 #include <deque>

@@ -4,18 +4,18 @@
 #include "actors/base/random.hpp"
 #include "actors/base/time.hpp"
 #include "actors/net/port_server_io.hpp"
+#include "actors/net/tls_io.hpp"
 #include "router/sql/port/client_io.hpp"
-#include "router/sql/port/directory_io.hpp"
 #include "router/sql/port/groups_io.hpp"
-#include "router/sql/port/login_keys_io.hpp"
 #include "router/sql/port/servers_io.hpp"
-#include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/process_list.hpp"
+#include "router/sql/protocol/sha2_password.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,6 +27,59 @@
 #include <boost/asio/ip/tcp.hpp>
 
 namespace troupe::sql {
+
+class directory {
+public:
+  /// Asks the ports of all nodes, and calls its second argument once, on the loop.
+  using asker
+    = std::function<void(const clients_query&, std::function<void(process_list)>)>;
+
+  /// @pre `config` outlives it.
+  directory(const sql::config& config, asker ask)
+      : config_{config}, ask_{std::move(ask)} {}
+
+  /// The clients that `by` may see, by its rights at `servers`.
+  void list(
+    sql::servers& servers, const credentials& by, bool only_locking,
+    std::function<void(process_list)> done);
+
+  /// Ends statements or connections, as far as `by` may. `done` gets an error if not.
+  void kill(
+    sql::servers& servers, const credentials& by, const sql_kill& x,
+    std::function<void(const std::optional<sql_error>&)> done);
+
+  /// Equal for ports before the same servers.
+  [[nodiscard]] std::string servers_name() const;
+
+private:
+  [[nodiscard]] clients_query question(sql::servers& servers) const;
+
+  const sql::config& config_;
+  asker ask_;
+};
+
+class login_keys {
+public:
+  /// Begins to make the RSA key on another thread, unless that has been done.
+  void prepare();
+
+  /// Null if OpenSSL has failed. Within about 0.2 s after `prepare`, it waits for the key.
+  [[nodiscard]] const rsa_key* rsa();
+
+  /// A self-signed one, for a node that has no other. Null if OpenSSL has failed.
+  [[nodiscard]] std::shared_ptr<const actors::tls_certificates> certificate();
+
+private:
+  std::shared_future<std::optional<rsa_key>> rsa_;
+  std::shared_ptr<const actors::tls_certificates> certificate_;
+};
+
+struct client_metrics {
+  explicit client_metrics(metrics_registry& registry);
+
+  gauge& clients;
+  counter& refused_logins;
+};
 
 class clients final : public actors::port_protocol {
 public:

@@ -1,7 +1,7 @@
 // Gets the ids that a plan needs, and has those checked that its client gives. Part of
 // `dispatcher`.
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 

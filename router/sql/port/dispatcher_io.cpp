@@ -2,8 +2,8 @@
 #include "router/sql/port/dispatcher_io.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/errors.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,8 +1,8 @@
 // Prepared statements. A plain one is prepared in each group that executes it. Any other is
 // prepared on the models, and executed as a text with its values. Part of `dispatcher`.
 #include "actors/base/bytes.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <boost/asio/post.hpp>
 

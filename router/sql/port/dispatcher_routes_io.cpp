@@ -1,7 +1,6 @@
 // Finds the groups of a statement, and passes one on that needs no change. Part of
 // `dispatcher`.
 #include "actors/base/containers.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"

@@ -1,6 +1,5 @@
 // Executes the pieces of a statement on tables of the map. Part of `dispatcher`.
 #include "actors/base/containers.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/port/sums.hpp"

@@ -4,7 +4,7 @@
 
 #include "actors/base/time.hpp"
 #include "router/sql/protocol/account.hpp"
-#include "router/sql/protocol/known_passwords.hpp"
+#include "router/sql/protocol/mysql_login.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "router/sql/port/places.hpp"
 
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/vocabulary.hpp"
 
 #include <algorithm>

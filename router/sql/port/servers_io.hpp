@@ -2,22 +2,23 @@
 /// one. Runs on the loop of the port.
 #pragma once
 
+#include "actors/base/address.hpp"
 #include "actors/base/log.hpp"
+#include "actors/base/metrics.hpp"
 #include "actors/base/time.hpp"
 #include "actors/engine/node_clock.hpp"
 #include "actors/net/socket_poller_io.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/master_query_io.hpp"
 #include "router/sql/port/password_checks_io.hpp"
-#include "router/sql/port/sql_metrics.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/group.hpp"
 #include "router/sql/protocol/known_tables.hpp"
-#include "router/sql/protocol/newest.hpp"
 #include "router/sql/protocol/pool.hpp"
+#include "router/sql/protocol/queries.hpp"
+#include "router/sql/protocol/result.hpp"
 #include "router/sql/protocol/roles.hpp"
-#include "router/sql/protocol/table.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,6 +36,20 @@
 #include <boost/asio/ip/tcp.hpp>
 
 namespace troupe::sql {
+
+struct server_metrics {
+  server_metrics(metrics_registry& registry, const actors::address& server);
+
+  std::string name;
+  histogram& read_seconds;
+  histogram& write_seconds;
+  counter& failures;
+  gauge& lag_seconds;
+  gauge& serves;
+};
+
+/// Counts the statements that the port itself has answered with an error.
+[[nodiscard]] counter& make_sql_refusals(metrics_registry& registry);
 
 class checker;
 

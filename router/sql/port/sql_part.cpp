@@ -1,31 +1,250 @@
+#include "actors/base/bytes.hpp"
 #include "actors/base/saved_text.hpp"
 #include "actors/engine/asio_loop.hpp"
+#include "actors/engine/behavior.hpp"
 #include "actors/net/port_budget.hpp"
+#include "actors/parts/ask_admin_actor.hpp"
+#include "actors/parts/part.hpp"
 #include "cluster/membership/ask_peer_actor.hpp"
+#include "registry/messages.hpp"
+#include "registry/registry_actor.hpp"
 #include "router/http/client_certificates_io.hpp"
 #include "router/sql/map/admin.pb.h"
-#include "router/sql/port/clients_wire.hpp"
-#include "router/sql/port/follower_actor.hpp"
-#include "router/sql/port/keeper_rpcs.hpp"
+#include "router/sql/map/map.hpp"
+#include "router/sql/map/map_wire.hpp"
+#include "router/sql/port/keeper_messages.hpp"
 #include "router/sql/port/keeper_wire.hpp"
 #include "router/sql/port/parts.hpp"
 #include "router/sql/port/port_io.hpp"
 #include "router/sql/port/server_tls_io.hpp"
 #include "router/sql/protocol/admin.pb.h"
+#include "router/sql/protocol/config.hpp"
 #include "router/sql/protocol/lexer.hpp"
+#include "router/sql/protocol/process_list.hpp"
+#include "router/sql/protocol/roles.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <fstream>
+#include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/stateful_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 namespace troupe::sql {
 
 namespace {
+
+// -- the process list between nodes
+
+sql::v1::ClientsQuery to_wire(const clients_query& x) {
+  auto result = sql::v1::ClientsQuery{};
+  result.set_servers(x.servers);
+  result.set_master(x.master);
+  result.set_only_locking(x.only_locking);
+  if (!x.kill)
+    return result;
+  auto& order = *result.mutable_kill();
+  order.set_number(x.kill->number);
+  order.set_user(x.kill->user);
+  order.set_is_query(x.kill->is_query);
+  if (x.only_of)
+    order.set_only_of(*x.only_of);
+  return result;
+}
+
+clients_query from_wire(const sql::v1::ClientsQuery& x) {
+  auto result = clients_query{
+    .servers = x.servers(), .master = x.master(), .only_locking = x.only_locking()};
+  if (x.has_kill())
+    result.kill = sql_kill{x.kill().number(), x.kill().user(), x.kill().is_query()};
+  if (x.kill().has_only_of())
+    result.only_of = x.kill().only_of();
+  return result;
+}
+
+sql::v1::ClientsQuery::Reply to_wire(const process_list& x) {
+  auto result = sql::v1::ClientsQuery::Reply{};
+  for (const auto& each : x.clients) {
+    auto& row = *result.add_clients();
+    row.set_number(each.number);
+    row.set_user(each.user);
+    row.set_host(each.host);
+    row.set_database(each.database);
+    row.set_is_executing(each.is_executing);
+    row.set_milliseconds(each.milliseconds);
+    row.set_statement(each.statement);
+    row.set_thread(each.thread);
+    row.set_slave(each.slave);
+  }
+  result.mutable_threads()->Add(x.threads.begin(), x.threads.end());
+  return result;
+}
+
+process_list from_wire(const sql::v1::ClientsQuery::Reply& x) {
+  auto result = process_list{.threads = {x.threads().begin(), x.threads().end()}};
+  for (const auto& row : x.clients())
+    result.clients.push_back(
+      {row.number(), row.user(), row.host(), row.database(), row.is_executing(),
+       row.milliseconds(), row.statement(), row.thread(), row.slave()});
+  return result;
+}
+
+// -- rpcs to the keeper of sharded databases
+
+constexpr auto keeper_deadline = duration{std::chrono::seconds{5}};
+
+sql::v1::OpenSqlJob query_for(const job_opening& x) {
+  auto result = sql::v1::OpenSqlJob{};
+  result.set_database(x.database);
+  result.set_kind(static_cast<sql::v1::OpenSqlJob::Kind>(x.what));
+  result.mutable_tables()->Assign(x.tables.begin(), x.tables.end());
+  result.set_ticket(x.ticket);
+  result.set_statement(x.statement);
+  result.set_settings(x.settings);
+  return result;
+}
+
+sql::v1::StartSqlJob query_for(const job_start& x) {
+  auto result = sql::v1::StartSqlJob{};
+  result.set_database(x.database);
+  result.set_job(x.job);
+  result.set_gives_up(x.gives_up);
+  return result;
+}
+
+sql::v1::AwaitSqlJob query_for(const job_wait& x) {
+  auto result = sql::v1::AwaitSqlJob{};
+  result.set_database(x.database);
+  result.set_job(x.job);
+  return result;
+}
+
+sql::v1::TakeSqlIds query_for(const id_wish& x) { return ids_to_wire(x); }
+
+keeper_reply reply_of(const sql::v1::OpenSqlJob::Reply& x) {
+  return {.number = x.job(), .failure = sql_failure_in(x)};
+}
+
+keeper_reply reply_of(const sql::v1::StartSqlJob::Reply&) { return {}; }
+
+keeper_reply reply_of(const sql::v1::AwaitSqlJob::Reply& x) {
+  return {
+    .failure = sql_failure_in(x),
+    .has_ended = x.has_ended(),
+    .map_version = x.map_version(),
+    .affected = x.affected()};
+}
+
+keeper_reply reply_of(const sql::v1::TakeSqlIds::Reply& x) {
+  return {
+    .number = x.first(),
+    .failure = sql_failure_in(x),
+    .map_version = x.map_version(),
+    .settled = x.settled(),
+    .is_contested = x.is_contested(),
+    .locked_index = x.locked_index()};
+}
+
+template <class Query>
+void pass_to_keeper(
+  const parts::environment& in, const Query& query,
+  const std::function<void(keeper_reply)>& done) {
+  in.engine->spawn([names = in.names, query, done](caf::event_based_actor* self) {
+    parts::ask_admin(
+      self, *names, query, keeper_deadline,
+      [done](const expected<typename Query::Reply>& x) {
+        done(x ? reply_of(*x) : keeper_reply{.unanswered = sentence_of(x.error())});
+      });
+  });
+}
+
+/// Calls `done` once, on any thread.
+void call_keeper(
+  const parts::environment& in, const keeper_query& x,
+  std::function<void(keeper_reply)> done) {
+  std::visit([&](const auto& each) { pass_to_keeper(in, query_for(each), done); }, x);
+}
+
+// -- the actor that passes new roles and sharding maps from the catalog to the port
+
+using follower_actor = caf::typed_actor<
+  // From the registry.
+  caf::replies_to<registry::push>::with<std::uint64_t>>;
+
+struct follower_state {
+  static inline constexpr const char* name = "sql-follower";
+};
+
+struct follower_callbacks {
+  std::function<void(std::string group, published_roles)> decided;
+  std::function<void(std::shared_ptr<const sharding_map>)> mapped;
+};
+
+constexpr auto subscription_deadline = std::chrono::seconds{10};
+
+/// The group whose roles have this key. Empty: the key is that of something else.
+std::string group_of_key(const std::string& key) {
+  const auto first = key.find('/') + 1;
+  auto result = key.substr(first, key.rfind('/') - first);
+  return key == roles_key(result) ? result : std::string{};
+}
+
+void tell_map(
+  const registry::push& x, const actors::actor_context& context,
+  const follower_callbacks& to) {
+  for (const auto& change : *x.changes) {
+    const auto& entry = change.entry;
+    if (!entry.owner.is_catalog() || change.removed || entry.key.name != map_key)
+      continue;
+    if (auto map = read_sql_map(as_text(entry.value)))
+      to.mapped(std::make_shared<const sharding_map>(std::move(*map)));
+    else
+      context.log.error(
+        "the map of databases cannot be read; the former one stays", "why", map.error());
+  }
+}
+
+/// Spawn function. `group` is `sql.group`. The map is told before the first decision, so that no
+/// client is served without it.
+/// @pre `context` outlives the actor.
+follower_actor::behavior_type make_sql_follower(
+  follower_actor::stateful_pointer<follower_state> self,
+  const actors::actor_context* context, const registry::registry_actor& registry,
+  const std::string& group, follower_callbacks to) {
+  actors::install_defaults(self, context);
+  auto wanted = registry::subscribe_entries{
+    {registry::entry_kind::config, {}},
+    caf::actor_cast<registry::registry_listener>(self)};
+  self->request(registry, subscription_deadline, std::move(wanted))
+    .then([](caf::ok_atom) {}, [self](error& why) { self->quit(std::move(why)); });
+  return {[context, group, to = std::move(to)](const registry::push& x) {
+    tell_map(x, *context, to);
+    for (const auto& change : *x.changes) {
+      auto name = group_of_key(change.entry.key.name);
+      if (
+        !change.entry.owner.is_catalog() || change.removed || name.empty()
+        || (name != group && group != all_groups))
+        continue;
+      if (auto roles = read_sql_roles(as_text(change.entry.value)))
+        to.decided(std::move(name), std::move(*roles));
+      else
+        context->log.error(
+          "the roles of a group of databases cannot be read; the former ones stay", "why",
+          roles.error());
+    }
+    return x.number;
+  }};
+}
+
+// -- the port
 
 // A client waits so long for a node that does not answer, and then gets a list without it.
 constexpr auto peer_deadline = duration{std::chrono::seconds{2}};
@@ -151,8 +370,7 @@ expected<std::unique_ptr<parts::port>> open_port(parts::environment& in) {
            });
        },
      .ask_keeper
-     = [&in](
-         const keeper_query& x, auto done) { ask_sql_keeper(in, x, std::move(done)); },
+     = [&in](const keeper_query& x, auto done) { call_keeper(in, x, std::move(done)); },
      .workers = in.context.workers});
   if (!port)
     return port.error();

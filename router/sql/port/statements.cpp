@@ -1,7 +1,7 @@
 #include "router/sql/port/statements.hpp"
 
 #include "actors/base/containers.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
 #include <iterator>

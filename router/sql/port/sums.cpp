@@ -1,8 +1,8 @@
 #include "router/sql/port/sums.hpp"
 
 #include "actors/base/text.hpp"
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/errors.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/session.hpp"
 
 #include <algorithm>

@@ -10,13 +10,10 @@ troupe_library(NAME router_sql_protocol
     failures.cpp
     group.cpp
     gtid.cpp
-    gtid_set.cpp
-    known_passwords.cpp
     known_tables.cpp
     login.cpp
     mysql_account.cpp
     mysql_login.cpp
-    newest.cpp
     packet.cpp
     password.cpp
     pool.cpp
@@ -25,17 +22,13 @@ troupe_library(NAME router_sql_protocol
     queries.cpp
     result.cpp
     rewrite.cpp
-    roles.cpp
     roles_wire.cpp
     server_login.cpp
     session.cpp
-    session_mysql.cpp
-    session_sharing.cpp
     session_steps.cpp
     settings.cpp
     sha2_password.cpp
     statement.cpp
-    table.cpp
     upload.cpp
     vocabulary.cpp
     lexer.cpp

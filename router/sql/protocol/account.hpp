@@ -4,7 +4,7 @@
 #include "actors/base/random.hpp"
 #include "router/sql/protocol/login.hpp"
 #include "router/sql/protocol/packet.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -5,7 +5,7 @@
 #include "actors/base/config.hpp"
 #include "actors/base/config_key.hpp"
 #include "actors/base/error.hpp"
-#include "router/sql/protocol/reads.hpp"
+#include "router/sql/protocol/lexer.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -5,9 +5,19 @@
 #include "router/sql/protocol/packet.hpp"
 
 #include <cstddef>
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace troupe::sql {
+
+inline constexpr auto not_supported = std::uint16_t{1235};
+
+/// Both parts are sentences without a full stop.
+[[nodiscard]] inline sql_error
+sql_refusal(std::string_view reason, std::string_view remedy) {
+  return {not_supported, "42000", std::string{reason}.append(". ").append(remedy)};
+}
 
 /// The client can repeat its transaction. All drivers know the code as that of a deadlock.
 /// @param why how the connection to the master was lost, as for the next two.

@@ -5,8 +5,8 @@
 /// the rights of the client. All is forgotten when a server has changed a definition.
 #pragma once
 
+#include "router/sql/protocol/result.hpp"
 #include "router/sql/protocol/statement.hpp"
-#include "router/sql/protocol/table.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -3,7 +3,7 @@
 
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/packet.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,6 @@
 #include "router/sql/protocol/prepared.hpp"
 
 #include "actors/base/bytes.hpp"
-#include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/packet.hpp"
 
 #include <array>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "router/sql/protocol/arguments.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <cstddef>
 #include <cstdint>

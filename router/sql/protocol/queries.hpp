@@ -6,8 +6,9 @@
 #include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/group.hpp"
 #include "router/sql/protocol/gtid.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -46,5 +47,29 @@ wait_query(sql_dialect dialect, const position& x, duration within);
 
 /// Whether the result of that query proves that there are none.
 [[nodiscard]] bool has_nothing_hidden(const std::optional<std::vector<sql_row>>& rows);
+
+class newest {
+public:
+  /// A master that does not log what it had replicated has that in the second position only.
+  static constexpr auto query = std::string_view{
+    "SELECT CONCAT(@@read_only, ';', @@gtid_binlog_pos, ';', @@gtid_slave_pos) AS p"};
+
+  static constexpr auto mysql_query = std::string_view{
+    "SELECT CONCAT(@@read_only, ';', @@global.gtid_executed, ';') AS p"};
+
+  /// Reads the complete answer to either. Null: it is an error, or the server is read-only.
+  /// The result is valid until the next call.
+  [[nodiscard]] const position* read(std::string_view answer, time_point now);
+
+  /// The last position, if the next one is likely to be the same. Otherwise null.
+  [[nodiscard]] const position* steady(time_point now) const;
+
+private:
+  // Between two writes, all answers are the same.
+  std::string answer_;
+  std::optional<position> position_;
+  std::size_t repeats_ = 0;
+  time_point read_at_;
+};
 
 } // namespace troupe::sql

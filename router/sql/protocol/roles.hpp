@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/base/address.hpp"
+#include "actors/base/error.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -31,5 +32,14 @@ struct published_roles {
 };
 
 [[nodiscard]] std::string_view to_string(published_roles::state x);
+
+/// Returns the key of the entry.
+[[nodiscard]] std::string roles_key(std::string_view group);
+
+/// Fails with ec::malformed.
+[[nodiscard]] expected<published_roles> read_sql_roles(std::string_view value);
+
+/// The entry of a group without a supervisor, for tests.
+[[nodiscard]] std::string print_sql_roles(const published_roles& x);
 
 } // namespace troupe::sql

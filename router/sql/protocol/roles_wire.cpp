@@ -1,7 +1,6 @@
-#include "router/sql/protocol/roles_wire.hpp"
-
 #include "actors/base/containers.hpp"
 #include "router/sql/protocol/record.pb.h"
+#include "router/sql/protocol/roles.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -32,6 +31,18 @@ bool is_valid(const GroupRecord& x) {
 }
 
 } // namespace
+
+std::string_view to_string(published_roles::state x) {
+  switch (x) {
+    case published_roles::state::serving:
+      return "serving";
+    case published_roles::state::switching:
+      return "switching";
+    case published_roles::state::lost:
+      return "lost";
+  }
+  return "?";
+}
 
 std::string roles_key(std::string_view group) {
   return "sql/" + std::string{group} + "/roles";

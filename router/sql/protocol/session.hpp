@@ -14,13 +14,13 @@
 #pragma once
 
 #include "router/sql/protocol/answer.hpp"
-#include "router/sql/protocol/command.hpp"
 #include "router/sql/protocol/gtid.hpp"
+#include "router/sql/protocol/packet.hpp"
 #include "router/sql/protocol/prepared.hpp"
 #include "router/sql/protocol/process_list.hpp"
+#include "router/sql/protocol/result.hpp"
 #include "router/sql/protocol/settings.hpp"
 #include "router/sql/protocol/statement.hpp"
-#include "router/sql/protocol/table.hpp"
 #include "router/sql/protocol/writer_state.hpp"
 
 #include <chrono>

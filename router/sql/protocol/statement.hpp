@@ -5,7 +5,6 @@
 #pragma once
 
 #include "router/sql/protocol/lexer.hpp"
-#include "router/sql/protocol/reads.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,7 +1,6 @@
 troupe_library(NAME router_sql_relay
   SOURCES
     binary_row.cpp
-    literals.cpp
     parameters.cpp
     relay.cpp
   DEPS troupe::router_sql_map)

@@ -2,7 +2,7 @@
 
 #include "actors/base/bytes.hpp"
 #include "actors/base/text.hpp"
-#include "router/sql/map/refusal.hpp"
+#include "router/sql/protocol/failures.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/relay/binary_row.hpp"
 

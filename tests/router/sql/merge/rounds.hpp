@@ -1,8 +1,8 @@
 /// Plays the servers of a merge. The tables `t` and `u` are split by `k`.
 #pragma once
 
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/merge/merge.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "router/sql/port/commit.hpp"
+#include "router/sql/port/transaction.hpp"
 
 #include <string>
 

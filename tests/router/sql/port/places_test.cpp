@@ -1,5 +1,5 @@
-#include "router/sql/map/refusal.hpp"
 #include "router/sql/port/places.hpp"
+#include "router/sql/protocol/failures.hpp"
 
 #include <memory>
 #include <string>

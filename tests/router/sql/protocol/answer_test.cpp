@@ -1,6 +1,6 @@
 #include "router/sql/protocol/answer.hpp"
 #include "router/sql/protocol/gtid.hpp"
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <string>
 #include <string_view>

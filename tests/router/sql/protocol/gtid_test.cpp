@@ -1,7 +1,6 @@
 #include "actors/base/random.hpp"
 #include "router/sql/protocol/dialect.hpp"
 #include "router/sql/protocol/gtid.hpp"
-#include "router/sql/protocol/gtid_set.hpp"
 
 #include <algorithm>
 #include <cstdint>

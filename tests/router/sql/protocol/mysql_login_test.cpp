@@ -1,4 +1,3 @@
-#include "router/sql/protocol/known_passwords.hpp"
 #include "router/sql/protocol/mysql_account.hpp"
 #include "router/sql/protocol/mysql_login.hpp"
 #include "router/sql/protocol/password.hpp"

@@ -1,5 +1,4 @@
 #include "router/sql/protocol/known_tables.hpp"
-#include "router/sql/protocol/newest.hpp"
 #include "router/sql/protocol/queries.hpp"
 #include "router/sql/protocol/rewrite.hpp"
 #include "router/sql/protocol/session.hpp"

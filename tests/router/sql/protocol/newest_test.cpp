@@ -1,5 +1,5 @@
-#include "router/sql/protocol/newest.hpp"
 #include "router/sql/protocol/packet.hpp"
+#include "router/sql/protocol/queries.hpp"
 #include "router/sql/protocol/result.hpp"
 
 #include <chrono>

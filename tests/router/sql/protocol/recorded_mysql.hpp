@@ -1,7 +1,7 @@
 /// Replays what real MySQL servers have answered. record_mysql_answers.py has the format.
 #pragma once
 
-#include "router/sql/protocol/table.hpp"
+#include "router/sql/protocol/result.hpp"
 
 #include <array>
 #include <deque>

@@ -1,4 +1,4 @@
-#include "router/sql/protocol/roles_wire.hpp"
+#include "router/sql/protocol/roles.hpp"
 
 #include <doctest/doctest.h>
 
