@@ -1,12 +1,12 @@
-// Takes a command apart, and sends its answer. Part of `dispatcher`.
 #include "router/sql/port/dispatcher_io.hpp"
 
 #include "actors/base/bytes.hpp"
+#include "actors/net/connection_failure.hpp"
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
-#include <chrono>
+#include <utility>
 
 #include <boost/asio/post.hpp>
 
@@ -29,60 +29,57 @@ void shrink_buffer(std::string& x) {
 
 } // namespace
 
+// The components are not all constructed yet, so this may only bind references.
+dispatcher_component::dispatcher_component(dispatcher& owner)
+    : owner_{owner}, groups_{owner.groups_}, command_{owner.command_},
+      current_{owner.current_}, plan_{owner.plan_}, targets_{owner.targets_},
+      branches_{owner.branches_}, coordinator_{owner.coordinator_}, router_{
+                                                                      owner.router_} {}
+
+void dispatcher_component::route() { owner_.route(); }
+void dispatcher_component::answer(query_result x) { owner_.answer(std::move(x)); }
+void dispatcher_component::fail(const sql_error& why) { owner_.fail(why); }
+client_session& dispatcher_component::session() const { return owner_.session(); }
+bool dispatcher_component::in_transaction() const { return owner_.in_transaction(); }
+
 dispatcher::dispatcher(
   port_groups& groups, sql::servers& servers, executor_owner& client, login_info login)
-    : groups_{groups}, login_servers_{&servers}, client_{&client}, login_{
-                                                                     std::move(login)} {
-  branches_.push_back(std::make_unique<sql::branch>(
-    *this, client, servers, std::string{groups.name_of(servers)}, login_));
-  leader_ = branches_.front().get();
-  login_.start.database.clear(); // Other groups may lack it.
-}
+    : groups_{groups}, login_servers_{&servers}, client_{&client}, branches_{
+                                                                     *this, servers,
+                                                                     std::move(login)} {}
 
 // -- for the client
 
 void dispatcher::reset() {
-  if (!is_direct_) {
-    auto& kept = home();
-    kept.session().follow(session());
-    kept.session().use(database_);
-    leader_ = &kept;
-  }
-  std::erase_if(branches_, [this](const auto& x) {
-    if (x.get() != leader_)
-      x->executor().leave();
-    return x.get() != leader_;
-  });
-  leader_->ids = {};
+  if (!is_direct_)
+    branches_.lead_from_home();
+  branches_.keep_only_leader();
   is_direct_ = true;
-  home_ = variables_at_ = active_ = nullptr;
-  transactions_.reset();
-  statements_ = {};
-  has_set_insert_id_ = false;
-  insert_id_ = insert_id_stamp_ = 0;
-  transaction_.end();
-  touched_.clear();
-  pending_.reset();
+  active_ = nullptr;
+  router_.reset();
+  prepared_.reset();
+  ids_.reset();
+  coordinator_.reset();
   has_replied_ = false;
-  leader_->executor().reset();
+  branches_.leader()->executor().reset();
 }
 
 void dispatcher::execute(std::string_view payload, std::size_t size) {
   if (is_direct_ && !groups_.needs_plans()) {
-    active_ = leader_;
-    return leader_->pass_directly(payload, size);
+    active_ = branches_.leader();
+    return branches_.leader()->pass_directly(payload, size);
   }
   const auto self = shared_from_this();
   active_ = nullptr;
   is_busy_ = true;
-  has_replied_ = is_interrupted_ = false;
-  command_ = static_cast<command>(payload.front());
-  payload_ = payload;
-  size_ = size;
+  has_replied_ = command_.is_interrupted = false;
+  command_.kind = static_cast<command>(payload.front());
+  command_.payload = payload;
+  command_.size = size;
   uploaded_ = 0;
-  now_ = {.since = groups_.now()};
+  current_ = {.since = groups_.now()};
   relay_.begin_command();
-  settle([this] { take_command(); });
+  branches_.settle([this] { take_command(); });
 }
 
 bool dispatcher::expects_upload() const {
@@ -96,18 +93,18 @@ std::size_t dispatcher::upload(std::string_view bytes) {
   auto taken = std::string{};
   const auto count = upload_.take(bytes, taken);
   uploaded_ += count;
-  if (!now_.swallowed)
-    payload_ += taken;
+  if (!current_.swallowed)
+    command_.payload += taken;
   if (!upload_.ended())
     return count;
-  if (!now_.swallowed) {
+  if (!current_.swallowed) {
     take_command();
     return count;
   }
   const auto packets
-    = (payload_.size() + uploaded_) / (sql_payload_max + sql_header_bytes);
-  if (command_ != command::long_data)
-    deliver(error_packet(static_cast<std::uint8_t>(packets + 1), *now_.swallowed));
+    = (command_.payload.size() + uploaded_) / (sql_payload_max + sql_header_bytes);
+  if (command_.kind != command::long_data)
+    deliver(error_packet(static_cast<std::uint8_t>(packets + 1), *current_.swallowed));
   conclude(true);
   return count;
 }
@@ -121,39 +118,40 @@ void dispatcher::go_on() {
 }
 
 void dispatcher::interrupt(bool with_connection) {
-  is_interrupted_ = is_busy_;
-  for (const auto& x : branches_)
+  command_.is_interrupted = is_busy_;
+  for (const auto& x : branches_.all())
     x->interrupt(with_connection);
 }
 
 void dispatcher::leave() {
   client_ = nullptr;
-  if (committing_) // Otherwise locks would end early, or only some groups commit.
+  if (coordinator_
+        .is_committing()) // Otherwise locks would end early, or only some groups commit.
     return;
-  for (const auto& x : branches_)
+  for (const auto& x : branches_.all())
     x->executor().leave();
 }
 
 void dispatcher::describe(client_row& row) const {
-  leader_->executor().describe(row);
+  branches_.leader()->executor().describe(row);
   row.database = database();
   if (!is_busy_)
     return;
   row.is_executing = true;
-  row.statement = now_.text.substr(0, listed_bytes_max);
+  row.statement = current_.text.substr(0, listed_bytes_max);
   row.milliseconds
-    = static_cast<std::uint64_t>(to_milliseconds(groups_.now() - now_.since));
+    = static_cast<std::uint64_t>(to_milliseconds(groups_.now() - current_.since));
 }
 
 std::size_t dispatcher::held_bytes() const {
-  auto result = payload_.capacity() + statements_.held_bytes();
-  for (const auto& x : branches_)
+  auto result = command_.payload.capacity() + prepared_.held_bytes();
+  for (const auto& x : branches_.all())
     result += x->executor().held_bytes();
   return result;
 }
 
 bool dispatcher::in_transaction() const {
-  return is_direct_ ? session().in_transaction() : transaction_.is_open();
+  return is_direct_ ? session().in_transaction() : coordinator_.state().is_open();
 }
 
 std::uint16_t dispatcher::status() const {
@@ -161,55 +159,68 @@ std::uint16_t dispatcher::status() const {
   if (!in_transaction())
     return result;
   result |= sql_in_transaction;
-  if (transaction_.is_read_only())
+  if (coordinator_.state().is_read_only())
     result |= sql_in_read_only;
-  for (const auto& x : branches_)
+  for (const auto& x : branches_.all())
     result |= static_cast<std::uint16_t>(x->session().status() & transaction_bits);
   return result;
 }
 
 bool dispatcher::may_have_lock() const {
-  return std::ranges::any_of(branches_, [](const auto& x) {
+  return std::ranges::any_of(branches_.all(), [](const auto& x) {
     return x->session().keeps_state() || !x->session().routines().empty();
   });
+}
+
+void dispatcher::map_changed() {
+  const auto* former = is_direct_ ? branches_.leader() : branches_.former_home();
+  const auto group = groups_.map().group_of(database());
+  if (former == nullptr || group.empty() || group == former->group())
+    return;
+  if (!former->session().keeps_state())
+    return static_cast<void>(branches_.home());
+  const auto self = shared_from_this();
+  const auto why = sql_lost_session("the database has moved to another group");
+  end(&why);
 }
 
 // -- a command
 
 void dispatcher::take_command() {
   if (std::exchange(is_direct_, false)) {
-    database_ = session().database();
-    static_cast<void>(home());
-    last_at_ = leader_;
-    last_ = session().last_answer();
-    note_joined(*leader_);
+    branches_.database = session().database();
+    static_cast<void>(branches_.home());
+    branches_.last_at = branches_.leader();
+    branches_.last = session().last_answer();
+    coordinator_.note_joined(*branches_.leader());
     if (in_transaction())
-      transaction_.note({sql_access::kind::write, database_, leader_->group()});
+      coordinator_.state().note(
+        {sql_access::kind::write, branches_.database, branches_.leader()->group()});
   }
-  prepared_ = nullptr;
+  command_.prepared = nullptr;
   worker_text_.reset();
-  switch (command_) {
+  switch (command_.kind) {
     case command::query:
     case command::prepare:
       // The rest may name a split table, whose model would take the statement.
-      if (size_ > payload_.size() && !groups_.map().sharded.empty()) {
-        if (size_ < sql_payload_max)
+      if (!command_.is_whole() && !groups_.map().sharded.empty()) {
+        if (command_.size < sql_payload_max)
           return take_rest(std::nullopt);
-        if (groups_.map().find(database_) != nullptr)
+        if (groups_.map().find(branches_.database) != nullptr)
           return take_rest(sql_refusal(
             "In a sharded database, a statement must have less than 16 MiB",
             "Send fewer rows at a time, or a long value as a parameter"));
       }
       [[fallthrough]];
     case command::use_database:
-      return begin_statement(std::string_view{payload_}.substr(1), true);
+      return begin_statement(std::string_view{command_.payload}.substr(1), true);
     case command::execute:
     case command::execute_bulk:
     case command::long_data:
     case command::close_statement:
     case command::reset_statement:
     case command::fetch:
-      return take_prepared_command();
+      return prepared_.take_prepared_command();
     default:
       return begin_statement({}, true);
   }
@@ -218,75 +229,81 @@ void dispatcher::take_command() {
 /// Reads the rest of a long command. Then it begins again as a whole, or gets the error: a client
 /// reads nothing before it has sent all.
 void dispatcher::take_rest(std::optional<sql_error> why) {
-  now_.swallowed = std::move(why);
-  now_.uses_relay = false;
-  now_.text = {};
+  current_.swallowed = std::move(why);
+  current_.uses_relay = false;
+  current_.text = {};
   auto header = std::string{};
-  append_little_endian(header, size_, sql_header_bytes);
+  append_little_endian(header, command_.size, sql_header_bytes);
   upload_.begin(sql::upload::ending::short_packet, 0);
   auto ignored = std::string{};
-  static_cast<void>(upload_.take(header.append(payload_), ignored));
+  static_cast<void>(upload_.take(header.append(command_.payload), ignored));
   client_->wants_upload();
 }
 
 void dispatcher::begin_statement(std::string_view text, bool is_payload) {
-  ++stamp_;
-  now_ = {
+  ids_.next_statement();
+  current_ = {
     .text = text,
     .is_payload = is_payload,
     .since = groups_.now(),
-    .touched_before = touched_.size()};
-  review(false, nullptr, [this](const auto&) { route(); });
+    .touched_before = coordinator_.touched_count()};
+  coordinator_.review(false, nullptr, [this](const auto&) { route(); });
 }
 
 plan_context dispatcher::context() const {
   return {
     .map = &groups_.map(),
-    .database = prepared_ != nullptr ? prepared_->database : database_,
+    .database
+    = command_.prepared != nullptr ? command_.prepared->database : branches_.database,
     .syntax = session().syntax(),
     .settings = session().settings(),
     .merge_bytes_max = groups_.config().merge_max.bytes,
-    .needs_all_bits = prepared_ != nullptr && !prepared_->columns.is_exact_as_text,
-    .takes_many = command_ == command::query && session().takes_many(),
-    .is_whole = prepared_ != nullptr || size_ == payload_.size(),
-    .has_parameters = now_.is_payload && command_ != command::query,
-    .has_set_insert_id = has_set_insert_id_,
-    .first_id = now_.first_id,
-    .insert_id = now_.insert_id};
+    .needs_all_bits
+    = command_.prepared != nullptr && !command_.prepared->columns.is_exact_as_text,
+    .takes_many = command_.kind == command::query && session().takes_many(),
+    .is_whole = command_.prepared != nullptr || command_.is_whole(),
+    .has_parameters = current_.is_payload && command_.kind != command::query,
+    .has_set_insert_id = ids_.has_set_insert_id(),
+    .first_id = current_.first_id,
+    .insert_id = current_.insert_id};
 }
 
 /// Begins the statement, or begins it again.
 void dispatcher::route() {
-  touched_.resize(std::min(touched_.size(), now_.touched_before));
+  coordinator_.untouch();
   targets_.clear();
-  merged_values_ = 0;
-  now_.swallowed.reset();
-  now_.warnings = {};
-  if (is_interrupted_)
+  pieces_.restart();
+  current_.swallowed.reset();
+  current_.warnings = {};
+  if (command_.is_interrupted)
     return fail(sql_interrupted());
-  if (texts_.size() > 1)
-    return plan_bulk();
-  if (command_ == command::use_database)
-    plan_
-      = {.what = kind::use, .length = now_.text.size(), .name = std::string{now_.text}};
-  else if (now_.text.empty())
+  if (prepared_.is_bulk())
+    return prepared_.plan_bulk();
+  if (command_.kind == command::use_database)
+    plan_ = {
+      .what = kind::use,
+      .length = current_.text.size(),
+      .name = std::string{current_.text}};
+  else if (current_.text.empty())
     plan_ = {};
   else if (is_long_work())
     return plan_in_worker();
   else
-    plan_ = plan_sql(now_.text, context());
+    plan_ = plan_sql(current_.text, context());
   follow_plan();
 }
 
 void dispatcher::follow_plan() {
-  if (command_ == command::prepare)
-    return prepare();
-  if (prepared_ != nullptr && now_.is_payload && plan_.what != kind::plain)
-    return put_parameters();
-  now_.is_payload = now_.is_payload && !has_more();
-  if (pending_ && plan_.what != kind::rollback && command_ != command::ping)
-    return fail(*std::exchange(pending_, std::nullopt));
-  if (has_values(plan_, [this] { route(); }))
+  if (command_.kind == command::prepare)
+    return prepared_.prepare();
+  if (command_.prepared != nullptr && current_.is_payload && plan_.what != kind::plain)
+    return prepared_.put_parameters();
+  current_.is_payload = current_.is_payload && !has_more();
+  if (
+    coordinator_.is_lost() && plan_.what != kind::rollback
+    && command_.kind != command::ping)
+    return fail(coordinator_.take_loss());
+  if (ids_.has_values(plan_, [this] { route(); }))
     execute_plan();
 }
 
@@ -295,79 +312,110 @@ void dispatcher::execute_plan() {
     case kind::refused:
       return fail(plan_.why);
     case kind::begin:
-      return begin_transaction();
+      return coordinator_.begin_transaction();
     case kind::commit:
     case kind::rollback:
-      return end_transaction();
+      return coordinator_.end_transaction();
     case kind::next_transaction:
-      if (in_transaction()) // A server has the error.
-        return pass_plain(joined().empty() ? home() : *joined().front());
-      if (const auto why = transaction_.set_next(std::string{own_text()}))
-        return fail(*why);
-      return answer({});
+      return coordinator_.set_next_transaction();
     case kind::savepoint:
     case kind::release_savepoint:
     case kind::rollback_to_savepoint:
-      return pass_savepoint();
+      return coordinator_.pass_savepoint();
     case kind::unlock_tables:
       // It also ends FLUSH TABLES WITH READ LOCK.
-      return has_table_locks() ? unlock_all([this] { answer({}); }) : pass_plain(home());
+      return branches_.has_table_locks() ? coordinator_.unlock_all([this] { answer({}); })
+                                         : router_.pass_plain(branches_.home());
     case kind::set_transactions:
-      transactions_ = plan_.name.empty() ? std::nullopt
-                      : plan_.name == "several"
-                        ? std::optional{sql::transactions::several}
-                        : std::optional{sql::transactions::one};
-      return answer({});
+      return coordinator_.set_write_scope();
     case kind::create_database:
-      return commit_implicitly(home(), [this] { create_database({}); });
+      return coordinator_.commit_implicitly(
+        branches_.home(), [this] { ddl_.create_database({}); });
     case kind::drop_database:
-      return commit_implicitly(home(), [this] { drop_database(); });
+      return coordinator_.commit_implicitly(
+        branches_.home(), [this] { ddl_.drop_database(); });
     case kind::show_databases:
-      return show_databases();
+      return ddl_.show_databases();
     case kind::accounts:
-      return commit_implicitly(home(), [this] { change_accounts(); });
+      return coordinator_.commit_implicitly(
+        branches_.home(), [this] { ddl_.change_accounts(); });
     case kind::define:
-      return commit_implicitly(home(), [this] { define(); });
+      return coordinator_.commit_implicitly(branches_.home(), [this] { ddl_.define(); });
     case kind::plain:
     case kind::use:
     case kind::set_role:
-      return execute_plain();
+      return router_.execute_plain();
     default:
-      return execute_pieces();
+      return pieces_.execute_pieces();
   }
 }
 
 // -- the answer
 
 sql_relay_part dispatcher::relay_part() const {
-  const auto is_text_for_binary = prepared_ != nullptr && !now_.is_payload;
-  const auto has_names = is_text_for_binary && !prepared_->columns.names.empty();
+  const auto is_text_for_binary = command_.prepared != nullptr && !current_.is_payload;
+  const auto has_names = is_text_for_binary && !command_.prepared->columns.names.empty();
   return {
     .has_more = has_more(),
     .to_binary = is_text_for_binary,
-    .names = has_names ? &prepared_->columns.names : nullptr,
+    .names = has_names ? &command_.prepared->columns.names : nullptr,
     .status = status(),
     .status_mask = in_transaction() && !session().in_transaction() ? transaction_bits
                                                                    : std::uint16_t{0}};
 }
 
+void dispatcher::pass(branch& to, std::string_view payload, step then) {
+  if (branches_.last_at != &to)
+    to.session().take_over(branches_.last);
+  active_ = branches_.last_at = &to;
+  after_pass_ = std::move(then);
+  to.pass(
+    payload, payload.data() == command_.payload.data() ? command_.size : payload.size(),
+    [this] {
+      uploaded_ = command_.size - command_.payload.size();
+      current_.ending = active_->executor().ending();
+      if (
+        current_.uses_relay && relay_.failure()) // The relay may have refused the answer.
+        current_.ending.error = relay_.failure()->code;
+      branches_.last = std::exchange(active_, nullptr)->session().last_answer();
+      std::exchange(after_pass_, {})();
+    });
+}
+
+void dispatcher::passed() {
+  coordinator_.review(
+    current_.ending.error != 0, branches_.leader(),
+    [this](const std::optional<sql_error>& why) {
+      if (why)
+        return current_.has_sent ? end(nullptr) : fail(*why);
+      if (current_.swallowed)
+        return router_.repeat_or_fail(*current_.swallowed);
+      if (command_.kind == command::prepare && current_.ending.error == 0)
+        prepared_.note_prepared(held_);
+      deliver(std::exchange(held_, {}));
+      conclude(current_.ending.error != 0);
+    });
+}
+
 void dispatcher::take_answer(std::string_view bytes) {
   const auto is_error
     = bytes.size() > sql_header_bytes && bytes[sql_header_bytes] == '\xff';
-  if (is_error && !now_.has_sent && held_.empty() && size_ == payload_.size()) {
+  if (is_error && !current_.has_sent && held_.empty() && command_.is_whole()) {
     auto why = read_sql_error(bytes.substr(sql_header_bytes));
     if (is_sql_missing_schema(why.code)) {
-      now_.swallowed = std::move(why);
+      current_.swallowed = std::move(why);
       return;
     }
   }
-  if (!now_.holds_answer)
+  if (!current_.holds_answer)
     return deliver(bytes);
   const auto asks_for_file = held_.empty() && bytes.size() > sql_header_bytes
                              && bytes[sql_header_bytes] == '\xfb';
   held_ += bytes;
-  if (asks_for_file || (held_.size() > held_answer_max && command_ != command::prepare)) {
-    now_.holds_answer = false;
+  if (
+    asks_for_file
+    || (held_.size() > held_answer_max && command_.kind != command::prepare)) {
+    current_.holds_answer = false;
     deliver(std::exchange(held_, {}));
   }
 }
@@ -375,12 +423,12 @@ void dispatcher::take_answer(std::string_view bytes) {
 void dispatcher::deliver(std::string_view bytes) {
   if (bytes.empty() || client_ == nullptr)
     return;
-  if (now_.uses_relay) {
+  if (current_.uses_relay) {
     out_.clear();
     relay_.read(bytes, out_);
     bytes = out_;
   }
-  now_.has_sent = has_replied_ = true;
+  current_.has_sent = has_replied_ = true;
   client_->reply(bytes);
 }
 
@@ -388,15 +436,16 @@ void dispatcher::deliver(std::string_view bytes) {
 void dispatcher::answer(query_result x) {
   const auto has_rows = !x.columns.empty();
   x.status = status();
-  last_.row_count = has_rows ? -1 : static_cast<std::int64_t>(x.affected);
+  branches_.last.row_count = has_rows ? -1 : static_cast<std::int64_t>(x.affected);
   if (
     !targets_.empty()
-    || !now_.warnings.rows.empty()) // Otherwise a server keeps them, too.
-    last_.warnings
-      = now_.warnings.rows.empty() ? std::string{} : print_sql_result(now_.warnings);
-  last_at_ = nullptr;
-  now_.is_payload = false;
-  now_.uses_relay = true;
+    || !current_.warnings.rows.empty()) // Otherwise a server keeps them, too.
+    branches_.last.warnings = current_.warnings.rows.empty()
+                                ? std::string{}
+                                : print_sql_result(current_.warnings);
+  branches_.last_at = nullptr;
+  current_.is_payload = false;
+  current_.uses_relay = true;
   auto part = relay_part();
   part.database
     = groups_.map().find(plan_.name) != nullptr ? plan_.name : std::string_view{};
@@ -409,26 +458,26 @@ void dispatcher::fail(const sql_error& why) {
   if (client_ == nullptr)
     return;
   held_.clear();
-  if (command_ == sql::command::prepare)
-    session().refused({.command = command_});
-  if (size_ > payload_.size() + uploaded_ && !now_.has_sent)
+  if (command_.kind == sql::command::prepare)
+    session().refused({.command = command_.kind});
+  if (command_.size > command_.payload.size() + uploaded_ && !current_.has_sent)
     return take_rest(
-      why.code == not_supported && size_ < sql_payload_max ? std::nullopt
-                                                           : std::optional{why});
-  if (now_.has_sent && !now_.uses_relay)
+      why.code == not_supported && command_.size < sql_payload_max ? std::nullopt
+                                                                   : std::optional{why});
+  if (current_.has_sent && !current_.uses_relay)
     return end(nullptr);
   if (why.code == not_supported)
     groups_.base().refusals().add();
-  if (!now_.warnings.rows.empty()) {
-    last_ = {-1, last_.found_rows, print_sql_result(now_.warnings)};
-    last_at_ = nullptr;
+  if (!current_.warnings.rows.empty()) {
+    branches_.last = {-1, branches_.last.found_rows, print_sql_result(current_.warnings)};
+    branches_.last_at = nullptr;
   }
   auto shown = why;
   if (groups_.map().find(plan_.name) != nullptr && why.code != not_supported)
     shown.text = without_slots(why.text, plan_.name);
   out_.clear();
   relay_.fail(shown, out_);
-  if (command_ != sql::command::long_data)
+  if (command_.kind != sql::command::long_data)
     client_->reply(out_);
   conclude(true);
 }
@@ -436,38 +485,28 @@ void dispatcher::fail(const sql_error& why) {
 void dispatcher::conclude(bool has_failed) {
   if (client_ == nullptr)
     return;
-  if (!in_transaction())
-    transaction_.forget_accesses();
-  if (!in_transaction() && !touched_.empty()) {
-    if (command_ != command::prepare) // It does not use up SET TRANSACTION.
-      transaction_.end();
-    if (!has_table_locks())
-      touched_.clear();
-  }
+  coordinator_.statement_ended();
   targets_.clear();
-  results_ = {};
-  now_.claim.reset();
-  now_.admitted_ids.clear();
-  if (!has_failed && command_ == command::query && has_more()) {
+  pieces_.drop_results();
+  current_.claim.reset();
+  current_.admitted_ids.clear();
+  if (!has_failed && command_.kind == command::query && has_more()) {
     // Not at once: troupe may answer thousands of them itself.
     return boost::asio::post(
       groups_.base().poller().executor(), guarded([this] {
-        with_room([this] { begin_statement(now_.text.substr(plan_.length), false); });
+        with_room([this] { begin_statement(current_.text.substr(plan_.length), false); });
       }));
   }
   is_busy_ = has_replied_ = false;
-  now_.text = {};
+  current_.text = {};
   plan_ = {};
-  if (bulk_.bytes > 0)
-    bulk_ = {};
-  texts_ = {};
+  prepared_.command_ended();
   worker_text_.reset();
-  shrink_buffer(payload_);
+  shrink_buffer(command_.payload);
   shrink_buffer(out_);
   client_->executed();
 }
 
-/// Waits until the client has received enough.
 void dispatcher::with_room(step then) {
   if (client_ == nullptr)
     return;
@@ -478,11 +517,54 @@ void dispatcher::with_room(step then) {
 }
 
 void dispatcher::end(const sql_error* why, bool is_unanswered) {
-  const auto stuck = is_unanswered ? std::exchange(committing_, nullptr) : nullptr;
+  const auto stuck = is_unanswered ? coordinator_.abandon_commit() : nullptr;
   if (client_ != nullptr)
     client_->end(has_replied_ ? nullptr : why);
   else if (stuck)
     leave();
+}
+
+// -- work that is too long for the loop
+
+bool dispatcher::is_long_work() const {
+  constexpr auto text_bytes_max = std::size_t{32} << 10;
+  constexpr auto values_max = std::size_t{10'000};
+  return (current_.text.size() > text_bytes_max || pieces_.merged_values() > values_max)
+         && groups_.in_worker;
+}
+
+void dispatcher::in_worker(std::function<void()> work, step then) {
+  groups_.in_worker(
+    std::move(work), [weak = weak_from_this(), then = std::move(then)](bool has_run) {
+      const auto self = weak.lock();
+      if (!self || self->client_ == nullptr)
+        return;
+      if (!has_run)
+        self->fail(
+          {1041, "HY000", "The node lacks the resources for this long statement"});
+      else if (!actors::survives(then))
+        self->end(nullptr);
+    });
+}
+
+void dispatcher::plan_in_worker() {
+  // The statements of one query share a copy.
+  if (!worker_text_ || command_.kind != command::query)
+    worker_text_ = std::make_shared<const std::string>(current_.text);
+  const auto made = std::make_shared<plan>();
+  const auto map = groups_.places().map();
+  in_worker(
+    [made, map, text = worker_text_, size = current_.text.size(), terms = context(),
+     database = std::string{context().database}]() mutable {
+      terms.database = database;
+      *made = plan_sql(std::string_view{*text}.substr(text->size() - size), terms);
+    },
+    [this, made, map] {
+      if (command_.is_interrupted || map != groups_.places().map())
+        return route();
+      plan_ = std::move(*made);
+      follow_plan();
+    });
 }
 
 } // namespace troupe::sql

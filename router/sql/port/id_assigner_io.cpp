@@ -1,9 +1,11 @@
-// Gets the ids that a plan needs, and has those checked that its client gives. Part of
-// `dispatcher`.
+#include "router/sql/port/id_assigner_io.hpp"
+
+#include "actors/base/text.hpp"
 #include "router/sql/port/dispatcher_io.hpp"
 #include "router/sql/protocol/failures.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -31,11 +33,10 @@ bool fits_column(std::uint64_t id, const table_column& x) {
 
 } // namespace
 
-/// Returns false if `again` is called when the values are there, or the statement fails.
-bool dispatcher::has_values(const plan& x, const step& again) {
+bool id_assigner::has_values(const plan& x, const step& again) {
   if (x.what == kind::needs_insert_id) {
     find_insert_id(0, [this, again](std::uint64_t id) {
-      now_.insert_id = id;
+      current_.insert_id = id;
       again();
     });
     return false;
@@ -50,16 +51,18 @@ bool dispatcher::has_values(const plan& x, const step& again) {
     if (!may_insert(x.name, x.tables.front(), column->name, again))
       return false;
     wish.above = x.highest_id;
-    wish.has_table_locks = has_table_locks();
+    wish.has_table_locks = branches_.has_table_locks();
     for (const auto& each : x.given_ids)
-      if (const auto found = now_.admitted_ids.find(each.first);
-          found == now_.admitted_ids.end() || *found != each)
+      if (const auto found = current_.admitted_ids.find(each.first);
+          found == current_.admitted_ids.end() || *found != each)
         wish.given.insert(wish.given.end(), each);
   }
   if (wish.given.empty() && x.what != kind::needs_ids)
     return true;
   wish.count = wish.given.empty() ? x.id_count : 0;
-  if (now_.claim && now_.claim->contests(wish.given)) // An earlier row of a bulk has it.
+  if (
+    current_.claim
+    && current_.claim->contests(wish.given)) // An earlier row of a bulk has it.
     fail(sql_refusal(
       "This could write an id to two slots", "Give each row an id of its own"));
   else
@@ -68,7 +71,7 @@ bool dispatcher::has_values(const plan& x, const step& again) {
 }
 
 /// Returns false if a server is asked first. Then `again` is called, or the statement fails.
-bool dispatcher::may_insert(
+bool id_assigner::may_insert(
   const std::string& database, const std::string& table, std::string_view column,
   const step& again) {
   auto text = fmt::format(
@@ -76,24 +79,24 @@ bool dispatcher::may_insert(
     quoted_name(column));
   if (allowed_inserts_.contains(text))
     return true;
-  auto* at = branch_of(groups_.map().group_of(database));
+  auto* at = branches_.branch_of(groups_.map().group_of(database));
   const auto prepared = [this, again, text](const std::optional<sql_error>& why) {
     if (why)
-      return end_reading(why, {});
+      return router_.end_reading(why, {});
     allowed_inserts_.insert(text);
     again();
   };
   auto role = batch{};
-  at = at != nullptr ? at : leader_;
-  if (at->role != role_)
-    role.orders.push_back({at, role_});
-  run(std::move(role), [this, at, text, prepared](const auto&) {
-    ask_to_prepare(*at, text, prepared);
+  at = at != nullptr ? at : branches_.leader();
+  if (at->role != branches_.role)
+    role.queries.push_back({at, branches_.role});
+  branches_.run(std::move(role), [this, at, text, prepared](const auto&) {
+    branches_.ask_to_prepare(*at, text, prepared);
   });
   return false;
 }
 
-void dispatcher::ask_for_ids(id_wish wish, const step& again) {
+void id_assigner::ask_for_ids(id_wish wish, const step& again) {
   auto admitted = again;
   const auto* database = groups_.map().find(wish.database);
   const auto most
@@ -112,9 +115,9 @@ void dispatcher::ask_for_ids(id_wish wish, const step& again) {
     if (reply.is_contested) {
       // Two rivals both withdraw. Chance lets one of them return first.
       for (const auto& each : wish.given)
-        now_.claim->given.erase(each.first);
-      const auto retry = guarded([this] {
-        wait(
+        current_.claim->given.erase(each.first);
+      const auto retry = owner_.guarded([this] {
+        router_.wait(
           {1205, "HY000",
            "Another statement is about to write the same id. Repeat this one"});
       });
@@ -122,33 +125,33 @@ void dispatcher::ask_for_ids(id_wish wish, const step& again) {
     }
     if (wish.count == 0)
       return look_for_ids(wish, reply.locked_index, admitted);
-    now_.first_id = reply.number;
+    current_.first_id = reply.number;
     admitted();
   };
-  groups_.take_ids(wish, now_.claim, guarded(take));
+  groups_.take_ids(wish, current_.claim, owner_.guarded(take));
 }
 
 /// Searches the other slots in the client's session, which passes its own locks and waits for
 /// those of others.
 /// @param index empty if the keeper has searched them.
-void dispatcher::look_for_ids(
+void id_assigner::look_for_ids(
   const id_wish& x, const std::string& index, const step& then) {
   const auto admit = [this, given = x.given, then] {
     targets_.clear();
     for (const auto& [id, slot] : given)
-      now_.admitted_ids[id] = slot;
+      current_.admitted_ids[id] = slot;
     then();
   };
   const auto* database = groups_.map().find(x.database);
   if (index.empty() || database == nullptr)
     return admit();
   for (auto i = std::uint32_t{0}; i < database->slots; ++i)
-    if (!add_target(slot_schema(x.database, i, database->slots)))
+    if (!router_.add_target(slot_schema(x.database, i, database->slots)))
       return;
-  if (!admits_targets())
+  if (!router_.admits_targets())
     return;
   if (in_transaction() || !is_autocommit())
-    now_.touched_before = touched_.size(); // It keeps its locks.
+    coordinator_.keep_touched(); // It keeps its locks.
   auto reads = batch{
     .is_of_client = true, .take = [index](std::size_t, const query_result& found) {
       return found.rows.empty() ? found.failure
@@ -156,14 +159,81 @@ void dispatcher::look_for_ids(
     }};
   for (auto& [group, text] : id_look_ups(
          groups_.map(), x.database, x.table, x.given, index, "LOCK IN SHARE MODE"))
-    reads.orders.push_back({branch_of(group), std::move(text)});
-  join(
-    branches_of_targets(), false,
-    [this, reads, admit](const std::optional<sql_error>& refusal) {
-      if (refusal)
-        return fail(*refusal);
-      run(reads, [this, admit](const auto& why) { end_reading(why, admit); });
+    reads.queries.push_back({branches_.branch_of(group), std::move(text)});
+  coordinator_.join(router_.branches_of_targets(), false, or_fail([this, reads, admit] {
+                      branches_.run(reads, [this, admit](const auto& why) {
+                        router_.end_reading(why, admit);
+                      });
+                    }));
+}
+
+// -- LAST_INSERT_ID()
+
+/// Finds the value of LAST_INSERT_ID(): the newest one that troupe or a server has generated.
+void id_assigner::find_insert_id(
+  std::size_t from, std::function<void(std::uint64_t)> done) {
+  while (from < branches_.all().size()
+         && branches_.all()[from]->ids.newest() <= insert_id_stamp_)
+    ++from;
+  if (from == branches_.all().size())
+    return done(insert_id_);
+  auto* at = branches_.all()[from].get();
+  branches_.ask(
+    *at, "SELECT LAST_INSERT_ID() LIMIT 1",
+    [this, at, from, done = std::move(done)](const query_result& x) {
+      if (x.failure)
+        return fail(*x.failure);
+      const auto text = x.rows.empty() ? std::string{} : x.rows[0][0].value_or("");
+      const auto value = parse_number<std::uint64_t>(text).value_or(0);
+      const auto stamp = at->ids.stamp_of(value);
+      at->ids.add(value, stamp); // So a later CALL is not taken for its cause.
+      if (stamp > insert_id_stamp_) {
+        insert_id_ = value;
+        insert_id_stamp_ = stamp;
+      }
+      find_insert_id(from + 1, done);
     });
+}
+
+void id_assigner::give_insert_id(branch& to, const step& then) {
+  find_insert_id(0, [this, &to, then](std::uint64_t id) {
+    branches_.ask(
+      to, "DO LAST_INSERT_ID(" + std::to_string(id) + ")",
+      [this, &to, then, id](const query_result& x) {
+        to.ids.add(id, insert_id_stamp_);
+        if (x.failure)
+          return fail(*x.failure);
+        then();
+      });
+  });
+}
+
+void id_assigner::note_ids(const sql_ending& x) {
+  // The assigned value may be 0, and an id counts as generated only for a new row.
+  if (plan_.assigns_insert_id && (x.insert_id == 0 || branches_.last.row_count != 1))
+    return branches_.leader()->ids.add(x.insert_id, stamp_);
+  // If the statement has changed a row that was there, a server tells the id of that one.
+  const auto has_rows
+    = plan_.what == kind::one && branches_.last.row_count < 0; // RETURNING
+  if (
+    plan_.id_count > 0 && x.error == 0
+    && (has_rows || x.insert_id - *current_.first_id < plan_.id_count)) {
+    insert_id_ = *current_.first_id;
+    insert_id_stamp_ = stamp_;
+  } else if (x.insert_id != 0 && plan_.what == kind::one) {
+    branches_.leader()->ids.add(x.insert_id, stamp_);
+  } else if (has_rows && plan_.writes) { // A table apart has the server's own ids.
+    branches_.leader()->ids.add_unknown(stamp_);
+  }
+}
+
+void id_assigner::note_plain() {
+  if (current_.ending.insert_id != 0)
+    branches_.leader()->ids.add(current_.ending.insert_id, stamp_);
+  else if (plan_.asks_insert_id || current_.ending.may_have_written)
+    branches_.leader()->ids.add_unknown(stamp_);
+  has_set_insert_id_
+    = has_set_insert_id_ || (plan_.sets_insert_id && current_.ending.error == 0);
 }
 
 } // namespace troupe::sql

@@ -1,0 +1,66 @@
+/// The sessions (`branch`) that one client of the SQL port has in the server groups. This class
+/// opens them on demand, keeps their settings equal, and runs statements in them whose answers
+/// the client does not get.
+#pragma once
+
+#include "router/sql/port/dispatcher_component_io.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace troupe::sql {
+
+class branch_set final : public dispatcher_component {
+public:
+  /// @param first the group that has checked the login.
+  branch_set(dispatcher& owner, servers& first, login_info login);
+
+  [[nodiscard]] const auto& all() const { return all_; }
+  [[nodiscard]] const login_info& login() const { return login_; }
+  /// Returns the branch that has executed the last command, and so has the newest settings.
+  [[nodiscard]] branch* leader() const { return leader_; }
+  /// Returns null if the supervisor has not published the group yet.
+  [[nodiscard]] branch* branch_of(std::string_view group);
+  /// Returns the branch of the current database, which executes statements without tables.
+  [[nodiscard]] branch& home();
+  /// Returns what `home` has returned last, or null.
+  [[nodiscard]] const branch* former_home() const { return home_; }
+  [[nodiscard]] bool has_table_locks() const;
+
+  /// COM_RESET_CONNECTION takes these two steps.
+  void lead_from_home();
+  void keep_only_leader();
+
+  /// Waits until the sessions know what their last commands have changed.
+  void settle(step then);
+  /// Gives a branch the client's settings and database, and makes it the leader.
+  void enter(branch& x, step then);
+  void ask(branch& x, std::string_view text, result_step done);
+  /// Lets a server check a statement without executing it.
+  void ask_to_prepare(branch& x, std::string_view text, outcome_step done);
+  void run(batch x, outcome_step done);
+  /// Keeps the warnings of a piece, which the next piece would clear.
+  void gather_warnings(branch& at, step then);
+  /// Checks for KILL and for the time limit, which a server applies only to each piece.
+  [[nodiscard]] std::optional<sql_error> reason_to_stop() const;
+
+  std::string database; ///< The client's current database.
+  std::string role;     ///< The client's last SET ROLE.
+  last_answer last; ///< ROW_COUNT(), FOUND_ROWS() and the warnings of the last statement.
+  branch* last_at = nullptr; ///< The branch whose session knows at least `last`.
+
+private:
+  struct batch_run;
+  void run_next(const std::shared_ptr<batch_run>& all, std::size_t from);
+
+  login_info login_;
+  std::vector<std::unique_ptr<branch>> all_;
+  branch* leader_ = nullptr;
+  branch* home_ = nullptr;
+};
+
+} // namespace troupe::sql

@@ -1,0 +1,82 @@
+/// Begins, commits and rolls back the transaction of one SQL client in all server groups that it
+/// uses. `sql_transaction` has the rules; this class sends the statements.
+#pragma once
+
+#include "router/sql/port/dispatcher_component_io.hpp"
+#include "router/sql/port/transaction.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace troupe::sql {
+
+class transaction_coordinator final : public dispatcher_component {
+public:
+  using dispatcher_component::dispatcher_component;
+
+  [[nodiscard]] sql_transaction& state() { return transaction_; }
+  [[nodiscard]] const sql_transaction& state() const { return transaction_; }
+  /// Whether the transaction may write in several groups.
+  [[nodiscard]] bool allows_several() const {
+    return write_scope_.value_or(groups_.config().transactions) == transactions::several;
+  }
+  void reset();
+
+  // These functions execute and answer a statement of the client.
+  void begin_transaction();
+  void end_transaction();
+  void pass_savepoint();
+  void set_next_transaction();
+  void set_write_scope();
+
+  /// Returns false if the statement is refused.
+  [[nodiscard]] bool admits_accesses(std::span<sql_access> all);
+  /// Lets the branches join the transaction, if there is one. The first is then the leader.
+  void join(std::vector<branch*> all, bool needs_begin, outcome_step done);
+  void note_joined(branch& x);
+  /// Looks whether the transaction has begun or ended in a group. If it has ended, the other groups
+  /// roll back, because a server does not tell a commit from a rollback. `done` gets an error if
+  /// the answer to the statement would hide that.
+  /// @param executed_at the branch whose statement may have ended it on purpose. Null: none.
+  void review(bool has_failed, const branch* executed_at, outcome_step done);
+  void commit_all(outcome_step done);
+  void roll_back_all(step then);
+  /// Commits before a statement that troupe has read completely, as a server would.
+  void commit_first(step then);
+  /// Commits before DDL and the like, but as a server does only if the statement parses.
+  void commit_implicitly(branch& parser, step then);
+  void unlock_all(step then);
+  void statement_ended();
+
+  /// A commit in several groups keeps the dispatcher alive, even if the client leaves.
+  [[nodiscard]] bool is_committing() const { return committing_ != nullptr; }
+  [[nodiscard]] auto abandon_commit() { return std::exchange(committing_, nullptr); }
+
+  /// Whether the next statement must fail, because the transaction was lost.
+  [[nodiscard]] bool is_lost() const { return pending_.has_value(); }
+  [[nodiscard]] sql_error take_loss() { return *std::exchange(pending_, std::nullopt); }
+
+  // A move waits for the transactions that have touched its schemas. A statement that starts
+  // again calls `untouch` for its own ones, unless it has locks there: `keep_touched`.
+  void touch_targets();
+  void untouch();
+  void keep_touched() { current_.touched_before = touched_.size(); }
+  [[nodiscard]] std::size_t touched_count() const { return touched_.size(); }
+  [[nodiscard]] bool uses_held() const;
+
+private:
+  [[nodiscard]] std::vector<branch*> joined() const;
+
+  sql_transaction transaction_;
+  std::optional<transactions> write_scope_; // The value of `@troupe_transactions`.
+  std::vector<std::string> touched_;
+  std::shared_ptr<dispatcher> committing_;
+  std::optional<sql_error> pending_;
+};
+
+} // namespace troupe::sql

@@ -1,0 +1,50 @@
+/// Finds the server groups that have the schemas of a SQL statement, and lets the statement wait
+/// while a schema moves. It also forwards the *plain* statements, which need no rewriting.
+#pragma once
+
+#include "router/sql/port/dispatcher_component_io.hpp"
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+namespace troupe::sql {
+
+class statement_router final : public dispatcher_component {
+public:
+  using dispatcher_component::dispatcher_component;
+
+  void reset() { variables_at_ = nullptr; }
+  void note_lock_tables() { has_listed_locks_ = true; }
+
+  /// Returns false if the statement waits, or is refused.
+  [[nodiscard]] bool add_target(std::string_view schema);
+  /// Returns false if the statement waits for a move, or is refused.
+  /// @pre each target has a branch.
+  [[nodiscard]] bool admits_targets();
+  [[nodiscard]] std::vector<branch*> branches_of_targets() const;
+  /// Begins the statement again when something may have changed.
+  void wait(const sql_error& otherwise);
+  /// Repeats the statement if a move has caused the error.
+  void repeat_or_fail(const sql_error& why);
+  /// Ends a statement that has nothing to undo. `otherwise` answers it if there is no error.
+  void end_reading(const std::optional<sql_error>& why, step otherwise);
+
+  void execute_plain();
+  void pass_plain(branch& to);
+
+private:
+  [[nodiscard]] std::optional<sql_error> check_session(const target& x) const;
+  [[nodiscard]] bool can_be_repeated() const;
+  [[nodiscard]] branch* choose_for_plain();
+  [[nodiscard]] bool reads_a_copy();
+  [[nodiscard]] bool needs_watch(const branch& at) const;
+  void watch_function(branch& at);
+  void judge_function();
+
+  branch* variables_at_ = nullptr; // The session's user variables are there.
+  bool has_listed_locks_
+    = false; // Any table locks come from LOCK TABLES, not from FLUSH.
+};
+
+} // namespace troupe::sql
