@@ -4,13 +4,12 @@ troupe_library(NAME router_sql_port
     branch_set_io.cpp
     checker_io.cpp
     client_io.cpp
+    client_servers_io.cpp
     clients_io.cpp
     connection_io.cpp
     coordinator_io.cpp
     dispatcher_io.cpp
     errors.cpp
-    executor_choice_io.cpp
-    executor_connections_io.cpp
     executor_io.cpp
     groups_io.cpp
     id_assigner_io.cpp

@@ -5,8 +5,6 @@
 #include "router/sql/port/errors.hpp"
 #include "router/sql/protocol/failures.hpp"
 
-#include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace troupe::sql {
@@ -17,6 +15,7 @@ namespace {
 constexpr std::size_t kept_payload_max = 1'024;
 
 constexpr auto refuses_writes = std::uint16_t{1290};
+constexpr auto unknown_database = std::uint16_t{1049};
 
 } // namespace
 
@@ -24,19 +23,18 @@ executor::executor(
   sql::servers& servers, executor_owner& client, sql::credentials credentials,
   bool uses_slaves, client_session session)
     : servers_{servers}, client_{&client},
-      uses_slaves_{uses_slaves || servers.group().stops_administrators()},
-      session_{std::move(session)}, wish_{.credentials = std::move(credentials)} {}
+
+      session_{std::move(session)}, wish_{.credentials = std::move(credentials)},
+      chooser_{*this, servers, pair_, request_, wish_, uses_slaves} {}
 
 // -- a command
 
 void executor::begin() {
   ++commands_;
   since_ = servers_.now();
-  is_busy_ = is_small_ = true;
-  is_interrupted_ = use_master_ = knows_writes_ = has_stepped_ = false;
-  awaits_rest_ = relayed_ = sent_ = false;
-  guess_ = guess::right;
-  lost_at_.reset();
+  is_busy_ = true;
+  progress_ = {};
+  chooser_.next_command();
   ending_ = {};
 }
 
@@ -58,7 +56,7 @@ void executor::execute(std::string_view payload, std::size_t size) {
   begin();
   payload_ = payload;
   size_ = size;
-  awaits_rest_ = size > payload_.size();
+  progress_.awaits_rest = size > payload_.size();
   request_.command
     = sql::command::quit; // It is read when the chores have found the syntax.
   work();
@@ -68,23 +66,23 @@ void executor::execute(std::string_view payload, std::size_t size) {
 void executor::work() {
   if (has_left())
     return;
-  is_deferred_ = reader_.has_chore || writer_.has_chore;
-  if (is_deferred_ || answers_without_server())
+  pair_.defers_command = has_chores();
+  if (pair_.defers_command || answers_without_server())
     return;
   if (
     session_.syntax().is_mysql != servers_.is_mysql()
     && !servers_.group().version().empty())
     return refuse(other_dialect(servers_.group().dialect()));
-  auto* chosen = choose();
+  auto* chosen = chooser_.choose();
   if (chosen == nullptr)
     return;
   // The last step may have shown that the other one is needed.
-  if (auto* former = std::exchange(active_, nullptr);
+  if (auto* former = std::exchange(pair_.active, nullptr);
       former != nullptr && former != chosen)
-    rest(*former);
+    pair_.rest(*former);
   if (!chosen->connection)
-    return seek(chosen == &writer_);
-  active_ = chosen;
+    return seek(chosen == &pair_.writer);
+  pair_.active = chosen;
   auto& connection = active();
   servers_.busy(connection);
   session_.adopt(connection.state);
@@ -93,14 +91,16 @@ void executor::work() {
     connection.state.login_results.clear();
   }
   if (is_unfit()) {
-    discard(*chosen);
+    pair_.discard(*chosen);
     return work();
   }
   if (since_ - connection.rights_since >= servers_.config().accounts_interval) {
     connection.rights_since = since_;
     connection.state.has_old_rights = true;
   }
-  if (chosen == &reader_ && place_ != sql_place::either && prepares_slave())
+  if (
+    chosen == &pair_.reader && chooser_.place() != sql_place::either
+    && chooser_.prepares_slave())
     return;
   if (const auto step = session_.next_step(request_, connection.state, chosen->side))
     take_step(*step);
@@ -111,16 +111,16 @@ void executor::work() {
 /// Returns true if the command is answered, or waits for something else than a server.
 bool executor::answers_without_server() {
   if (opening_) {
-    if (is_resetting_ && !has_stepped_) {
-      use_master_ = writer_.connection != nullptr; // That ends its locks.
-      release(reader_);
+    if (is_resetting_ && !progress_.has_stepped) {
+      chooser_.use_master = pair_.writer.connection != nullptr; // That ends its locks.
+      pair_.release(pair_.reader);
       session_.reset();
-      has_stepped_ = true;
+      progress_.has_stepped = true;
     }
     return false;
   }
   if (request_.command == sql::command::quit) {
-    request_ = session_.read(payload_, !awaits_rest_);
+    request_ = session_.read(payload_, !progress_.awaits_rest);
     if (request_.what.verb == sql::verb::rollback)
       pending_.reset(); // The client expects nothing else.
     if (request_.command == sql::command::close_statement) {
@@ -147,14 +147,14 @@ bool executor::answers_without_server() {
     refuse(*std::exchange(pending_, std::nullopt));
     return true;
   }
-  if (is_interrupted_ && request_.executes()) {
+  if (progress_.is_interrupted && request_.executes()) {
     refuse(sql_interrupted());
     return true;
   }
-  if (reader_.connection && session_.needs_saved_reader(request_)) {
-    reader_.saved = [this](bool) { rest(reader_); };
-    is_deferred_ = true;
-    do_chores(reader_);
+  if (pair_.reader.connection && session_.needs_saved_reader(request_)) {
+    pair_.reader.saved = [this](bool) { pair_.rest(pair_.reader); };
+    pair_.defers_command = true;
+    pair_.do_chores(pair_.reader);
     return true;
   }
   if (const auto why = session_.refusal(request_)) {
@@ -188,7 +188,7 @@ void executor::kill(const sql_kill& x) {
         return self->refuse(*why);
       // The master may have other connections of the user, and says in the client's language
       // that it does not know a number.
-      if (why || of_user || self->is_interrupted_)
+      if (why || of_user || self->progress_.is_interrupted)
         return self->work();
       self->session_.answered_itself();
       self->client_->reply(ok_packet(1, self->session_.status()));
@@ -204,7 +204,7 @@ void executor::forward() {
   const auto payload = std::string_view{changed ? *changed : payload_};
   connection.begin(
     request_.answer, 0, session_.next_prepared(), session_.reports_for(connection.state));
-  sent_ = true;
+  progress_.sent = true;
   auto bytes = std::string{};
   if (request_.is_whole) {
     bytes = sql_packet(0, payload);
@@ -227,7 +227,7 @@ void executor::forward() {
 
 // Each connection may have prepared it. No server answers this.
 void executor::close_statement() {
-  for (const auto& x : {reader_.connection, writer_.connection})
+  for (const auto& x : {pair_.reader.connection, pair_.writer.connection})
     if (x && x->state.statements.contains(request_.prepared)) {
       const auto payload = session_.payload_there(request_, payload_, x->state);
       x->state.statements.erase(request_.prepared);
@@ -240,7 +240,7 @@ void executor::close_statement() {
 }
 
 std::size_t executor::upload(std::string_view bytes) {
-  if (active_ == nullptr || active().unsent_bytes() > unsent_max)
+  if (pair_.active == nullptr || active().unsent_bytes() > unsent_max)
     return 0;
   auto numbered = std::string{};
   const auto count = upload_.take(bytes, numbered);
@@ -250,7 +250,7 @@ std::size_t executor::upload(std::string_view bytes) {
   }
   if (!upload_.ended())
     return count;
-  awaits_rest_ = false;
+  progress_.awaits_rest = false;
   if (active().answer().wants_file())
     active().file_sent();
   else if (request_.answer == answer_kind::none)
@@ -259,7 +259,7 @@ std::size_t executor::upload(std::string_view bytes) {
 }
 
 void executor::command_moved(client_connection& from) {
-  if (active_ != nullptr && &from == &active() && !upload_.ended())
+  if (pair_.active != nullptr && &from == &active() && !upload_.ended())
     client_->wants_upload();
 }
 
@@ -267,22 +267,23 @@ void executor::command_moved(client_connection& from) {
 
 void executor::answer_moved(client_connection& from) {
   const auto self = shared_from_this();
-  if (active_ == nullptr || &from != &active() || !sent_)
+  if (pair_.active == nullptr || &from != &active() || !progress_.sent)
     return;
   const auto& answer = from.answer();
   auto& out = from.output();
-  if (waits_for_check())
+  if (chooser_.waits_for_check())
     return;
-  if (!relayed_ && answer.ended() && try_elsewhere(answer.outcome()))
+  if (!progress_.relayed && answer.ended() && try_elsewhere(answer.outcome()))
     return;
-  const auto may_repeat = active_ == &reader_ && !relayed_ && !answer.ended();
+  const auto may_repeat
+    = pair_.active == &pair_.reader && !progress_.relayed && !answer.ended();
   if (may_repeat && out.size() < servers_.config().answer_buffer.bytes)
     return;
-  is_small_ = is_small_ && answer.ended();
-  relayed_ = relayed_ || !out.empty();
+  progress_.is_small = progress_.is_small && answer.ended();
+  progress_.relayed = progress_.relayed || !out.empty();
   client_->reply(out);
   out.clear();
-  if (has_left() || active_ == nullptr)
+  if (has_left() || pair_.active == nullptr)
     return;
   if (answer.ended())
     return finish();
@@ -297,22 +298,22 @@ void executor::answer_moved(client_connection& from) {
 }
 
 void executor::go_on() {
-  if (active_ != nullptr && client_->unsent_bytes() <= unsent_max)
+  if (pair_.active != nullptr && client_->unsent_bytes() <= unsent_max)
     active().go_on();
 }
 
 /// Lets the master execute what a slave or a former master cannot.
 bool executor::try_elsewhere(const sql_outcome& x) {
-  if (active_ == &writer_) {
+  if (pair_.active == &pair_.writer) {
     const auto is_refused = x.failure && x.failure->code == refuses_writes
                             && has_substring(x.failure->text, "read-only");
     if (is_refused)
       master_is_gone();
     return is_refused;
   }
-  if (place_ == sql_place::snapshot || client_session::is_final(x))
+  if (chooser_.place() == sql_place::snapshot || client_session::is_final(x))
     return false;
-  use_master_ = true;
+  chooser_.use_master = true;
   // Otherwise it has a setting that the session will not know, or a transaction.
   drop_answer(x.failure && (session_.status() & sql_autocommit) != 0);
   return true;
@@ -320,21 +321,21 @@ bool executor::try_elsewhere(const sql_outcome& x) {
 
 /// Drops the answer of the slave, and begins the command again.
 void executor::drop_answer(bool keeps_reader) {
-  sent_ = false;
+  progress_.sent = false;
   active().state.interrupt();
   active().state.has_warnings = true;
   if (!keeps_reader)
-    discard(reader_);
+    pair_.discard(pair_.reader);
   work();
 }
 
 /// The server has refused the statement because it is not the master any more.
 void executor::master_is_gone() {
   const auto server = active().server();
-  const auto how = std::exchange(sent_, false)
+  const auto how = std::exchange(progress_.sent, false)
                      ? session_.after_read_only(request_, active().answer().outcome())
                      : session_.after_loss(request_, false, sql::side::writer);
-  discard(writer_);
+  pair_.discard(pair_.writer);
   if (how == recovery::unknown_outcome)
     session_.lost(sql::side::writer, true);
   // Not before: it may choose another master, and end the connections to this one.
@@ -344,7 +345,7 @@ void executor::master_is_gone() {
 }
 
 void executor::finish() {
-  if (std::exchange(sent_, false)) {
+  if (std::exchange(progress_.sent, false)) {
     const auto& what = request_.what;
     const auto& out = active().answer().outcome();
     const auto is_of_transaction
@@ -353,7 +354,8 @@ void executor::finish() {
       out.failure ? out.failure->code : std::uint16_t{0}, out.insert_id,
       request_.executes() && !what.is_harmless() && !is_of_transaction};
     session_.answered(
-      request_, payload_, active().answer(), active().state, active_->side, is_small_);
+      request_, payload_, active().answer(), active().state, pair_.active->side,
+      progress_.is_small);
     if (what.has(sql_defines))
       servers_.known_tables().forget();
     auto& metrics = servers_.metrics_of(active().server());
@@ -366,11 +368,11 @@ void executor::finish() {
 /// Answers the command with an error. The session does not change.
 void executor::refuse(const sql_error& why) {
   const auto self = shared_from_this();
-  if (awaits_rest_ || (opening_ && is_resetting_))
+  if (progress_.awaits_rest || (opening_ && is_resetting_))
     return client_->end(&why);
   if (opening_)
     return client_->opened(&why);
-  sent_ = false;
+  progress_.sent = false;
   ending_.error = why.code;
   servers_.refusals().add();
   session_.refused(request_);
@@ -382,14 +384,14 @@ void executor::refuse(const sql_error& why) {
 /// The client has its answer.
 void executor::conclude() {
   const auto self = shared_from_this();
-  active_ = nullptr;
+  pair_.active = nullptr;
   is_busy_ = is_resetting_ = omits_init_connect_ = false;
   request_.clients.reset();
   if (payload_.capacity() > kept_payload_max)
     std::string{}.swap(payload_);
-  for (auto* x : {&writer_, &reader_})
+  for (auto* x : {&pair_.writer, &pair_.reader})
     if (x->connection && !x->has_chore)
-      do_chores(*x);
+      pair_.do_chores(*x);
   if (has_left())
     return;
   if (std::exchange(opening_, false))
@@ -403,13 +405,13 @@ void executor::conclude() {
 // By another connection of the same user. Meanwhile the statement may end, and another client
 // may get the connection.
 void executor::interrupt(bool with_connection) {
-  is_interrupted_ = is_busy_;
-  if (active_ == nullptr || !sent_)
+  progress_.is_interrupted = is_busy_;
+  if (pair_.active == nullptr || !progress_.sent)
     return;
   servers_.kill(
     active(), credentials(), with_connection,
     [self = shared_from_this(), with_connection, command = commands_] {
-      return with_connection || (self->sent_ && self->commands_ == command);
+      return with_connection || (self->progress_.sent && self->commands_ == command);
     });
 }
 
@@ -420,10 +422,160 @@ void executor::describe(client_row& row) const {
   row.milliseconds = static_cast<std::uint64_t>(to_milliseconds(servers_.now() - since_));
   if (is_busy_ && !opening_)
     row.statement = session_.text_of(request_, payload_).substr(0, listed_bytes_max);
-  if (writer_.connection)
-    row.thread = writer_.connection->greeting().connection;
-  if (active_ == &reader_)
+  if (pair_.writer.connection)
+    row.thread = pair_.writer.connection->greeting().connection;
+  if (pair_.active == &pair_.reader)
     row.slave = servers_.metrics_of(active().server()).name;
+}
+
+// -- getting and setting up a connection
+
+/// Whether no step can make the connection fit. No command leaves a database, and a reset
+/// would undo `init_connect`.
+bool executor::is_unfit() const {
+  const auto& there = active().state;
+  if (pair_.keeps(*pair_.active) || is_resetting_ || omits_init_connect_)
+    return false;
+  if (there.needs_reset && servers_.defaults().has_init_connect)
+    return true;
+  return !progress_.has_stepped && session_.database().empty() && !there.database.empty();
+}
+
+void executor::seek(bool of_master) {
+  wish_.of_master = of_master;
+  wish_.has_database = !session_.database().empty() && !request_.lacks_database;
+  wish_.deadline = since_ + servers_.config().wait_max;
+  servers_.seek(shared_from_this());
+}
+
+void executor::found(std::shared_ptr<client_connection> x) {
+  const auto is_master = x->server() == servers_.group().roles().master;
+  auto& to = wish_.of_master || is_master ? pair_.writer : pair_.reader;
+  chooser_.use_master = chooser_.use_master || is_master;
+  if (
+    to.connection) { // The last slave has failed meanwhile, and the master is connected.
+    servers_.idle(*x);
+  } else {
+    to.connection = std::move(x);
+    to.connection->use(this);
+    pair_.active = &to;
+  }
+  work();
+}
+
+void executor::not_found(const sql_error& why) {
+  if (wish_.of_master)
+    return refuse(why);
+  chooser_.use_master = true; // A slave may lack a new account or password yet.
+  work();
+}
+
+void executor::take_step(const sql_step& x) {
+  progress_.has_stepped = true;
+  active().ask(
+    x.payload, x.answer,
+    [this, self = shared_from_this(),
+     x](const sql_answer& answer, const std::string& bytes) {
+      if (const auto& why = answer.outcome().failure)
+        return step_failed(x, *why);
+      session_.stepped(x, answer, bytes, active().state, pair_.active->side);
+      if (x.what == sql_step::kind::check_role && !active().state.is_writable)
+        return master_is_gone();
+      work();
+    });
+}
+
+void executor::step_failed(const sql_step& x, const sql_error& why) {
+  auto& there = active().state;
+  there.interrupt();
+  there.has_warnings = true;
+  const auto is_dropped = x.what == sql_step::kind::use_database && !opening_
+                          && why.code == unknown_database && pair_.active == &pair_.writer
+                          && x.payload.substr(1) == session_.database();
+  // A direct connection goes on in a database that somebody has dropped.
+  if (is_dropped && there.database == session_.database()) {
+    there.has_old_rights = false;
+    return work();
+  }
+  if (is_dropped && (there.database.empty() || !pair_.keeps(pair_.writer))) {
+    request_.lacks_database = true;
+    if (!there.database.empty())
+      pair_.discard(pair_.writer);
+    return work();
+  }
+  if (
+    x.what != sql_step::kind::use_database && x.what != sql_step::kind::prepare
+    && !pair_.keeps(*pair_.active))
+    pair_.discard(*pair_.active);
+  if (
+    chooser_.place() == sql_place::writer || chooser_.place() == sql_place::snapshot
+    || chooser_.use_master)
+    return refuse(why);
+  chooser_.use_master = true;
+  work();
+}
+
+// -- connections that are lost
+
+void executor::connection_lost(client_connection& x, const sql_error& why) {
+  const auto self = shared_from_this();
+  auto& from = pair_.slot_of(x);
+  const auto was_active = &from == pair_.active;
+  const auto sent = was_active && std::exchange(progress_.sent, false);
+  const auto how = session_.after_loss(is_busy_ ? request_ : request{}, sent, from.side);
+  const auto kept = pair_.keeps(from);
+  if (was_active)
+    pair_.active = nullptr;
+  from.connection.reset();
+  session_.lost(from.side, sent);
+  const auto is_given_up = sent && chooser_.take_wrong_guess();
+  const auto is_second = sent && progress_.lost_at.value_or(x.server()) != x.server();
+  if (is_given_up) {
+    // Otherwise the slave would go on with a long read.
+    servers_.kill(x, credentials(), true);
+  } else if (sent) {
+    progress_.lost_at = x.server();
+    servers_.metrics_of(x.server()).failures.add();
+  }
+  if (was_active && (progress_.relayed || !upload_.ended()))
+    client_->end(nullptr); // It is in the middle of an answer or a command.
+  else if (was_active && is_second && how == recovery::repeat)
+    refuse(lost_two_servers()); // Otherwise it could end them one after the other.
+  else if (
+    (was_active && !pair_.defers_command) || (kept && how == recovery::lost_session))
+    recover(how, why.text);
+  else if (kept && how != recovery::repeat)
+    pending_ = sql_lost_transaction(why.text);
+  if (from.has_chore && !from.connection)
+    pair_.end_chores(from);
+  // The other one may have a part of the transaction.
+  auto& other = &from == &pair_.writer ? pair_.reader : pair_.writer;
+  if (!is_busy_ && other.connection && !other.has_chore)
+    pair_.do_chores(other);
+}
+
+void executor::recover(recovery how, const std::string& why) {
+  switch (how) {
+    case recovery::repeat:
+      return work();
+    case recovery::lost_transaction:
+      return refuse(sql_lost_transaction(why));
+    case recovery::unknown_outcome:
+      return refuse(sql_unknown_outcome(why));
+    case recovery::lost_session:
+      return end(sql_lost_session(why));
+  }
+}
+
+/// Ends the connection of the client, with an error if it can still receive one.
+void executor::end(const sql_error& why) {
+  client_->end(pair_.active != nullptr && progress_.relayed ? nullptr : &why);
+}
+
+void executor::leave() {
+  const auto self = shared_from_this();
+  client_ = nullptr;
+  pair_.release_all();
 }
 
 } // namespace troupe::sql

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/base/time.hpp"
+#include "router/sql/port/client_servers_io.hpp"
 #include "router/sql/port/connection_io.hpp"
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/protocol/arguments.hpp"
@@ -114,11 +115,11 @@ public:
   void describe(client_row& row) const;
 
   /// Whether it still reads from a server what the last command has changed.
-  [[nodiscard]] bool has_chores() const { return reader_.has_chore || writer_.has_chore; }
+  [[nodiscard]] bool has_chores() const { return pair_.has_chores(); }
 
   /// Calls `done` once, when it has none any more; not after `leave`.
   /// @pre it has chores, and no command.
-  void after_chores(std::function<void()> done) { after_chores_ = std::move(done); }
+  void after_chores(std::function<void()> done) { pair_.after_chores(std::move(done)); }
 
   /// The error for the next command, because a transaction was lost. That one does not get it.
   [[nodiscard]] std::optional<sql_error> take_pending() {
@@ -133,40 +134,46 @@ public:
   [[nodiscard]] const sql::credentials& credentials() const { return wish_.credentials; }
   [[nodiscard]] bool has_left() const override { return client_ == nullptr; }
 
-private:
-  /// One of the two connections.
-  struct slot {
-    sql::side side;
-    std::shared_ptr<client_connection> connection{};
-    bool has_chore = false;
-    std::function<void(bool)> saved{}; ///< Somebody waits for the end of `save`.
-  };
+  // For `connection_pair` and `server_chooser`:
+  void work();
+  void answer_moved(client_connection& from) override;
+  void drop_answer(bool keeps_reader);
+  void refuse(const sql_error& why);
+  void end(const sql_error& why);
+  [[nodiscard]] bool has_sent() const { return progress_.sent; }
+  [[nodiscard]] std::uint64_t command_number() const { return commands_; }
+  [[nodiscard]] bool still_executes(std::uint64_t number) const {
+    return commands_ == number && is_busy_ && !has_left();
+  }
 
-  /// What the master says of the writes that the read at the slave was thought to need.
-  enum class guess : std::uint8_t { right, unchecked, wrong };
+private:
+  /// How far the current command has come.
+  struct progress {
+    bool is_interrupted = false;
+    bool has_stepped = false; ///< A connection has been set up for it.
+    bool awaits_rest = false; ///< The client still sends the rest of a large command.
+    bool sent = false;
+    bool relayed = false; ///< A part of the answer has been sent to the client.
+    bool is_small = true; ///< The answer has come in one part.
+    std::optional<std::size_t> lost_at{}; ///< This server was lost during the execution.
+  };
 
   [[nodiscard]] const sql::wish& wish() const override { return wish_; }
   void found(std::shared_ptr<client_connection> x) override;
   void not_found(const sql_error& why) override;
-  void answer_moved(client_connection& from) override;
   void command_moved(client_connection& from) override;
   void connection_lost(client_connection& x, const sql_error& why) override;
-  void connection_taken(client_connection& x) override;
-  [[nodiscard]] bool must_save(const client_connection& x) const override;
-  void save(client_connection& x, const std::function<void(bool)>& done) override;
+  void connection_taken(client_connection& x) override { pair_.connection_taken(x); }
+  [[nodiscard]] bool must_save(const client_connection& x) const override {
+    return pair_.must_save(x);
+  }
+  void save(client_connection& x, const std::function<void(bool)>& done) override {
+    pair_.save(x, done);
+  }
 
   void begin();
   void kill(const sql_kill& x);
-  void work();
   [[nodiscard]] bool answers_without_server();
-  [[nodiscard]] slot* choose();
-  [[nodiscard]] slot* choose_reader();
-  [[nodiscard]] bool knows_needed_writes(bool may_guess);
-  [[nodiscard]] bool guesses_needed_writes();
-  void check_guess(const position* newest);
-  void take_newest(const position* newest);
-  [[nodiscard]] bool waits_for_check();
-  [[nodiscard]] bool prepares_slave();
   [[nodiscard]] bool is_unfit() const;
   void seek(bool of_master);
   void take_step(const sql_step& x);
@@ -174,34 +181,20 @@ private:
   void forward();
   void close_statement();
   [[nodiscard]] bool try_elsewhere(const sql_outcome& x);
-  void drop_answer(bool keeps_reader);
   void master_is_gone();
   void recover(recovery how, const std::string& why);
-  void end(const sql_error& why);
-  void refuse(const sql_error& why);
   void finish();
   void conclude();
-  void do_chores(slot& x);
-  void end_chores(slot& x);
-  void rest(slot& x);
-  void release(slot& x);
-  void discard(slot& x);
-  [[nodiscard]] bool keeps(const slot& x) const;
-  [[nodiscard]] slot& slot_of(const client_connection& x) {
-    return &x == writer_.connection.get() ? writer_ : reader_;
-  }
-  [[nodiscard]] client_connection& active() const { return *active_->connection; }
+
+  [[nodiscard]] client_connection& active() const { return *pair_.active->connection; }
 
   sql::servers& servers_;
   executor_owner* client_; // Null when it has left.
-  bool uses_slaves_;
   client_session session_;
   sql::wish wish_;
-  slot reader_{sql::side::reader};
-  slot writer_{sql::side::writer};
+  connection_pair pair_{*this, servers_, session_};
   std::optional<sql_error> pending_; // For the next command.
   std::uint64_t commands_ = 0;
-  std::function<void()> after_chores_;
   sql_ending ending_;
 
   // The present command:
@@ -210,23 +203,12 @@ private:
   std::size_t size_ = 0;
   time_point since_;
   sql::upload upload_;
-  slot* active_ = nullptr; // It has a connection, which is busy.
-  sql_place place_ = sql_place::writer;
-  guess guess_ = guess::right;
+  server_chooser chooser_;
+  progress progress_;
   bool is_busy_ = false;
   bool opening_ = false;
   bool is_resetting_ = false;
   bool omits_init_connect_ = false;
-  bool is_deferred_ = false; // Until the chores are done.
-  bool is_interrupted_ = false;
-  bool use_master_ = false;
-  bool knows_writes_ = false; // `wish_.own` has all that the read must see.
-  bool has_stepped_ = false;
-  bool awaits_rest_ = false; // The client still sends the rest of a large command.
-  bool sent_ = false;
-  bool relayed_ = false; // A part of the answer has been sent to the client.
-  bool is_small_ = true; // The answer has come in one part.
-  std::optional<std::size_t> lost_at_; // The server that was lost while it executed it.
 };
 
 } // namespace troupe::sql

@@ -1,0 +1,118 @@
+/// Read/write splitting for one SQL client in one server group. Both classes are members of an
+/// `executor`, which their callbacks keep alive.
+#pragma once
+
+#include "router/sql/port/connection_io.hpp"
+#include "router/sql/port/servers_io.hpp"
+#include "router/sql/protocol/session.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+namespace troupe::sql {
+
+class executor;
+
+/// A client's two connections, to the master and to a slave. Between commands, this class runs
+/// their chores (`client_session::next_chore`), and lends them to the pool.
+class connection_pair {
+public:
+  struct slot {
+    sql::side side;
+    std::shared_ptr<client_connection> connection{};
+    bool has_chore = false;
+    std::function<void(bool)> saved{}; ///< Waits for the end of `save`.
+  };
+
+  connection_pair(executor& owner, servers& group, client_session& session)
+      : owner_{owner}, servers_{group}, session_{session} {}
+
+  /// These three implement the functions of `connection_user`.
+  [[nodiscard]] bool must_save(const client_connection& x) const;
+  void save(client_connection& x, const std::function<void(bool)>& done);
+  void connection_taken(client_connection& x);
+
+  void do_chores(slot& x);
+  void end_chores(slot& x);
+  [[nodiscard]] bool has_chores() const { return reader.has_chore || writer.has_chore; }
+  void after_chores(std::function<void()> done) { after_chores_ = std::move(done); }
+
+  /// Whether the session needs this very connection.
+  [[nodiscard]] bool keeps(const slot& x) const;
+  /// Lets others take the connection, if the session can do without it.
+  void rest(slot& x);
+  /// Leaves the connection to others.
+  void release(slot& x);
+  /// Closes the connection.
+  void discard(slot& x);
+  void release_all();
+  [[nodiscard]] slot& slot_of(const client_connection& x) {
+    return &x == writer.connection.get() ? writer : reader;
+  }
+
+  slot reader{side::reader};
+  slot writer{side::writer};
+  slot* active = nullptr;      ///< Its connection executes the current command.
+  bool defers_command = false; ///< The command goes on when the chores are done.
+
+private:
+  executor& owner_;
+  servers& servers_;
+  client_session& session_;
+  std::function<void()> after_chores_;
+};
+
+/// Chooses between the master and a slave for each command of a client, and makes sure that the
+/// slave has the writes which a read must see.
+class server_chooser {
+public:
+  using slot = connection_pair::slot;
+
+  server_chooser(
+    executor& owner, servers& group, connection_pair& pair, request& current,
+    wish& wanted, bool uses_slaves);
+
+  void next_command() {
+    use_master = knows_writes_ = false;
+    guess_ = guess::right;
+  }
+  /// Chooses between master and slave, and leaves connections to servers whose role has
+  /// changed. Null: `executor::work` is called again later, or the command is refused.
+  [[nodiscard]] slot* choose();
+  /// Lets the slave catch up, and looks up the tables. Returns false if both are done.
+  [[nodiscard]] bool prepares_slave();
+  /// Holds the answer of a slave back until the guess has proved right. If it was wrong, the read
+  /// is repeated.
+  [[nodiscard]] bool waits_for_check();
+  /// Whether the slave's read was given up because of a wrong guess. Forgets that guess.
+  [[nodiscard]] bool take_wrong_guess();
+  [[nodiscard]] sql_place place() const { return place_; }
+
+  bool use_master = false; ///< No slave can execute the current command.
+
+private:
+  /// Whether the master has confirmed the position that the slave's read was thought to need.
+  enum class guess : std::uint8_t { right, unchecked, wrong };
+
+  [[nodiscard]] slot* choose_reader();
+  [[nodiscard]] bool knows_needed_writes(bool may_guess);
+  [[nodiscard]] bool guesses_needed_writes();
+  void check_guess(const position* newest);
+  void take_newest(const position* newest);
+  [[nodiscard]] client_connection& active() const { return *pair_.active->connection; }
+
+  executor& owner_;
+  servers& servers_;
+  client_session& session_;
+  connection_pair& pair_;
+  request& request_;
+  wish& wish_;
+  bool uses_slaves_;
+  sql_place place_ = sql_place::writer;
+  guess guess_ = guess::right;
+  bool knows_writes_ = false; // `wish_.own` has all that the read must see.
+};
+
+} // namespace troupe::sql
