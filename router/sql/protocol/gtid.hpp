@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace troupe::sql {
@@ -96,6 +97,31 @@ private:
 
   std::map<std::uint32_t, transaction> last_; // MariaDB's, by domain.
   gtid_set set_;                              // MySQL's.
+};
+
+/// The writes of one session, for read-your-writes. They are unknown after a write whose GTID the
+/// server has not reported.
+class own_writes {
+public:
+  /// Returns null if the writes are unknown.
+  [[nodiscard]] const position* known() const { return is_known_ ? &all_ : nullptr; }
+  void forget() { is_known_ = false; }
+
+  /// @param covers_earlier a slave that has `x` also has all earlier writes.
+  void add(const position& x, bool covers_earlier) {
+    all_.demand(x);
+    is_known_ = is_known_ || covers_earlier;
+  }
+
+  /// Replaces unknown writes by the position of the master, which includes them.
+  void recover(const position& master) {
+    if (!std::exchange(is_known_, true))
+      all_ = master;
+  }
+
+private:
+  position all_;
+  bool is_known_ = true;
 };
 
 } // namespace troupe::sql

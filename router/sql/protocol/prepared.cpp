@@ -28,14 +28,23 @@ std::size_t bytes_of_type(unsigned char type) {
   return type < sizes.size() ? sizes[type] : 0;
 }
 
-} // namespace
-
-std::size_t sql_bytes_of(const prepared& x) {
+std::size_t memory_of(const prepared& x) {
   constexpr std::size_t fixed_bytes = 1'024; // With its settings.
   auto result = fixed_bytes + x.text.size() + std::size_t{2} * x.parameter_count;
   for (const auto& each : x.what.tables)
     result += sizeof(each) + each.database.size() + each.name.size();
   return result;
+}
+
+} // namespace
+
+void prepared_registry::put(std::uint32_t number, prepared x) {
+  bytes_ += memory_of(all_[number] = std::move(x));
+}
+
+void prepared_registry::erase(std::uint32_t number) {
+  if (const auto closed = all_.extract(number))
+    bytes_ -= memory_of(closed.mapped());
 }
 
 std::uint32_t statement_number(std::string_view payload) {

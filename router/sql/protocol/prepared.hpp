@@ -4,6 +4,7 @@
 /// when that connection executes it for the first time, and has another number there.
 #pragma once
 
+#include "actors/base/containers.hpp"
 #include "router/sql/protocol/settings.hpp"
 #include "router/sql/protocol/statement.hpp"
 
@@ -31,8 +32,31 @@ struct prepared {
   std::string types;
 };
 
-/// The memory that it takes.
-[[nodiscard]] std::size_t sql_bytes_of(const prepared& x);
+/// The prepared statements of one session, by the client's numbers.
+class prepared_registry {
+public:
+  /// A client has one numbering for its sessions in all groups.
+  struct numbering {
+    std::uint32_t last = 0;
+    bool has_last_failed = false; ///< The last COM_STMT_PREPARE has given no number.
+  };
+
+  [[nodiscard]] prepared* find(std::uint32_t number) {
+    return find_or_null(all_, number);
+  }
+  [[nodiscard]] const prepared* find(std::uint32_t number) const {
+    return find_or_null(all_, number);
+  }
+  void put(std::uint32_t number, prepared x);
+  void erase(std::uint32_t number);
+  [[nodiscard]] std::size_t held_bytes() const { return bytes_; }
+
+  numbering numbers;
+
+private:
+  std::map<std::uint32_t, prepared> all_;
+  std::size_t bytes_ = 0;
+};
 
 /// A prepared statement on a connection to a server.
 struct prepared_there {

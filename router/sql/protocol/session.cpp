@@ -140,9 +140,9 @@ request client_session::read(std::string_view payload, bool is_whole) const {
     result.what.verb = sql::verb::use;
   } else if (is_about_prepared(result.command)) {
     result.prepared = statement_number(payload);
-    if (result.prepared == last_statement && !prepare_has_failed_)
-      result.prepared = last_prepared_;
-    if (const auto* found = prepared_of(result))
+    if (result.prepared == last_statement && !prepared_.numbers.has_last_failed)
+      result.prepared = prepared_.numbers.last;
+    if (const auto* found = prepared_.find(result.prepared))
       result.what = found->what;
     result.is_bound = result.command != sql::command::execute || wants_sql_cursor(payload)
                       || writer_.unfinished.contains(result.prepared);
@@ -150,27 +150,23 @@ request client_session::read(std::string_view payload, bool is_whole) const {
   return result;
 }
 
-const sql::prepared* client_session::prepared_of(const request& x) const {
-  return find_or_null(prepared_, x.prepared);
-}
-
 std::string_view
 client_session::text_of(const request& x, std::string_view payload) const {
   if (x.command == sql::command::query || x.command == sql::command::prepare)
     return payload.substr(1);
-  const auto* found = prepared_of(x);
+  const auto* found = prepared_.find(x.prepared);
   return found != nullptr ? std::string_view{found->text} : std::string_view{};
 }
 
 const std::string& client_session::database_of(const request& x) const {
-  const auto* found = prepared_of(x);
+  const auto* found = prepared_.find(x.prepared);
   return found != nullptr ? found->database : start_.database;
 }
 
 std::optional<sql_error> client_session::refusal(const request& x) {
-  if (is_about_prepared(x.command) && prepared_of(x) == nullptr)
+  if (is_about_prepared(x.command) && prepared_.find(x.prepared) == nullptr)
     return unknown_statement();
-  if (x.command == sql::command::prepare && prepared_bytes_ >= prepared_bytes_max)
+  if (x.command == sql::command::prepare && prepared_.held_bytes() >= prepared_bytes_max)
     return too_many_prepared(prepared_bytes_max);
   if (!x.executes())
     return std::nullopt;
@@ -318,7 +314,8 @@ void client_session::answered_itself() {
 
 void client_session::refused(const request& x) {
   // Otherwise `last_statement` would stand for the one before.
-  prepare_has_failed_ = prepare_has_failed_ || x.command == sql::command::prepare;
+  if (x.command == sql::command::prepare)
+    prepared_.numbers.has_last_failed = true;
 }
 
 void client_session::take_reports(const sql_outcome& out, connection_state& there) {
@@ -326,11 +323,9 @@ void client_session::take_reports(const sql_outcome& out, connection_state& ther
     there.database = start_.database = *out.database;
     is_name_of_login_ = false;
   }
-  if (!out.position.empty()) {
-    position_.demand(sql::position{out.position});
-    // A MySQL slave may have a transaction without an earlier one whose GTID was lost.
-    position_is_known_ = position_is_known_ || !start_.is_mysql;
-  }
+  // A MySQL slave may have a transaction without an earlier one whose GTID was lost.
+  if (!out.position.empty())
+    writes_.add(sql::position{out.position}, !start_.is_mysql);
   if (out.variables.empty())
     return;
   const auto is_first = settings_.empty();
@@ -445,7 +440,7 @@ void client_session::take_state(
   // A duplicate key shows a row of another client, which the slaves may lack.
   if (
     out.failure || (!what.is_harmless() && what.has(sql_for_itself | sql_asks_tracking)))
-    position_is_known_ = false;
+    writes_.forget();
   if (what.has(sql_sets_reads) && !out.failure) {
     settings_.set(reads_variable, what.reads.value_or(std::string{}));
     take_settings();
@@ -467,7 +462,7 @@ void client_session::take_locks(
   else if (x.what.has(sql_unlocks_tables) && !has_failed)
     writer_.locks.has_tables = false;
   if (x.what.has(sql_named_lock)) {
-    const auto* prepared = prepared_of(x);
+    const auto* prepared = prepared_.find(x.prepared);
     const auto calls = read_sql_lock_calls(
       text_of(x, payload), prepared != nullptr ? prepared->syntax : syntax_,
       prepared != nullptr && !x.is_bound ? text_parameters(payload, *prepared)
@@ -532,21 +527,21 @@ void client_session::answered_prepared(
   const request& x, std::string_view payload, const sql_answer& answer,
   connection_state& there) {
   if (x.command == sql::command::prepare) {
-    prepare_has_failed_ = answer.outcome().failure.has_value();
-    if (prepare_has_failed_)
+    prepared_.numbers.has_last_failed = answer.outcome().failure.has_value();
+    if (prepared_.numbers.has_last_failed)
       return;
-    prepared_[++last_prepared_] = {
-      .text = x.is_whole ? std::string{payload.substr(1)} : std::string{},
-      .what = x.what,
-      .database = start_.database,
-      .settings = settings_,
-      .syntax = syntax_,
-      .parameter_count = answer.parameter_count(),
-      .types = {}};
-    prepared_bytes_ += sql_bytes_of(prepared_[last_prepared_]);
-    there.statements[last_prepared_] = {answer.statement()};
+    const auto number = ++prepared_.numbers.last;
+    prepared_.put(
+      number, {.text = x.is_whole ? std::string{payload.substr(1)} : std::string{},
+               .what = x.what,
+               .database = start_.database,
+               .settings = settings_,
+               .syntax = syntax_,
+               .parameter_count = answer.parameter_count(),
+               .types = {}});
+    there.statements[number] = {answer.statement()};
     if (!x.is_whole)
-      writer_.unfinished.insert(last_prepared_);
+      writer_.unfinished.insert(number);
     return;
   }
   constexpr auto last_row_sent = 0x80;
@@ -559,14 +554,8 @@ void client_session::answered_prepared(
 }
 
 void client_session::closed_statement(std::uint32_t number) {
-  if (const auto closed = prepared_.extract(number))
-    prepared_bytes_ -= sql_bytes_of(closed.mapped());
+  prepared_.erase(number);
   writer_.unfinished.erase(number);
-}
-
-void client_session::has_seen(const sql::position& x) {
-  if (!std::exchange(position_is_known_, true))
-    position_ = x;
 }
 
 // -- resets and losses
@@ -576,9 +565,8 @@ void client_session::reset() {
   auto fresh = client_session{std::move(start_)};
   fresh.id_ = id_ + id_step;
   fresh.is_name_of_login_ = false;
-  fresh.last_prepared_ = last_prepared_;
-  fresh.position_ = std::move(position_);
-  fresh.position_is_known_ = position_is_known_;
+  fresh.prepared_.numbers.last = prepared_.numbers.last;
+  fresh.writes_ = std::move(writes_);
   if (writer_.pinned == sql::pin::for_good)
     fresh.writer_.pinned = sql::pin::for_good;
   *this = std::move(fresh);
@@ -593,16 +581,15 @@ void client_session::gave_up(sql::side side) {
 }
 
 void client_session::lost(sql::side side, bool sent) {
-  for (auto* each : {&last_.of_found_rows, &last_.of_warnings})
-    if (*each == holder_of(side))
-      *each = holder::nobody;
+  last_.lose(holder_of(side));
   if (side == sql::side::reader) {
     if (transaction_at_ == side)
       abort_transaction();
     return;
   }
   abort_transaction();
-  position_is_known_ = position_is_known_ && !sent; // It may have been committed.
+  if (sent) // It may have been committed.
+    writes_.forget();
   gave_up(side);
   writer_ = {};
 }
@@ -673,7 +660,8 @@ void client_session::follow(const client_session& other) {
   constexpr auto of_settings
     = std::uint16_t{sql_autocommit | sql_no_escapes | sql_ansi_quotes};
   // The client may have written here before a reset.
-  position_is_known_ = position_is_known_ && !settings_.empty();
+  if (settings_.empty())
+    writes_.forget();
   settings_ = other.settings_;
   take_settings();
   syntax_.has_escapes = other.syntax_.has_escapes;
@@ -682,8 +670,7 @@ void client_session::follow(const client_session& other) {
     (status_ & ~of_settings) | (other.status_ & of_settings));
   start_.takes_many = other.start_.takes_many;
   start_.tracking = other.start_.tracking;
-  last_prepared_ = other.last_prepared_;
-  prepare_has_failed_ = other.prepare_has_failed_;
+  prepared_.numbers = other.prepared_.numbers;
 }
 
 void client_session::use(std::string_view name) {
@@ -695,12 +682,7 @@ void client_session::use(std::string_view name) {
 
 void client_session::share(std::uint32_t number, sql::prepared statement) {
   closed_statement(number);
-  prepared_bytes_ += sql_bytes_of(statement);
-  prepared_.emplace(number, std::move(statement));
-}
-
-const sql::prepared* client_session::prepared(std::uint32_t number) const {
-  return find_or_null(prepared_, number);
+  prepared_.put(number, std::move(statement));
 }
 
 sql::last_answer client_session::last_answer() const {

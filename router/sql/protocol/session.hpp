@@ -255,7 +255,7 @@ public:
   void set_takes_many(bool x) { start_.takes_many = x; }
 
   /// The master has these transactions, and with them all of the client.
-  void has_seen(const sql::position& x);
+  void has_seen(const sql::position& x) { writes_.recover(x); }
 
   [[nodiscard]] bool in_transaction() const {
     return (status_ & sql_in_transaction) != 0;
@@ -288,10 +288,10 @@ public:
   [[nodiscard]] const std::vector<std::uint64_t>& routines() const { return routines_; }
 
   /// The number that the client gets for the next prepared statement.
-  [[nodiscard]] std::uint32_t next_prepared() const { return last_prepared_ + 1; }
+  [[nodiscard]] std::uint32_t next_prepared() const { return prepared_.numbers.last + 1; }
 
   /// The memory of its prepared statements.
-  [[nodiscard]] std::size_t held_bytes() const { return prepared_bytes_; }
+  [[nodiscard]] std::size_t held_bytes() const { return prepared_.held_bytes(); }
 
   /// The text of a statement. Empty for other commands.
   [[nodiscard]] std::string_view
@@ -311,11 +311,9 @@ public:
   [[nodiscard]] const std::string& database() const { return start_.database; }
 
   /// The client's own writes. Null if they are not known.
-  [[nodiscard]] const sql::position* position() const {
-    return position_is_known_ ? &position_ : nullptr;
-  }
+  [[nodiscard]] const sql::position* position() const { return writes_.known(); }
 
-  // For a client with a session in each of several groups; in session_sharing.cpp.
+  // For a client with a session in each of several groups:
 
   /// Takes the settings of the session that the client has used last.
   /// @pre neither has a chore.
@@ -331,7 +329,9 @@ public:
   void take_over(const sql::last_answer& x);
 
   /// Null if there is none.
-  [[nodiscard]] const sql::prepared* prepared(std::uint32_t number) const;
+  [[nodiscard]] const sql::prepared* prepared(std::uint32_t number) const {
+    return prepared_.find(number);
+  }
   [[nodiscard]] const sql::settings& settings() const { return settings_; }
   [[nodiscard]] bool takes_many() const { return start_.takes_many; }
   [[nodiscard]] bool has_table_locks() const { return writer_.locks.has_tables; }
@@ -371,6 +371,13 @@ private:
     std::uint64_t warning_count = 0;
     std::uint64_t error_count = 0;
     std::string cause{}; ///< A read that gives these warnings again, as a payload.
+
+    /// Gives up what only this connection knows.
+    void lose(holder x) {
+      for (auto* each : {&of_found_rows, &of_warnings})
+        if (*each == x)
+          *each = holder::nobody;
+    }
   };
 
   [[nodiscard]] static holder holder_of(sql::side x) {
@@ -381,7 +388,6 @@ private:
   [[nodiscard]] bool is_repeatable(const request& x) const;
   [[nodiscard]] bool may_read_elsewhere() const;
   [[nodiscard]] sql_place place_in_snapshot(const request& x) const;
-  [[nodiscard]] const sql::prepared* prepared_of(const request& x) const;
   void take_reports(const sql_outcome& out, connection_state& there);
   void take_settings();
   void take_status(std::uint16_t status, connection_state& there);
@@ -394,8 +400,6 @@ private:
   void answered_prepared(
     const request& x, std::string_view payload, const sql_answer& answer,
     connection_state& there);
-
-  // In session_sharing.cpp:
   void take_local_setting(const std::string& name);
 
   // In session_steps.cpp:
@@ -427,7 +431,7 @@ private:
   [[nodiscard]] static sql_step warnings_step();
   void take_report(const sql_outcome& out, connection_state& there);
 
-  // In session_mysql.cpp. `next` is what would follow otherwise.
+  // Also there, for MySQL. `next` is what would follow otherwise.
   [[nodiscard]] std::optional<sql_step>
   mysql_step(const request& x, std::optional<sql_step> next, sql::side side) const;
   void look_for_time_hint(const request& x, std::string_view payload);
@@ -445,14 +449,10 @@ private:
   bool is_name_of_login_ = true; // The database is in the character set of the client.
   sql::settings settings_;       // Empty until a server has reported them.
   std::uint16_t status_ = sql_autocommit;
-  std::map<std::uint32_t, sql::prepared> prepared_;
-  std::size_t prepared_bytes_ = 0;
-  std::uint32_t last_prepared_ = 0;
-  bool prepare_has_failed_ = false;
+  prepared_registry prepared_;
   last_statements last_;
   std::uint64_t insert_id_ = 0; // A guess until the writer is saved.
-  sql::position position_;
-  bool position_is_known_ = true;
+  own_writes writes_;
 
   // What follows from `settings_` and `status_`:
   sql::syntax syntax_;

@@ -3,6 +3,7 @@
 // Each query has a LIMIT, because the session may have set `sql_select_limit`.
 
 #include "actors/base/bytes.hpp"
+#include "actors/base/containers.hpp"
 #include "actors/base/text.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/rewrite.hpp"
@@ -208,7 +209,7 @@ std::optional<sql_step> client_session::context_step(
 
 std::optional<sql_step> client_session::prepare_step(
   const request& x, connection_state& there, sql::side side) const {
-  const auto* prepared = prepared_of(x);
+  const auto* prepared = prepared_.find(x.prepared);
   if (prepared == nullptr || writer_.unfinished.contains(x.prepared))
     return std::nullopt;
   const auto text = rewritten(x, prepared->text, there);
@@ -255,7 +256,7 @@ std::optional<std::string> client_session::rewritten(
   const request& x, std::string_view text, const connection_state& there) const {
   if (!x.what.has(changing_traits) || !x.is_whole)
     return std::nullopt;
-  const auto* prepared = prepared_of(x);
+  const auto* prepared = prepared_.find(x.prepared);
   auto values = replacements{
     .own_number = start_.client,
     .clients = x.clients ? &*x.clients : nullptr,
@@ -281,11 +282,11 @@ std::optional<std::string> client_session::payload_there(
     const auto text = rewritten(x, payload.substr(1), there);
     return text ? std::optional{payload_of(x.command, *text)} : std::nullopt;
   }
-  const auto found = prepared_.find(x.prepared);
-  const auto at_server = there.statements.find(x.prepared);
-  if (found == prepared_.end() || at_server == there.statements.end())
+  auto* found = prepared_.find(x.prepared);
+  auto* at_server = find_or_null(there.statements, x.prepared);
+  if (found == nullptr || at_server == nullptr)
     return std::nullopt;
-  return sql_payload_there(payload, found->second, at_server->second);
+  return sql_payload_there(payload, *found, *at_server);
 }
 
 // -- between two commands
@@ -535,9 +536,7 @@ void client_session::take_warnings(std::string_view bytes) {
 
 /// What cannot be read stays where it is.
 void client_session::chore_failed(connection_state& there, sql::side side) {
-  for (auto* each : {&last_.of_found_rows, &last_.of_warnings})
-    if (*each == holder_of(side))
-      *each = holder::nobody;
+  last_.lose(holder_of(side));
   there.is_spoiled = true;
   there.reports_for_client = false;
   if (start_.is_mysql && !there.login_names)
@@ -614,7 +613,7 @@ void client_session::take_mysql_ending(
   const auto may_call = what.has(sql_calls_routine | sql_many);
   const auto is_ok = !out.failure && out.row_count >= 0;
   if (!there.reports_gtids && !what.is_harmless())
-    position_is_known_ = false;
+    writes_.forget();
   // No query finds temporary tables.
   if (writer_.chores.has(sql::chores::audit))
     pin();
@@ -631,7 +630,7 @@ void client_session::take_mysql_ending(
   // The server forgets the GTID at the end of the answer. Of several statements, a result
   // may have come before the last OK.
   if (writer_.may_report_late() || what.has(sql_many))
-    position_is_known_ = false;
+    writes_.forget();
 }
 
 void client_session::take_late_reports(const sql_outcome& out, connection_state& there) {
