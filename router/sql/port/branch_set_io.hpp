@@ -43,6 +43,7 @@ public:
   /// Lets a server check a statement without executing it.
   void ask_to_prepare(branch& x, std::string_view text, outcome_step done);
   void run(batch x, outcome_step done);
+  void run_or_fail(batch x, step then) { run(std::move(x), or_fail(std::move(then))); }
   /// Keeps the warnings of a piece, which the next piece would clear.
   void gather_warnings(branch& at, step then);
   /// Checks for KILL and for the time limit, which a server applies only to each piece.

@@ -242,11 +242,11 @@ void transaction_coordinator::unlock_all(step then) {
     for (const auto& x : branches_.all())
       if (x->session().has_table_locks())
         unlocks.queries.push_back({x.get(), "UNLOCK TABLES"});
-    branches_.run(std::move(unlocks), or_fail([this, then] {
-                    touched_.clear();
-                    current_.touched_before = 0;
-                    then();
-                  }));
+    branches_.run_or_fail(std::move(unlocks), [this, then] {
+      touched_.clear();
+      current_.touched_before = 0;
+      then();
+    });
   });
 }
 
@@ -307,24 +307,23 @@ void transaction_coordinator::pass_savepoint() {
   auto all = joined();
   if (all.empty())
     all.push_back(&branches_.home());
-  join(all, true, or_fail([this, all] {
-         auto each = batch{};
-         for (auto* x : all)
-           each.queries.push_back({x, std::string{own_text()}});
-         branches_.run(
-           std::move(each), [this, first = all.front()](std::optional<sql_error> why) {
-             if (why && branches_.leader() != first) // Only some groups have executed it.
-               return roll_back_all(
-                 [this, why] { fail(sql_lost_transaction(why->text)); });
-             if (!why && plan_.what == kind::savepoint)
-               why = transaction_.save(plan_.name);
-             else if (!why && plan_.what == kind::release_savepoint)
-               transaction_.release(plan_.name);
-             else if (!why)
-               transaction_.roll_back_to(plan_.name);
-             router_.end_reading(why, [this] { answer({}); });
-           });
-       }));
+  join_or_fail(all, true, [this, all] {
+    auto each = batch{};
+    for (auto* x : all)
+      each.queries.push_back({x, std::string{own_text()}});
+    branches_.run(
+      std::move(each), [this, first = all.front()](std::optional<sql_error> why) {
+        if (why && branches_.leader() != first) // Only some groups have executed it.
+          return roll_back_all([this, why] { fail(sql_lost_transaction(why->text)); });
+        if (!why && plan_.what == kind::savepoint)
+          why = transaction_.save(plan_.name);
+        else if (!why && plan_.what == kind::release_savepoint)
+          transaction_.release(plan_.name);
+        else if (!why)
+          transaction_.roll_back_to(plan_.name);
+        router_.end_reading(why, [this] { answer({}); });
+      });
+  });
 }
 
 void transaction_coordinator::set_next_transaction() {

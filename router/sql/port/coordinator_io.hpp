@@ -38,6 +38,9 @@ public:
   [[nodiscard]] bool admits_accesses(std::span<sql_access> all);
   /// Lets the branches join the transaction, if there is one. The first is then the leader.
   void join(std::vector<branch*> all, bool needs_begin, outcome_step done);
+  void join_or_fail(std::vector<branch*> all, bool needs_begin, auto then) {
+    join(std::move(all), needs_begin, or_fail(std::move(then)));
+  }
   void note_joined(branch& x);
   /// Looks whether the transaction has begun or ended in a group. If it has ended, the other groups
   /// roll back, because a server does not tell a commit from a rollback. `done` gets an error if

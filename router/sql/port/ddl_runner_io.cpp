@@ -242,9 +242,9 @@ void ddl_runner::drop_database() {
     else
       branches_.gather_warnings(*branches_.leader(), finish);
   };
-  coordinator_.join({at}, false, or_fail([this, dropped] {
-                      branches_.ask(*branches_.leader(), own_text(), dropped);
-                    }));
+  coordinator_.join_or_fail({at}, false, [this, dropped] {
+    branches_.ask(*branches_.leader(), own_text(), dropped);
+  });
 }
 
 void ddl_runner::show_databases() {
@@ -308,16 +308,16 @@ void ddl_runner::change_accounts() {
     }
     return why;
   };
-  branches_.run(std::move(each), or_fail([this, result] {
-                  current_.warnings.rows.resize(std::min<std::size_t>(
-                    current_.warnings.rows.size(), (*result)->warnings));
-                  run_job(job_opening::kind::rights, [this, result](const auto& why) {
-                    if (why || (*result)->failure)
-                      fail(why ? *why : *(*result)->failure);
-                    else
-                      answer(**result);
-                  });
-                }));
+  branches_.run_or_fail(std::move(each), [this, result] {
+    current_.warnings.rows.resize(
+      std::min<std::size_t>(current_.warnings.rows.size(), (*result)->warnings));
+    run_job(job_opening::kind::rights, [this, result](const auto& why) {
+      if (why || (*result)->failure)
+        fail(why ? *why : *(*result)->failure);
+      else
+        answer(**result);
+    });
+  });
 }
 
 } // namespace troupe::sql

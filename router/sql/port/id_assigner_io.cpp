@@ -160,11 +160,10 @@ void id_assigner::look_for_ids(
   for (auto& [group, text] : id_look_ups(
          groups_.map(), x.database, x.table, x.given, index, "LOCK IN SHARE MODE"))
     reads.queries.push_back({branches_.branch_of(group), std::move(text)});
-  coordinator_.join(router_.branches_of_targets(), false, or_fail([this, reads, admit] {
-                      branches_.run(reads, [this, admit](const auto& why) {
-                        router_.end_reading(why, admit);
-                      });
-                    }));
+  coordinator_.join_or_fail(router_.branches_of_targets(), false, [this, reads, admit] {
+    branches_.run(
+      reads, [this, admit](const auto& why) { router_.end_reading(why, admit); });
+  });
 }
 
 // -- LAST_INSERT_ID()

@@ -69,27 +69,26 @@ void piece_runner::execute_pieces() {
   current_.is_payload = false;
   if (plan_.what == kind::write || plan_.what == kind::copies)
     return write_pieces();
-  coordinator_.join(router_.branches_of_targets(), false, or_fail([this] {
-                      if (plan_.what == kind::merge)
-                        return merge_round();
-                      if (plan_.what == kind::lock_tables)
-                        return lock_tables();
-                      if (plan_.what != kind::one)
-                        return append_from(0);
-                      auto part = owner_.relay_part();
-                      part.insert_id = plan_.id_count > 1
-                                         ? *current_.first_id
-                                         : 0; // A server tells the last one.
-                      const auto execute = [this, part] {
-                        pass_piece(0, part, [this] {
-                          owner_.ids().note_ids(current_.ending);
-                          owner_.passed();
-                        });
-                      };
-                      if (plan_.assigns_insert_id)
-                        return owner_.ids().give_insert_id(*branches_.leader(), execute);
-                      execute();
-                    }));
+  coordinator_.join_or_fail(router_.branches_of_targets(), false, [this] {
+    if (plan_.what == kind::merge)
+      return merge_round();
+    if (plan_.what == kind::lock_tables)
+      return lock_tables();
+    if (plan_.what != kind::one)
+      return append_from(0);
+    auto part = owner_.relay_part();
+    part.insert_id
+      = plan_.id_count > 1 ? *current_.first_id : 0; // A server tells the last one.
+    const auto execute = [this, part] {
+      pass_piece(0, part, [this] {
+        owner_.ids().note_ids(current_.ending);
+        owner_.passed();
+      });
+    };
+    if (plan_.assigns_insert_id)
+      return owner_.ids().give_insert_id(*branches_.leader(), execute);
+    execute();
+  });
 }
 
 // -- reads
@@ -207,21 +206,20 @@ void piece_runner::read_round(const sql::merge_round& round) {
 void piece_runner::write_pieces() {
   const auto all = router_.branches_of_targets();
   if (in_transaction() || !is_autocommit())
-    return coordinator_.join(
-      all, true, or_fail([this, all] {
-        auto marks = batch{};
-        for (auto* x : all)
-          marks.queries.push_back({x, fmt::format("SAVEPOINT {}", own_savepoint)});
-        branches_.run(std::move(marks), [this](const std::optional<sql_error>& why) {
-          if (why)
-            return router_.end_reading(why, {});
-          write_within([this](const std::optional<sql_error>& failure) {
-            if (failure)
-              return branches_.settle([this, failure] { undo_pieces(*failure); });
-            router_.end_reading(std::nullopt, [this] { answer_write(); });
-          });
+    return coordinator_.join_or_fail(all, true, [this, all] {
+      auto marks = batch{};
+      for (auto* x : all)
+        marks.queries.push_back({x, fmt::format("SAVEPOINT {}", own_savepoint)});
+      branches_.run(std::move(marks), [this](const std::optional<sql_error>& why) {
+        if (why)
+          return router_.end_reading(why, {});
+        write_within([this](const std::optional<sql_error>& failure) {
+          if (failure)
+            return branches_.settle([this, failure] { undo_pieces(*failure); });
+          router_.end_reading(std::nullopt, [this] { answer_write(); });
         });
-      }));
+      });
+    });
   // BEGIN would release the locks.
   const auto has_locks = branches_.has_table_locks();
   const auto switching = [this, has_locks](const char* text) {
@@ -241,15 +239,14 @@ void piece_runner::write_pieces() {
     else
       coordinator_.commit_all(finish);
   };
-  branches_.run(switching("SET autocommit = 0"), or_fail([this, all, decide] {
-                  coordinator_.join(
-                    all, true, [this, decide](const std::optional<sql_error>& refusal) {
-                      if (refusal)
-                        decide(refusal);
-                      else
-                        write_within(decide);
-                    });
-                }));
+  branches_.run_or_fail(switching("SET autocommit = 0"), [this, all, decide] {
+    coordinator_.join(all, true, [this, decide](const std::optional<sql_error>& refusal) {
+      if (refusal)
+        decide(refusal);
+      else
+        write_within(decide);
+    });
+  });
 }
 
 /// Executes the pieces in the order of the slots, so that two such statements do not wait for
