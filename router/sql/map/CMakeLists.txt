@@ -1,7 +1,6 @@
 troupe_library(NAME router_sql_map
   SOURCES
     map.cpp
-    slot_text.cpp
   COLD
     admin.proto
     map.proto

@@ -2,6 +2,9 @@
 /// divided. The catalog has it under one key. Decision 28 explains the terms.
 #pragma once
 
+#include "router/sql/protocol/lexer.hpp"
+
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -137,5 +140,21 @@ is_named_as_sql_slot(std::string_view schema, std::string_view database);
 
 /// A name in backticks.
 [[nodiscard]] std::string quoted_name(std::string_view name);
+
+/// A statement that is the same in each slot, but for the name of the schema.
+class slot_text {
+public:
+  slot_text() = default;
+
+  /// @param text names `schema` in backticks, and with a dot behind it.
+  slot_text(std::string text, std::string_view schema, const sql::syntax& syntax);
+
+  [[nodiscard]] std::string in(std::string_view schema) const;
+
+private:
+  std::string text_;
+  std::vector<std::size_t> names_; // Where the name begins, behind its backtick.
+  std::size_t name_bytes_ = 0;
+};
 
 } // namespace troupe::sql

@@ -1,7 +1,6 @@
 troupe_library(NAME router_sql_plan
   SOURCES
     binding.cpp
-    columns.cpp
     edits.cpp
     input.cpp
     inserts.cpp

@@ -5,7 +5,6 @@
 #pragma once
 
 #include "router/sql/map/map.hpp"
-#include "router/sql/map/slot_text.hpp"
 #include "router/sql/merge/merge.hpp"
 #include "router/sql/protocol/lexer.hpp"
 #include "router/sql/protocol/packet.hpp"

@@ -1,8 +1,8 @@
 #include "router/sql/port/clients_io.hpp"
 
 #include "router/sql/port/errors.hpp"
+#include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/certificate.hpp"
-#include "router/sql/protocol/mysql_account.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -9,8 +9,8 @@
 #include "router/sql/port/groups_io.hpp"
 #include "router/sql/port/servers_io.hpp"
 #include "router/sql/protocol/account.hpp"
+#include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/process_list.hpp"
-#include "router/sql/protocol/sha2_password.hpp"
 
 #include <cstddef>
 #include <cstdint>

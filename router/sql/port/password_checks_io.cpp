@@ -1,8 +1,8 @@
 #include "router/sql/port/password_checks_io.hpp"
 
 #include "router/sql/port/servers_io.hpp"
+#include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/failures.hpp"
-#include "router/sql/protocol/mysql_account.hpp"
 #include "router/sql/protocol/mysql_login.hpp"
 
 #include <utility>

@@ -12,7 +12,6 @@ troupe_library(NAME router_sql_protocol
     gtid.cpp
     known_tables.cpp
     login.cpp
-    mysql_account.cpp
     mysql_login.cpp
     packet.cpp
     password.cpp
@@ -27,7 +26,6 @@ troupe_library(NAME router_sql_protocol
     session.cpp
     session_steps.cpp
     settings.cpp
-    sha2_password.cpp
     statement.cpp
     upload.cpp
     vocabulary.cpp

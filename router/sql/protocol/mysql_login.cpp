@@ -1,6 +1,6 @@
 #include "router/sql/protocol/mysql_login.hpp"
 
-#include "router/sql/protocol/mysql_account.hpp"
+#include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/password.hpp"
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include "actors/base/time.hpp"
 #include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/login.hpp"
-#include "router/sql/protocol/sha2_password.hpp"
+#include "router/sql/protocol/password.hpp"
 
 #include <cstdint>
 #include <functional>

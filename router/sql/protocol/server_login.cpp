@@ -1,7 +1,6 @@
 #include "router/sql/protocol/server_login.hpp"
 
 #include "router/sql/protocol/password.hpp"
-#include "router/sql/protocol/sha2_password.hpp"
 
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "router/sql/map/map.hpp"
 #include "router/sql/map/map_wire.hpp"
-#include "router/sql/map/slot_text.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,4 +1,4 @@
-#include "router/sql/protocol/mysql_account.hpp"
+#include "router/sql/protocol/account.hpp"
 #include "router/sql/protocol/mysql_login.hpp"
 #include "router/sql/protocol/password.hpp"
 #include "router/sql/protocol/server_login.hpp"
